@@ -137,7 +137,8 @@ fn alternatives(expr: &Expr) -> Vec<&Expr> {
     }
 }
 
-fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
+/// Returns the operands and the sign of a comparison.
+pub(crate) fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
     Some(match expr {
         Expr::Opaque(inner) => return sides(inner),
         Expr::Eq(left, right) => (left, "=", right),

@@ -83,6 +83,8 @@ mod liveness;
 mod follow;
 pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
 mod explain;
+mod log;
+pub use log::{LogError, LogOptions, LogReport, Misfit, validate_log};
 mod tlc;
 
 #[cfg(test)]

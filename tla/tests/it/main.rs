@@ -9,6 +9,7 @@ mod instances;
 mod edits;
 mod evaluation;
 mod follow;
+mod logs;
 
 // Runs of the real code are behaviours of their specs, and corrupted copies of them are not.
 mod conform;

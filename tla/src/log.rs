@@ -1,0 +1,168 @@
+//! Validates any program's log against an ordinary spec, without a trace spec.
+//!
+//! `input` streams the log as JSON objects, and `line` checks their names and values. `narrow` cuts the next-state relation down to the steps
+//! of one action, which read the current line through `questions`. `stepper` keeps the states that fit the lines so far. When none is
+//! left, `blame` finds the reason, and `verdict` decides whether that reason is certain.
+use std::io::{self, Read};
+
+use thiserror::Error;
+
+use crate::{
+    Module, PropertyVerdict, Status, TlaError, pluscal,
+    translate::{Purpose, SpecError, translate, with_a_deep_stack},
+};
+
+mod input;
+mod line;
+mod narrow;
+mod questions;
+mod outline;
+mod stepper;
+mod blame;
+mod verdict;
+
+/// Checks that a log in JSON Lines is a behaviour of a spec, and that it satisfies the invariants and action properties of the cfg.
+///
+/// Each line names an `action`, and may have its `args` and some variables of the `state` after it. The line must be a step of the
+/// next-state relation in which that action occurs. The log is read as a stream, up to the first line that does not fit.
+///
+/// ```no_run
+/// use synod_tla::{LogOptions, Module, Status, validate_log};
+///
+/// let module = Module::find("Lock.tla".as_ref(), None)?;
+/// let log = r#"{"action": "Acquire", "args": ["ann"], "state": {"token": 1}}"#;
+/// let report = validate_log(&module, log.as_bytes(), &LogOptions::default())?;
+/// assert_eq!(report.status, Status::Holds, "{:#?}", report.misfit);
+/// # Ok::<(), synod_tla::LogError>(())
+/// ```
+///
+/// # Errors
+/// The spec or a line is invalid, or the log leaves too many states possible.
+pub fn validate_log(
+    module: &Module,
+    log: impl Read + Send,
+    options: &LogOptions,
+) -> Result<LogReport, LogError> {
+    validate(module, Box::new(log), options)
+}
+
+fn validate(
+    module: &Module,
+    log: Box<dyn Read + Send + '_>,
+    options: &LogOptions,
+) -> Result<LogReport, LogError> {
+    with_a_deep_stack(&module.tla, || {
+        let warnings = pluscal::warnings(&module.tla)?;
+        let model = translate(&module.tla, &module.cfg, Purpose::Log { has_quotes: false })?;
+        let mut report = verdict::of_log(module, &model, input::Objects::new(log)?, options)?;
+        report.warnings.extend(warnings);
+        Ok(report)
+    })
+}
+
+/// The settings of [`validate_log`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct LogOptions {
+    /// These actions may happen any number of times before each line, without a line of their own.
+    pub unlogged: Vec<String>,
+    /// Validation gives up when more states than this are possible at one line. The default is 10,000.
+    pub max_states: usize,
+}
+
+impl Default for LogOptions {
+    fn default() -> Self {
+        LogOptions { unlogged: Vec::new(), max_states: 10_000 }
+    }
+}
+
+impl LogOptions {
+    #[must_use]
+    pub fn unlogged(self, actions: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        LogOptions { unlogged: actions.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    #[must_use]
+    pub fn max_states(self, max_states: usize) -> Self {
+        LogOptions { max_states, ..self }
+    }
+}
+
+/// The verdict on a log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+#[must_use = "a rejected log is a report, and not an error"]
+pub struct LogReport {
+    /// The status is `NotChecked` if the log constrains nothing, or if a misfit may not be the program's fault.
+    pub status: Status,
+    pub misfit: Option<Misfit>,
+    /// The number of logged steps that fit.
+    pub steps: u64,
+    /// The largest number of states that were possible at one line.
+    pub most_states: usize,
+    /// A verdict for each invariant and property of the cfg.
+    pub verdicts: Vec<PropertyVerdict>,
+    /// The actions and disjuncts of the spec that none of those steps can have taken.
+    pub never_taken: Vec<String>,
+    /// Notes on the parts of the cfg that were ignored.
+    pub notes: Vec<String>,
+    pub warnings: Vec<String>,
+}
+
+/// The first line that the spec or one of its properties does not allow.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Misfit {
+    /// The first line of the log has the number 1.
+    pub line: u64,
+    pub why: String,
+    /// The false conjunct with its values, or each variable that differs with both values. A remedy may follow.
+    pub details: Vec<String>,
+    /// Each variable and its value in TLA+, in the state that came closest to allowing the line, or in the one that violates a property.
+    pub state: Vec<(String, String)>,
+}
+
+/// The reasons why a log has no verdict.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum LogError {
+    /// The module, its cfg or an unlogged action is invalid or not supported.
+    #[error(transparent)]
+    Spec(#[from] TlaError),
+    #[error("the log cannot be read: {0}")]
+    Unreadable(#[from] io::Error),
+    /// A line is malformed, or names something that the spec does not have.
+    #[error("line {line}: {why}")]
+    BadLine { line: u64, why: String },
+    /// The spec cannot be evaluated for a line.
+    #[error("line {line}: {why}")]
+    Evaluation { line: u64, why: String },
+    /// Too many states are possible, or they take too much memory.
+    #[error("line {line}: {why}")]
+    Limit { line: u64, why: String },
+}
+
+impl LogError {
+    /// Returns the line of the log at which validation stopped.
+    pub fn line(&self) -> Option<u64> {
+        match self {
+            Self::BadLine { line, .. } | Self::Evaluation { line, .. } | Self::Limit { line, .. } => {
+                Some(*line)
+            }
+            Self::Spec(_) | Self::Unreadable(_) => None,
+        }
+    }
+}
+
+/// TLC cannot take over a log, so a refusal must not recommend it.
+impl From<SpecError> for LogError {
+    fn from(fault: SpecError) -> Self {
+        let what = format!("log validation does not support {}", fault.what);
+        LogError::Spec(if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None))
+    }
+}
+
+/// Writes a value so that it fits into a message.
+fn brief(value: &impl ToString) -> String {
+    crate::explain::shortened(value.to_string(), 200)
+}

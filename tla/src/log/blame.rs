@@ -1,0 +1,390 @@
+//! Explains a misfit in the words of the spec. The explanation never decides a verdict.
+//!
+//! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
+//! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
+use std::{cmp::Reverse, iter};
+
+use serde_json::Value as Json;
+
+use super::{
+    Misfit, brief,
+    line::Line,
+    narrow::{FALSE, assigned, formula_of, parts},
+    questions::Questions,
+    stepper::{Possible, Stepper, properties},
+};
+use crate::{
+    eval::{Evaluator, State},
+    explain::sides,
+    expr::{Expr, Name, Quote, Shape},
+    json::{
+        read::{Form, entries, partners},
+        stands_for,
+    },
+    translate::Translated,
+    value::{Value, View},
+};
+
+/// The search compiles each conjunct that it visits, so it settles for the best path after this many.
+const MAX_VISITS: usize = 300_000;
+
+/// Explains why none of the states allows a line. `quoted` is the spec with its source text.
+pub(super) fn of_line(
+    stepper: &mut Stepper<'_>,
+    quoted: &Translated,
+    line: &Line,
+    before: &[Possible],
+) -> Misfit {
+    let formula =
+        stepper.evaluator.compile(|it| formula_of(line.action.as_deref(), quoted, &stepper.questions, it));
+    let mut search = Search::new(stepper, quoted, line);
+    for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
+        search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
+        search.evaluator.machine.load(state);
+        search.state = state.to_vec();
+        search.walk(&formula, Place::default(), &[], Progress::default());
+    }
+    let unexplained = || (Progress::default(), Vec::new(), search.state);
+    let (progress, mut details, state) = search.best.unwrap_or_else(unexplained);
+    let why = match progress.differences {
+        _ if line.action.is_none() => "no initial state has the logged values".into(),
+        Some(_) => format!("{line} does not lead to the logged state"),
+        None if line.state.is_empty() => format!("{line} is not enabled"),
+        None => format!("the spec does not allow this step of {line}"),
+    };
+    if before.len() > 1 {
+        details.push(format!(
+            "none of the {} possible states fits, and this is the closest found",
+            before.len()
+        ));
+    }
+    Misfit { line: line.number, why, details, state: named(quoted, &state) }
+}
+
+/// Explains the violation of a property. Each of the states has violated one.
+pub(super) fn of_property(
+    stepper: &mut Stepper<'_>,
+    quoted: &Translated,
+    line: &Line,
+    all: &[Possible],
+) -> Misfit {
+    let formulas = properties(&quoted.spec);
+    let is_certain =
+        |index: usize| all.iter().all(|it| it.breaches.keys().any(|it| formulas[*it].0 == formulas[index].0));
+    let first = all[0].breaches.iter().min_by_key(|(index, _)| !is_certain(**index));
+    let (&index, breach) = first.expect("each state has a breach");
+    let (name, formula, _) = formulas[index];
+    let mut search = Search::new(stepper, quoted, line);
+    search.evaluator.machine.load(breach.before.as_ref().unwrap_or(&breach.state));
+    search.evaluator.machine.load_next(breach.before.as_ref().and(Some(&breach.state)));
+    let details = search.false_part(formula, Place::default());
+    let why = if is_certain(index) && breach.line == line.number {
+        format!("{name} is violated after {line}")
+    } else {
+        format!(
+            "every behaviour that fits the log up to {line} violates a property, such as {name} at line {}",
+            breach.line
+        )
+    };
+    Misfit { line: line.number, why, details, state: named(quoted, &breach.state) }
+}
+
+/// A path is better if it reached the end with fewer wrong variables, or else entered the action, or else had more true conjuncts.
+#[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
+struct Progress {
+    differences: Option<Reverse<usize>>,
+    has_entered: bool,
+    passed: usize,
+}
+
+/// The surroundings of a formula.
+#[derive(Clone, Default)]
+struct Place<'a> {
+    /// The innermost definition and source text.
+    definition: Option<&'a str>,
+    quote: Option<&'a Quote>,
+    /// The bound names whose values the line does not show.
+    bound: Vec<(&'a Name, Value)>,
+    /// The logged value that the formula must choose.
+    logged: Option<&'a Json>,
+}
+
+impl<'a> Place<'a> {
+    fn within(self, quote: &'a Quote) -> Self {
+        Place { definition: quote.definition.as_deref().or(self.definition), quote: Some(quote), ..self }
+    }
+
+    fn blamed(&self, values: Option<String>) -> Vec<String> {
+        let Some(Quote { text, place, .. }) = self.quote else { return Vec::new() };
+        let definition = self.definition.map(|it| format!(" in {it}")).unwrap_or_default();
+        let values = values.filter(|it| it != text).map(|it| format!(", which is {it}")).unwrap_or_default();
+        let bound = self.bound.iter().map(|(name, it)| format!("with {} = {}", written(name), brief(it)));
+        let logged = self.logged.map(|it| format!("the log has {}", brief(it)));
+        iter::once(format!("false{definition}: {text}{values} ({place})"))
+            .chain(bound)
+            .chain(logged)
+            .collect()
+    }
+}
+
+/// The conjuncts that are still to come, the next one last.
+type Rest<'a> = [(&'a Expr, Place<'a>)];
+
+struct Search<'a, 'm> {
+    evaluator: &'a mut Evaluator<'m>,
+    questions: &'a Questions,
+    model: &'a Translated,
+    line: &'a Line,
+    state: State,
+    visits: usize,
+    best: Option<(Progress, Vec<String>, State)>,
+}
+
+impl<'a, 'm> Search<'a, 'm> {
+    fn new(stepper: &'a mut Stepper<'m>, model: &'a Translated, line: &'a Line) -> Self {
+        let Stepper { evaluator, questions, .. } = stepper;
+        Search { evaluator, questions, model, line, state: Vec::new(), visits: 0, best: None }
+    }
+
+    fn walk(&mut self, formula: &'a Expr, place: Place<'a>, rest: &Rest<'a>, progress: Progress) {
+        self.visits += 1;
+        match formula {
+            _ if self.visits > MAX_VISITS => {}
+            Expr::Quoted(quote, body) => self.walk(body, place.within(quote), rest, progress),
+            Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, place, rest, progress),
+            Expr::And(one, other) => {
+                self.walk(one, place.clone(), &[rest, &[(other, place)]].concat(), progress)
+            }
+            Expr::Or(one, other) if self.acts(formula) => {
+                self.walk(one, place.clone(), rest, progress);
+                self.walk(other, place, rest, progress);
+            }
+            // `narrow` has removed the branch without the action, so the condition is to blame.
+            Expr::If(condition, ..) if self.arm(formula) == Some(&FALSE) => self.offer(progress, |it| {
+                if it.is_false(condition) {
+                    return it.false_part(condition, place);
+                }
+                place.blamed(it.operands(condition).map(|values| format!("IF {values} THEN another step")))
+            }),
+            Expr::If(..) | Expr::Case(_) if let Some(arm) = self.arm(formula) => {
+                self.walk(arm, Place { logged: self.pin(formula).0, ..place }, rest, progress);
+            }
+            Expr::Exists(name, set, body) if self.acts(body) => {
+                let Ok(values) = self.evaluator.value(set) else { return };
+                if values.items().is_empty() {
+                    self.offer(progress, |it| it.outside(name, set));
+                }
+                for value in values.items() {
+                    self.evaluator.define(name, value.clone());
+                    let mut place = place.clone();
+                    place.bound.extend(self.pin(set).0.is_none().then(|| (name, value.clone())));
+                    self.walk(body, place, rest, Progress { passed: progress.passed + 1, ..progress });
+                }
+            }
+            Expr::Eq(left, right) if let Some(slot) = self.unassigned(left) => {
+                let value = self.evaluator.value(right).ok();
+                self.assign(slot, value.as_slice(), rest, progress);
+            }
+            Expr::Pick(pick) if let Some(slot) = self.unassigned(&pick[0]) => {
+                let Ok(values) = self.evaluator.value(&pick[1]) else { return };
+                if values.items().is_empty() {
+                    self.offer(progress, |_| place.blamed(None));
+                }
+                self.assign(slot, values.items(), rest, progress);
+            }
+            Expr::Host(_, arguments) if self.is_false(formula) => self.offer(progress, |it| {
+                let values: Vec<_> =
+                    arguments.iter().map(|each| it.shown(each).unwrap_or("?".into())).collect();
+                vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
+            }),
+            Expr::Host(..) => self.go_on(rest, Progress { has_entered: true, ..progress }),
+            _ if self.is_false(formula) => self.offer(progress, |it| it.false_part(formula, place)),
+            _ => self.go_on(rest, progress),
+        }
+    }
+
+    fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, progress: Progress) {
+        for value in values {
+            self.evaluator.machine.slots[slot] = Some(value.clone());
+            self.go_on(rest, progress);
+        }
+        self.evaluator.machine.slots[slot] = None;
+    }
+
+    /// Continues after a true conjunct. At the end of the path, the new state is compared with the line.
+    fn go_on(&mut self, rest: &Rest<'a>, progress: Progress) {
+        if let [rest @ .., (next, place)] = rest {
+            return self.walk(
+                next,
+                place.clone(),
+                rest,
+                Progress { passed: progress.passed + 1, ..progress },
+            );
+        }
+        let differing = |(index, json): (&usize, _)| {
+            let value = self.evaluator.machine.slots[self.state.len() + index].as_ref()?;
+            difference(&self.model.spec.vars[*index], json, value)
+        };
+        let all: Vec<_> = self.line.state.iter().filter_map(differing).collect();
+        if !all.is_empty() {
+            self.offer(Progress { differences: Some(Reverse(all.len())), ..progress }, |_| all);
+        }
+    }
+
+    fn offer(&mut self, progress: Progress, details: impl FnOnce(&mut Self) -> Vec<String>) {
+        if self.best.as_ref().is_none_or(|(best, ..)| progress > *best) {
+            self.best = Some((progress, details(self), self.state.clone()));
+        }
+    }
+
+    /// Describes the smallest part that makes a false formula false.
+    fn false_part(&mut self, formula: &'a Expr, mut place: Place<'a>) -> Vec<String> {
+        let part = match formula.unshared() {
+            Expr::Quoted(quote, body) => return self.false_part(body, place.within(quote)),
+            Expr::And(one, _) if self.is_false(one) => one,
+            Expr::And(_, part) | Expr::Implies(_, part) | Expr::Opaque(part) | Expr::Action(_, part) => part,
+            Expr::BoxAction(parts) => &parts[0],
+            Expr::Pick(parts) => &parts[2],
+            Expr::Let(name, value, body) if let Ok(value) = self.evaluator.value(value) => {
+                self.evaluator.define(name, value);
+                body
+            }
+            choice @ (Expr::If(..) | Expr::Case(_)) if let Some(arm) = self.arm(choice) => arm,
+            Expr::Forall(name, set, body) if let Some(value) = self.counterexample(name, set, body) => {
+                place.bound.push((name, value));
+                body
+            }
+            other => return place.blamed(self.operands(other)),
+        };
+        self.false_part(part, place)
+    }
+
+    /// Writes a condition with the values of its operands.
+    fn operands(&mut self, condition: &Expr) -> Option<String> {
+        if let Some((left, sign, right)) = sides(condition.unshared()) {
+            return Some(format!("{} {sign} {}", self.shown(left)?, self.shown(right)?));
+        }
+        match condition.unshared() {
+            Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::Opaque(inner) => self.operands(inner),
+            Expr::HasShape(it, Shape::Nat) => Some(format!(r"{} \in Nat", self.shown(it)?)),
+            Expr::Not(inner) => Some(format!("~({})", self.operands(inner)?)),
+            Expr::Or(one, other) => Some(format!(r"{} \/ {}", self.operands(one)?, self.operands(other)?)),
+            _ => None,
+        }
+    }
+
+    /// Binds a name to an element for which the body is false.
+    fn counterexample(&mut self, name: &Name, set: &Expr, body: &Expr) -> Option<Value> {
+        let set = self.evaluator.value(set).ok()?;
+        let refutes = |value: &&Value| {
+            self.evaluator.define(name, (*value).clone());
+            self.is_false(body)
+        };
+        set.items().iter().find(refutes).cloned()
+    }
+
+    /// Describes a quantifier that has no value for its name.
+    fn outside(&mut self, name: &Name, set: &'a Expr) -> Vec<String> {
+        let Some(bound) = self.model.bounds.get(name) else { return Vec::new() };
+        let Some(Quote { text, place, .. }) = &bound.quote else { return Vec::new() };
+        let name = written(name);
+        let (logged, set) = self.pin(set);
+        let set = match set.unshared() {
+            Expr::Implicit(..) => None,
+            _ => self.shown(set),
+        };
+        let element = logged.map_or(name.into(), brief);
+        let mut all = vec![format!(
+            r"false: {name} \in {text}, which is {element} \in {} ({place})",
+            set.as_ref().unwrap_or(text)
+        )];
+        if bound.is_constant && logged.is_some() {
+            all.push(format!("if {element} is right, give --cfg a file with the constants of this run, so that {text} has it"));
+        }
+        all
+    }
+
+    /// Returns the logged value to which `narrow` has pinned a set or a choice, and the original expression.
+    fn pin(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
+        match expr {
+            Expr::If(condition, _, otherwise) if let Expr::Host(question, _) = **condition => {
+                let (later, original) = self.pin(otherwise);
+                (self.questions.logged(question, self.line).or(later), original)
+            }
+            _ => (None, expr),
+        }
+    }
+
+    fn arm(&mut self, choice: &'a Expr) -> Option<&'a Expr> {
+        match choice {
+            Expr::If(condition, one, other) => {
+                Some(if self.evaluator.holds(condition).ok()? { one } else { other })
+            }
+            Expr::Case(arms) => arms.iter().find(|(guard, _)| !self.is_false(guard)).map(|(_, arm)| arm),
+            _ => None,
+        }
+    }
+
+    /// Returns whether a formula assigns a variable or contains the logged action. Any other formula is a guard, and is judged whole.
+    fn acts(&self, formula: &Expr) -> bool {
+        match formula {
+            Expr::Host(..) | Expr::Pick(_) => true,
+            Expr::Eq(left, _) => self.unassigned(left).is_some(),
+            _ => parts(formula).into_iter().any(|it| self.acts(it)),
+        }
+    }
+
+    /// The slots of the new state follow those of the current one, which the initial predicate does not have.
+    fn unassigned(&self, left: &Expr) -> Option<usize> {
+        let slot = self.state.len() + assigned(left, self.line.action.is_none(), self.model)?;
+        self.evaluator.machine.slots[slot].is_none().then_some(slot)
+    }
+
+    fn is_false(&mut self, formula: &Expr) -> bool {
+        matches!(self.evaluator.holds(formula), Ok(false))
+    }
+
+    fn shown(&mut self, expr: &Expr) -> Option<String> {
+        self.evaluator.value(expr).ok().as_ref().map(brief)
+    }
+}
+
+/// Describes the first part in which a logged value differs from the spec's.
+fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
+    if stands_for(json, value) {
+        return None;
+    }
+    let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
+    let mut parts = iter::zip(entries(json, &keys).unwrap_or_default(), value.pairs());
+    let inner = parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", brief(&key)), json, it));
+    inner.or_else(|| {
+        let hint = match (Form::of(json), value.view()) {
+            (Form::Null, _) => {
+                "; null stands only for Nil, None or Null, so leave an unknown variable out".into()
+            }
+            (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
+                match partners(&all.iter().collect::<Vec<_>>(), elements) {
+                    Err(extra) => format!("; the log has an extra {}", brief(extra)),
+                    Ok(found) => format!(
+                        "; the log lacks {}",
+                        brief(&elements[found.iter().position(Option::is_none)?])
+                    ),
+                }
+            }
+            (Form::Object(all), View::Function(..)) if all.len() < keys.len() => {
+                "; a variable must be logged whole".into()
+            }
+            _ => String::new(),
+        };
+        Some(format!("{path} is {} in the log, and {} in the spec{hint}", brief(json), brief(value)))
+    })
+}
+
+fn named(model: &Translated, state: &State) -> Vec<(String, String)> {
+    iter::zip(&model.spec.vars, state).map(|(name, it)| (name.to_string(), it.to_string())).collect()
+}
+
+/// Removes the number that makes a bound name unique.
+fn written(name: &str) -> &str {
+    name.split('$').next().unwrap_or(name)
+}

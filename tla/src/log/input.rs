@@ -1,0 +1,124 @@
+//! Streams the JSON objects of a log, each with the line in which it begins.
+//!
+//! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line endings.
+use std::io::{self, BufReader, Cursor, Read};
+
+use serde::Deserialize;
+use serde_json::{Deserializer, Map, Value as Json};
+
+use super::LogError;
+
+pub(super) const EXAMPLE: &str = r#"{"action": "Acquire", "args": ["ann"], "state": {"token": 4}}"#;
+
+type Bytes<'a> = Box<dyn Iterator<Item = io::Result<u8>> + 'a>;
+pub(super) type Object = Map<String, Json>;
+
+pub(super) struct Objects<'a> {
+    /// The log in UTF-8.
+    bytes: Bytes<'a>,
+    last: u8,
+    line: u64,
+    is_in_array: bool,
+}
+
+impl<'a> Objects<'a> {
+    pub(super) fn new(mut log: Box<dyn Read + 'a>) -> Result<Self, LogError> {
+        let mut head = Vec::new();
+        log.by_ref().take(2).read_to_end(&mut head)?;
+        let bytes: Bytes<'a> = Box::new(BufReader::new(Cursor::new(head.clone()).chain(log)).bytes());
+        let bytes = match head[..] {
+            [0xff, 0xfe] | [1..=0x7f, 0] => from_utf16(bytes, u16::from_le_bytes),
+            [0xfe, 0xff] | [0, 1..=0x7f] => from_utf16(bytes, u16::from_be_bytes),
+            [0x1f, 0x8b] => return Err(bad(1, "the log is gzipped; decompress it, for example with `zcat`")),
+            _ => bytes,
+        };
+        Ok(Objects { bytes, last: 0, line: 1, is_in_array: false })
+    }
+
+    pub(super) fn next(&mut self) -> Result<Option<(u64, Object)>, LogError> {
+        loop {
+            match self.byte()? {
+                None if self.is_in_array => {
+                    return Err(bad(self.line, "the array is cut off; end it with `]`"));
+                }
+                None => return Ok(None),
+                Some(b'{') => return self.object().map(Some),
+                Some(b' ' | b'\t' | b'\r' | b'\n' | b',') => {}
+                // Logs that were joined have a byte order mark at the head of each part.
+                Some(0xef) if [self.byte()?, self.byte()?] == [Some(0xbb), Some(0xbf)] => {}
+                Some(b'[') if !self.is_in_array => self.is_in_array = true,
+                Some(b']') if self.is_in_array => self.is_in_array = false,
+                Some(_) => {
+                    return Err(bad(
+                        self.line,
+                        format!("this is not a JSON object; a line looks like {EXAMPLE}"),
+                    ));
+                }
+            }
+        }
+    }
+
+    /// Reads the rest of an object after its `{`.
+    fn object(&mut self) -> Result<(u64, Object), LogError> {
+        let line = self.line;
+        match Object::deserialize(&mut Deserializer::from_reader(b"{".chain(self))) {
+            Ok(object) => Ok((line, object)),
+            Err(error) if error.is_io() => Err(io::Error::from(error).into()),
+            Err(error) if error.is_eof() => Err(bad(
+                line,
+                "the last line is cut off; remove it, or flush the log before the program ends",
+            )),
+            Err(error) => {
+                // The parser counts lines from the start of the object.
+                let place = format!(" at line {} column {}", error.line(), error.column());
+                let what = error.to_string().replace(&place, "");
+                Err(bad(
+                    line,
+                    match error.line() as u64 {
+                        ..=1 => format!("invalid JSON in column {}: {what}", error.column()),
+                        last => {
+                            format!("this object is cut off, or invalid in line {}: {what}", line + last - 1)
+                        }
+                    },
+                ))
+            }
+        }
+    }
+
+    fn byte(&mut self) -> io::Result<Option<u8>> {
+        let byte = self.bytes.next().transpose()?;
+        if let Some(byte) = byte {
+            self.line += u64::from(byte == b'\r' || byte == b'\n' && self.last != b'\r');
+            self.last = byte;
+        }
+        Ok(byte)
+    }
+}
+
+impl Read for Objects<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let Some(first) = buffer.first_mut() else { return Ok(0) };
+        let Some(byte) = self.byte()? else { return Ok(0) };
+        *first = byte;
+        Ok(1)
+    }
+}
+
+fn bad(line: u64, why: impl Into<String>) -> LogError {
+    LogError::BadLine { line, why: why.into() }
+}
+
+/// Converts UTF-16 to UTF-8. JSON has other letters than ASCII only in strings, so a surrogate becomes an escape, which the parser checks.
+fn from_utf16(mut bytes: Bytes<'_>, unit: fn([u8; 2]) -> u16) -> Bytes<'_> {
+    let units = std::iter::from_fn(move || {
+        let first = bytes.next()?;
+        Some(first.and_then(|first| Ok(unit([first, bytes.next().unwrap_or(Ok(0))?]))))
+    });
+    Box::new(units.flat_map(|unit| match unit {
+        Ok(unit) => {
+            let text = char::from_u32(unit.into()).map_or_else(|| format!("\\u{unit:04x}"), String::from);
+            text.bytes().map(Ok).collect()
+        }
+        Err(error) => vec![Err(error)],
+    }))
+}

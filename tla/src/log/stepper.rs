@@ -1,0 +1,287 @@
+//! Takes the possible states of a spec from one line of a log to the next. No earlier state is kept.
+//!
+//! A state that violates a property stays possible and remembers that, because a later line may show that the program went through it.
+use std::{
+    collections::{BTreeMap, BTreeSet, HashSet},
+    rc::Rc,
+};
+
+use super::{LogError, line::Line, narrow::formula_of, questions::Questions};
+use crate::{
+    Options,
+    eval::{Budget, Evaluator, Limit, Limits, Position, Relation, State, Stop, Test, never_fired},
+    explain::shortened,
+    expr::{Expr, Name},
+    json::stands_for,
+    translate::{Location, Spec, Translated},
+    value::Value,
+};
+
+/// A state that fits the log so far, with the first violation of each property on the way to it.
+#[derive(Clone)]
+pub(super) struct Possible {
+    pub(super) state: State,
+    /// The keys are indices into [`properties`].
+    pub(super) breaches: BTreeMap<usize, Rc<Breach>>,
+}
+
+pub(super) struct Breach {
+    pub(super) line: u64,
+    /// The state before the step, if the property is about steps.
+    pub(super) before: Option<State>,
+    pub(super) state: State,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Subject {
+    States,
+    InitialStates,
+    Steps,
+}
+
+/// Lists the conjuncts of the safety properties.
+pub(super) fn properties(spec: &Spec) -> Vec<(&Name, &Expr, Subject)> {
+    let all = [
+        (&spec.invariants, Subject::States),
+        (&spec.of_initial_states, Subject::InitialStates),
+        (&spec.of_steps, Subject::Steps),
+    ];
+    all.into_iter()
+        .flat_map(|(named, subject)| named.iter().map(move |(name, it)| (name, it, subject)))
+        .collect()
+}
+
+/// Distinct possible states in the order of their discovery, which makes reports repeatable.
+#[derive(Default)]
+struct Found {
+    all: Vec<Possible>,
+    seen: HashSet<(State, Vec<usize>)>,
+    /// An estimate of the memory that the states do not share.
+    bytes: usize,
+}
+
+impl Found {
+    fn add(&mut self, new: Possible) {
+        let bytes: usize = new.state.iter().map(Value::own_bytes).sum();
+        if self.seen.insert((new.state.clone(), new.breaches.keys().copied().collect())) {
+            self.all.push(new);
+            self.bytes += bytes;
+        }
+    }
+}
+
+pub(super) struct Stepper<'a> {
+    pub(super) evaluator: Evaluator<'a>,
+    pub(super) questions: Rc<Questions>,
+    relations: BTreeMap<Option<String>, Relation>,
+    properties: Vec<(&'a Name, Test, Subject)>,
+    max_states: usize,
+    pub(super) most_states: usize,
+    /// For each action of the translation, whether a step that fits a line went through it.
+    is_taken: Vec<bool>,
+    /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
+    pub(super) failure: Option<(u64, String)>,
+    /// The properties that could not be evaluated, each with the reason.
+    pub(super) unchecked: BTreeMap<&'a Name, String>,
+}
+
+impl<'a> Stepper<'a> {
+    pub(super) fn new(model: &'a Translated, max_states: usize) -> Result<Self, LogError> {
+        if model.spec.next.is_none() {
+            return Err(model.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT").into());
+        }
+        let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
+        let questions = Rc::new(Questions::default());
+        evaluator.compiler.host = Some(questions.clone());
+        for (at, assumption) in &model.assumptions {
+            match evaluator.holds(assumption).map_err(|stop| stop.in_definition(None, at)) {
+                Ok(true) => {}
+                Ok(false) => {
+                    return Err(at.mistake("this ASSUME is false for the constants of the cfg").into());
+                }
+                Err(fault) => return Err(fault.unwrap_or(at.refuse("an ASSUME this large")).into()),
+            }
+        }
+        questions.open_choice.take();
+        let compile =
+            |(name, formula, subject)| (name, evaluator.compile(|it| it.cached_test(formula)), subject);
+        Ok(Stepper {
+            properties: properties(&model.spec).into_iter().map(compile).collect(),
+            evaluator,
+            questions,
+            relations: BTreeMap::new(),
+            max_states,
+            most_states: 0,
+            is_taken: vec![false; model.actions.len()],
+            failure: None,
+            unchecked: BTreeMap::new(),
+        })
+    }
+
+    /// Returns the states that are possible after a line.
+    pub(super) fn after(&mut self, line: &Rc<Line>, before: &[Possible]) -> Result<Vec<Possible>, LogError> {
+        let mut found = Found::default();
+        match line.action {
+            None => self.step(line, None, &mut found)?,
+            Some(_) => before.iter().try_for_each(|it| self.step(line, Some(it), &mut found))?,
+        }
+        Ok(found.all)
+    }
+
+    /// Adds the states that unlogged actions lead to before the line of this number.
+    pub(super) fn closure(
+        &mut self,
+        actions: &[String],
+        number: u64,
+        states: Vec<Possible>,
+    ) -> Result<Vec<Possible>, LogError> {
+        if actions.is_empty() {
+            return Ok(states);
+        }
+        let line =
+            |action: &String| Rc::new(Line { number, action: Some(action.clone()), ..Line::default() });
+        let lines: Vec<_> = actions.iter().map(line).collect();
+        let mut found = Found::default();
+        states.into_iter().for_each(|it| found.add(it));
+        let mut done = 0;
+        while let Some(from) = found.all.get(done).cloned() {
+            lines.iter().try_for_each(|line| self.step(line, Some(&from), &mut found))?;
+            done += 1;
+        }
+        Ok(found.all)
+    }
+
+    pub(super) fn never_taken(&self) -> Vec<String> {
+        // The sites of the narrowed actions are only a part of the spec's, so the whole relation is compiled apart from them.
+        let model = self.evaluator.model;
+        let mut whole = Evaluator::new(model, self.evaluator.machine.meter.budget.clone()).compiler;
+        if let Some(next) = &model.spec.next {
+            whole.relation(next, Position::Top);
+        }
+        let has_fired: Vec<_> = whole.sites.iter().map(|it| self.is_taken[it.action]).collect();
+        never_fired(&whole.sites, &has_fired, &model.actions)
+    }
+
+    fn step(&mut self, line: &Rc<Line>, from: Option<&Possible>, found: &mut Found) -> Result<(), LogError> {
+        for state in self.successors(line, from.map(|it| &it.state))? {
+            found.add(self.checked(state, from, line.number));
+        }
+        self.most_states = self.most_states.max(found.all.len());
+        if found.all.len() > self.max_states || self.evaluator.machine.meter.budget.fits(found.bytes).is_err()
+        {
+            return Err(self.too_many(line, &found.all));
+        }
+        Ok(())
+    }
+
+    /// Returns the distinct states that fit a line, and stops at the first one beyond the limit.
+    fn successors(&mut self, line: &Rc<Line>, from: Option<&State>) -> Result<Vec<State>, LogError> {
+        let model = self.evaluator.model;
+        if !self.relations.contains_key(&line.action) {
+            let formula =
+                self.evaluator.compile(|it| formula_of(line.action.as_deref(), model, &self.questions, it));
+            let position = if from.is_some() { Position::Top } else { Position::Init };
+            self.relations
+                .insert(line.action.clone(), self.evaluator.compile(|it| it.relation(&formula, position)));
+        }
+        self.questions.line.replace(line.clone());
+        let Evaluator { compiler, machine, .. } = &mut self.evaluator;
+        let mut all = BTreeSet::new();
+        let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
+            let state: State = m.generated().cloned().collect();
+            if line.state.iter().all(|(index, json)| stands_for(json, &state[*index])) {
+                m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
+                all.insert(state);
+            }
+            if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
+        });
+        match result.map_err(|stop| *stop) {
+            Ok(()) | Err(Stop::Limit(Limit::States)) => {}
+            Err(Stop::Limit(limit)) => {
+                let why = format!(
+                    "{line} reaches the limit of {}; log its arguments, or more variables",
+                    limit.name()
+                );
+                return Err(LogError::Limit { line: line.number, why });
+            }
+            Err(stop) => {
+                let remedy = match &stop {
+                    Stop::Failed(fault) if !fault.is_mistake && from.is_none() => LOG_INIT,
+                    Stop::Failed(fault) if !fault.is_mistake => {
+                        ". If the step chooses a value, log it in `args` or `state`"
+                    }
+                    _ => "",
+                };
+                let at = self.evaluator.failed_action().map_or(&model.at, |it| &model.actions[it].at);
+                self.failure = Some((
+                    line.number,
+                    format!("{line} cannot be evaluated: {}{remedy}", described(stop, at)),
+                ));
+            }
+        }
+        Ok(all.into_iter().collect())
+    }
+
+    /// Checks the properties in a new state, and on the step to it.
+    fn checked(&mut self, state: State, from: Option<&Possible>, line: u64) -> Possible {
+        let Evaluator { model, machine, .. } = &mut self.evaluator;
+        let mut breaches = from.map(|it| it.breaches.clone()).unwrap_or_default();
+        // A `CHOOSE` in a property has no bearing on the steps that the spec allows.
+        let open_choice = self.questions.open_choice.take();
+        for (index, (name, test, subject)) in self.properties.iter().enumerate() {
+            let before = match (subject, from) {
+                (Subject::Steps, Some(from)) => Some(&from.state),
+                (Subject::States, _) | (Subject::InitialStates, None) => None,
+                _ => continue,
+            };
+            machine.load(before.unwrap_or(&state));
+            machine.load_next(before.and(Some(&state)));
+            match test(machine) {
+                Ok(true) => {}
+                Ok(false) => {
+                    let breach = || Rc::new(Breach { line, before: before.cloned(), state: state.clone() });
+                    breaches.entry(index).or_insert_with(breach);
+                }
+                Err(stop) => {
+                    let at = model.places.get(*name).unwrap_or(&model.at);
+                    let reason =
+                        || format!("it cannot be evaluated at line {line}: {}", described(*stop, at));
+                    self.unchecked.entry(name).or_insert_with(reason);
+                }
+            }
+        }
+        self.questions.open_choice.replace(open_choice);
+        Possible { state, breaches }
+    }
+
+    fn too_many(&self, line: &Line, all: &[Possible]) -> LogError {
+        let differs = |index: &usize| all.iter().any(|it| it.state[*index] != all[0].state[*index]);
+        let variables = &self.evaluator.model.spec.vars;
+        let open: Vec<_> = (0..variables.len()).filter(differs).map(|it| &*variables[it]).collect();
+        let remedy = if line.action.is_some() {
+            ". Log the variables, arguments or actions that decide this"
+        } else {
+            LOG_INIT
+        };
+        let (count, flag) = match all.len() > self.max_states {
+            true => (format!("more than {} states", self.max_states), ", or raise --max-states"),
+            false => ("more states than fit in memory".into(), ""),
+        };
+        let why = format!(
+            "{count} are possible after {line}, and they differ in {}{remedy}{flag}",
+            open.join(", ")
+        );
+        LogError::Limit { line: line.number, why }
+    }
+}
+
+const LOG_INIT: &str = r#". Begin the log with {"action": "Init", "state": {…}}"#;
+
+/// Writes an evaluation error with its own place, or else with this one.
+fn described(stop: Stop, at: &Location) -> String {
+    let stop = if let Stop::Undefined(why) = stop { Stop::Mistake(why) } else { stop };
+    match stop.in_definition(None, at) {
+        Ok(fault) => format!("{} ({}:{})", shortened(fault.what, 400), fault.at.file, fault.at.line),
+        Err(limit) => format!("it reaches the limit of {}", limit.name()),
+    }
+}

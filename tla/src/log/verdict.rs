@@ -1,0 +1,203 @@
+//! Runs a log through the stepper, and decides what the result proves.
+use std::{mem, rc::Rc};
+
+use super::{
+    LogError, LogOptions, LogReport, Misfit, blame,
+    input::{EXAMPLE, Objects},
+    line::{Line, Vocabulary},
+    stepper::{Possible, Stepper, properties},
+};
+use crate::{
+    Module, PropertyVerdict, Status, TlaError,
+    expr::{Expr, Name},
+    translate::{Purpose, Translated, translate},
+};
+
+pub(super) fn of_log(
+    module: &Module,
+    model: &Translated,
+    mut log: Objects<'_>,
+    options: &LogOptions,
+) -> Result<LogReport, LogError> {
+    let vocabulary = Vocabulary::of(model);
+    let unlogged = options.unlogged.iter().map(|it| vocabulary.action(it)).collect::<Result<_, _>>();
+    let bad = |why| TlaError::BadModule { path: module.tla.clone(), why: format!("--unlogged: {why}") };
+    let mut run = Run {
+        module,
+        model,
+        stepper: Stepper::new(model, options.max_states)?,
+        unlogged: unlogged.map_err(bad)?,
+        possible: Vec::new(),
+        steps: 0,
+        constrains: false,
+        has_values: false,
+        last_full_state: 0,
+        skipped: None,
+    };
+    while let Some((number, object)) = log.next()? {
+        match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
+            None => run.skipped.get_or_insert((number, 0)).1 += 1,
+            Some(line) => {
+                if let Some(misfit) = run.take(line.into())? {
+                    return Ok(run.report(Some(misfit)));
+                }
+            }
+        }
+    }
+    Ok(run.report(None))
+}
+
+struct Run<'a> {
+    module: &'a Module,
+    model: &'a Translated,
+    stepper: Stepper<'a>,
+    unlogged: Vec<String>,
+    /// There are no states before the first line, and after one that the spec does not allow.
+    possible: Vec<Possible>,
+    steps: u64,
+    /// Whether a step has said more than that the next-state relation was taken.
+    constrains: bool,
+    has_values: bool,
+    /// The last line that had all variables. No possible state is missing after it, whatever failed before.
+    last_full_state: u64,
+    /// The first line without an action, and the number of such lines.
+    skipped: Option<(u64, u64)>,
+}
+
+impl Run<'_> {
+    fn take(&mut self, line: Rc<Line>) -> Result<Option<Misfit>, LogError> {
+        let number = line.number;
+        if line.action.is_none() && !self.possible.is_empty() {
+            let why = "Init may only be the first action; give each run a log of its own".into();
+            return Err(LogError::BadLine { line: number, why });
+        }
+        if line.action.is_some()
+            && self.possible.is_empty()
+            && let Some(misfit) = self.take(Line { number, ..Line::default() }.into())?
+        {
+            return Ok(Some(misfit));
+        }
+        let before = self.stepper.closure(&self.unlogged, number, mem::take(&mut self.possible))?;
+        self.possible = self.stepper.after(&line, &before)?;
+        if self.possible.iter().all(|it| !it.breaches.is_empty()) {
+            return self.misfit(&line, &before).map(Some);
+        }
+        self.has_values |= !line.state.is_empty() || line.arguments.as_ref().is_some_and(|it| !it.is_empty());
+        if line.state.len() == self.model.spec.vars.len() {
+            self.last_full_state = number;
+        }
+        if line.action.is_some() {
+            self.steps += 1;
+            self.constrains = self.constrains || !line.state.is_empty() || line.action != self.name_of_next();
+        }
+        Ok(None)
+    }
+
+    fn name_of_next(&self) -> Option<String> {
+        let Expr::Action(label, _) = self.model.spec.next.as_ref()? else { return None };
+        self.model.actions[label.action].title()
+    }
+
+    /// Explains why no state is possible after a line, or why each one has violated a property.
+    fn misfit(&mut self, line: &Line, before: &[Possible]) -> Result<Misfit, LogError> {
+        let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { has_quotes: true })?;
+        let open_choice = self.stepper.questions.open_choice.take();
+        let misfit = match self.stepper.failure.clone() {
+            _ if !self.possible.is_empty() => {
+                blame::of_property(&mut self.stepper, &quoted, line, &self.possible)
+            }
+            Some((at, why)) if at == line.number => return Err(LogError::Evaluation { line: at, why }),
+            _ if line.action.is_none() && line.state.is_empty() => {
+                return Err(self.model.at.mistake("no state satisfies the initial predicate").into());
+            }
+            _ => blame::of_line(&mut self.stepper, &quoted, line, before),
+        };
+        self.stepper.questions.open_choice.replace(open_choice);
+        Ok(misfit)
+    }
+
+    fn report(&self, misfit: Option<Misfit>) -> LogReport {
+        let status = match &misfit {
+            Some(_) => self.doubt().map_or(Status::Violated, Status::NotChecked),
+            None if self.steps == 0 => {
+                Status::NotChecked(format!("the log has no step; a line looks like {EXAMPLE}"))
+            }
+            None if !self.constrains => Status::NotChecked(
+                "each step names only the whole next-state relation; log its actions, or some `state`".into(),
+            ),
+            None => Status::Holds,
+        };
+        let spec = &self.model.spec;
+        let mut verdicts: Vec<PropertyVerdict> = Vec::new();
+        for name in properties(spec).iter().map(|it| it.0).chain(spec.liveness.iter().map(|it| &it.0)) {
+            if verdicts.iter().all(|it| *it.property != **name) {
+                let status = self.status_of(name, &status, misfit.as_ref());
+                verdicts.push(PropertyVerdict { property: name.to_string(), status });
+            }
+        }
+        let mut notes = self.model.notes.clone();
+        let mut warnings = self.model.warnings.clone();
+        warnings.extend(self.skipped.map(|(first, count)| match count {
+            1 => format!("line {first} has no `action`, and was skipped"),
+            _ => format!("{count} lines have no `action`, and were skipped; the first is line {first}"),
+        }));
+        if status == Status::Holds {
+            warnings.extend(self.stepper.failure.as_ref().map(failure_text));
+            notes.extend((!self.has_values).then(|| {
+                "no line has `args` or `state`, so only the order of the actions was checked".into()
+            }));
+        }
+        let never_taken = self.stepper.never_taken();
+        LogReport {
+            status,
+            misfit,
+            steps: self.steps,
+            most_states: self.stepper.most_states,
+            verdicts,
+            never_taken,
+            notes,
+            warnings,
+        }
+    }
+
+    /// Returns a reason why the spec may allow more than the stepper has found.
+    fn doubt(&self) -> Option<String> {
+        let failure = self.stepper.failure.as_ref().filter(|(line, _)| *line > self.last_full_state);
+        failure.map(failure_text).or_else(|| {
+            let at = self.stepper.questions.open_choice.borrow().clone()?;
+            Some(format!(
+                r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",
+                at.file, at.line
+            ))
+        })
+    }
+
+    fn status_of(&self, property: &Name, of_log: &Status, misfit: Option<&Misfit>) -> Status {
+        let all = properties(&self.model.spec);
+        let breach =
+            |it: &Possible| Some(it.breaches.iter().find(|(index, _)| all[**index].0 == property)?.1.line);
+        let lines: Vec<_> = self.possible.iter().filter_map(breach).collect();
+        if *of_log == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
+            return Status::Violated;
+        }
+        Status::NotChecked(if let Some(misfit) = misfit {
+            format!("validation stopped at line {}", misfit.line)
+        } else if *of_log != Status::Holds {
+            "the log constrains nothing".into()
+        } else if let Some(line) = lines.iter().min() {
+            format!("some behaviours that fit the log violate it at line {line}; log more variables")
+        } else if let Some(reason) = self.stepper.unchecked.get(property) {
+            reason.clone()
+        } else if self.model.spec.liveness.iter().any(|(name, _)| name == property) {
+            "only invariants and action properties are checked on a log".into()
+        } else if let Some((line, _)) = &self.stepper.failure {
+            format!("some possible states are unknown at line {line}")
+        } else {
+            return Status::Holds;
+        })
+    }
+}
+
+fn failure_text((line, why): &(u64, String)) -> String {
+    format!("in a possible state at line {line}, {why}")
+}

@@ -1,0 +1,254 @@
+//! Logs against ordinary specs: the verdict, its line and its explanation.
+//!
+//! `Spec::says` takes a log in short form. Lines are separated by `;`, and each has an action, then optional `[args]`, then `@{state}`.
+use std::fs;
+
+use serde_json::json;
+use synod_tla::{LogOptions, Module, Status, validate_log};
+use tempfile::TempDir;
+
+struct Spec {
+    folder: TempDir,
+    options: LogOptions,
+}
+
+/// Writes a module with the variables `x` and `y`, and a cfg with these further lines.
+fn spec(definitions: &str, cfg: &str) -> Spec {
+    let spec = Spec { folder: TempDir::new().expect("a folder"), options: LogOptions::default() };
+    spec.module("M", definitions);
+    fs::write(spec.folder.path().join("M.cfg"), format!("INIT Init NEXT Next {cfg}")).expect("a file");
+    spec
+}
+
+impl Spec {
+    fn module(&self, name: &str, definitions: &str) {
+        let text = format!(
+            "---- MODULE {name} ---- EXTENDS Integers, Sequences, TLC VARIABLES x, y\n{definitions}\n===="
+        );
+        fs::write(self.folder.path().join(format!("{name}.tla")), text).expect("a file");
+    }
+
+    #[track_caller]
+    fn says(&self, log: &str, expected: &str) {
+        let line = |short: &str| {
+            let (call, state) = short.split_once('@').unwrap_or((short, "null"));
+            let (action, args) = call.find('[').map_or((call, "null"), |at| call.split_at(at));
+            format!("{{\"action\": \"{}\", \"args\": {args}, \"state\": {state}}}\n", action.trim())
+        };
+        self.reads(log.split(';').map(line).collect::<String>(), expected);
+    }
+
+    /// Asserts that the result begins with the first part of `expected`, and has the others. `…` separates the parts.
+    #[track_caller]
+    fn reads(&self, log: impl AsRef<[u8]>, expected: &str) {
+        let text = self.result(log.as_ref());
+        let mut parts = expected.split(" … ");
+        let fits = parts.next().is_some_and(|it| text.starts_with(it)) && parts.all(|it| text.contains(it));
+        assert!(fits, "expected {expected}\nfound {text}");
+    }
+
+    fn result(&self, log: &[u8]) -> String {
+        let module = Module::find(&self.folder.path().join("M.tla"), None).expect("a module");
+        let report = match validate_log(&module, log, &self.options) {
+            Ok(report) => report,
+            Err(error) => return format!("error {error}"),
+        };
+        let mut text = match report.status {
+            Status::Holds => format!("ok {}", report.steps),
+            Status::NotChecked(reason) => format!("open {reason}"),
+            _ => "wrong".into(),
+        };
+        text.extend(report.misfit.map(|it| format!(" {}: {} | {}", it.line, it.why, it.details.join(" | "))));
+        text.extend(report.verdicts.iter().map(|it| format!(" | {} {:?}", it.property, it.status)));
+        format!("{text} | never {:?} {:?} {:?}", report.never_taken, report.notes, report.warnings)
+    }
+}
+
+fn lock(cfg: &str) -> Spec {
+    let definitions = r"CONSTANTS Clients, Nil
+        Init == x = Nil /\ y = 0
+        Acquire(c) == x = Nil /\ x' = c /\ y' = y + 1
+        Release(c) == x = c /\ x' = Nil /\ UNCHANGED y
+        Expire == x # Nil /\ x' = Nil /\ UNCHANGED y
+        Next == Expire \/ \E c \in Clients : Acquire(c) \/ Release(c)
+        Small == y < 2
+        Still == [][y' = y]_y
+        Live == <>(y = 9)
+        Alike == Permutations(Clients)";
+    spec(definitions, &format!("CONSTANTS Clients = {{a, b}} Nil = Nil {cfg}"))
+}
+
+#[test]
+fn the_first_line_that_does_not_fit_is_explained() {
+    let lock = lock("");
+    lock.says(r#"Acquire["a"]@{"y":1}; Release["a"]@{"x":null}"#, r#"ok 2 … never ["Expire"]"#);
+    lock.says(
+        r#"Acquire["a"]; Acquire["b"]; Nonsense"#,
+        r#"wrong 2: Acquire("b") is not enabled | false in Acquire: x = Nil, which is a = Nil (M.tla:4)"#,
+    );
+    lock.says(
+        r#"Acquire["a"]@{"x":"a","y":9}"#,
+        "wrong 1 … logged state | y is 9 in the log, and 1 in the spec",
+    );
+    lock.says(r#"Acquire["z"]"#, r#"wrong 1 … c \in Clients, which is "z" \in {a, b} … --cfg"#);
+    lock.says(r#"Acquire; Release["b"]; Acquire; Release["a"]"#, "ok 4");
+    lock.says(r#"Acquire; Release["b"]@{"y":0}"#, "wrong 2 … y is 0 … 2 possible states");
+}
+
+#[test]
+fn a_log_that_constrains_nothing_is_not_checked() {
+    let lock = lock("INVARIANT Small");
+    for log in ["", "\n", "[]", r#"{"event": "Acquire"}"#, r#"{"action": "Init"}"#] {
+        lock.reads(log, "open the log has no step … Small NotChecked");
+    }
+    lock.says("Next; Next[]@{}", "open each step names only");
+    lock.says(r#"Next@{"y":1}"#, "ok 1");
+}
+
+#[test]
+fn a_malformed_line_is_an_error_with_its_number() {
+    let lock = lock("");
+    lock.says("Acquire; Relaese", "error line 2 … did you mean `Release`?");
+    lock.says(r#"Acquire@{"Y":1}"#, "error line 1 … did you mean `y`?");
+    lock.says("Acquire[]", "error line 1: Acquire takes 1 argument, but `args` has 0");
+    lock.says("Acquire[[1.5]]", "error line 1: 1.5 is not");
+    lock.says(r##"Acquire[{"#map":[1]}]"##, "error line 1 … pairs");
+    lock.says("Acquire@3", "error line 1: `state` must be");
+    lock.says("Acquire; Init", "error line 2: Init may only be the first");
+    lock.reads(r#"{"acton": "Acquire", "args": []}"#, "error line 1: `action` is missing");
+    lock.reads("{}\n{\"action\": \"Acq", "error line 2: the last line is cut off");
+    lock.reads("{}\n{'action': 1}", "error line 2: invalid JSON in column 2");
+    lock.reads("{}\nstarting", "error line 2: this is not a JSON object");
+    lock.reads("[{},", "error line 1: the array is cut off");
+}
+
+#[test]
+fn lines_keep_their_numbers_in_each_encoding() {
+    let lock = lock("");
+    let log = "{\"action\":\n\"Acquire\"}\n\n{\"text\": \"é🔒\"}\n{\"action\": \"Acquire\"}";
+    let marked = format!("\u{feff}{}", log.replace('\n', "\r\n"));
+    let expected = "wrong 5 … line 4 has no `action`";
+    for text in [log, &marked, &log.replace('\n', "\r"), &format!("[{}]", log.replace("}\n", "},\n"))] {
+        lock.reads(text, expected);
+    }
+    for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        lock.reads(marked.encode_utf16().flat_map(bytes).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
+fn a_cfg_for_model_checking_gives_the_safety_properties() {
+    let log = "Acquire; Expire; Acquire";
+    lock("CONSTRAINT Small SYMMETRY Alike PROPERTY Live")
+        .says(log, "ok 3 … Live NotChecked … CONSTRAINT Small is ignored … SYMMETRY Alike");
+    lock("INVARIANT Small").says("Acquire", "ok 1 | Small Holds");
+    lock("INVARIANT Small").says(log, "wrong 3 … which is 2 < 2 … Small Violated");
+    lock("PROPERTY Still").says(log, "wrong 1 … y' = y, which is 1 = 0 … Still Violated");
+}
+
+#[test]
+fn a_property_is_decided_only_if_all_fitting_behaviours_agree() {
+    let definitions = r"Init == x = 0 /\ y = 0
+        Toss == x' \in {0, 1} /\ y' = x
+        Next == Toss
+        Zero == x = 0
+        Odd == 1 \div y = 1";
+    let coin = spec(definitions, "INVARIANTS Zero Odd");
+    coin.says(r#"Toss; Toss@{"x":0}"#, "ok 2 | Zero NotChecked … violate it at line 1 … Odd NotChecked");
+    coin.says(r#"Toss; Toss@{"x":0,"y":0}"#, "ok 2 | Zero Holds");
+    coin.says(r#"Toss; Toss@{"x":0,"y":1}"#, "wrong 2 … Zero at line 1 … Zero Violated");
+}
+
+#[test]
+fn a_logged_value_is_tested_against_its_set() {
+    let definitions = r"Init == x \in Nat /\ y = 0
+        Write(v) == x' = v /\ y' = y
+        Keep == UNCHANGED <<x, y>>
+        Jump == x' \in {n \in Nat : n > x} /\ y' = y
+        Send(m) == y' = m /\ x' = x
+        Store(r) == y' = r.s \cup {Len(r.q), r.f[0]} /\ x' = x
+        Next == \/ \E v \in Nat : Write(v) \/ Keep \/ Send([to |-> 1, n |-> v])
+                \/ \E r \in [s : SUBSET Int, q : Seq(STRING), f : [0..1 -> 1..2000000000]] : Store(r)
+                \/ Jump";
+    let wide = spec(definitions, "");
+    let says = |log: &str, expected| wide.says(&format!(r#"Init@{{"x":5}}; {log}"#), expected);
+    says(r#"Write[5000000000]; Keep; Write@{"x":3}; Jump@{"x":4}; Send[{"n":7,"to":1}]"#, "ok 5");
+    says(r#"Store[{"s":[9,-1],"q":["a"],"f":[7,8]}]@{"y":[9,7,1,-1]}"#, "ok 1");
+    says(r#"Store[{"s":[],"q":[],"f":[7,0]}]"#, "wrong 2");
+    says(r#"Store[{"s":[],"q":[],"f":[7,8]}]@{"y":[7]}"#, "wrong 2 … the log lacks 0");
+    says("Write[-1]", r"wrong 2 … -1 \in Nat");
+    says(r#"Send[{"n":7,"to":2}]"#, "wrong 2 … other arguments");
+    says(r#"Jump@{"x":5}"#, "wrong 2 … false in Jump … the log has 5");
+    says("Write", "error line 2 … infinitely many … log it");
+    wide.says("Keep", "error line 1 … Begin the log with");
+    wide.says(r#"Init@{"x":1,"y":1}"#, "wrong 1: no initial state … y is 1 in the log");
+}
+
+#[test]
+fn an_action_counts_with_the_formula_around_it() {
+    let definitions = r"I == INSTANCE Inner
+        Init == x = 0 /\ y = 0
+        Read(v) == v = x
+        Note(v) == y' = v
+        Mark(n) == y' = 7
+        Never == UNCHANGED <<x, y>>
+        Step == IF x < 2 THEN I!Up /\ Note(x') ELSE x' = 0 /\ \A n \in {1, 2} : Mark(n)
+        Next == \/ y # 7 /\ Step
+                \/ \E v \in Int : Read(v) /\ UNCHANGED <<x, y>>
+                \/ \E v \in {} : Never";
+    let nested = spec(definitions, "");
+    nested.module("Inner", "Up == x' = x + 1");
+    nested.says(r#"I!Up@{"y":1}; Read[1]; Note[2]; Mark[2]"#, r#"ok 4 | never ["Never"]"#);
+    nested.says("Up; Step; Step; Up", "wrong 4 … y # 7, which is 7 # 7");
+    nested.says("Up; Up; Up", "wrong 3 … x < 2, which is 2 < 2");
+    nested.says("Up; Up; Mark[3]", "wrong 3");
+    nested.says("Read[1]", "wrong 1 … false in Read: v = x, which is 1 = 0");
+    nested.says("Note[5]", "wrong 1 … such as (1)");
+    nested.says("Never", "wrong 1");
+}
+
+#[test]
+fn unlogged_actions_happen_between_lines() {
+    let mut lock = lock("");
+    lock.options = LogOptions::default().unlogged(["Expire"]);
+    lock.says(r#"Acquire["a"]; Acquire["b"]; Release["b"]"#, "ok 3");
+    lock.says(r#"Acquire["a"]; Release["b"]"#, "wrong 2");
+    lock.options = LogOptions::default().unlogged(["Expire", "Acquire"]).max_states(20);
+    lock.says("Release", "error line 1: more than 20 states … differ in x, y");
+}
+
+#[test]
+fn a_misfit_is_no_violation_where_the_spec_may_allow_more() {
+    let definitions = r"Init == x \in {0, 1} /\ y = 0
+        Divide == y' = 1 \div x /\ x' = x
+        Pick(n) == y' = (CHOOSE v \in 1..2 : v >= n) /\ x' = x
+        Next == Divide \/ \E n \in 1..2 : Pick(n)";
+    let open = spec(definitions, "");
+    open.says(r#"Pick[2]@{"x":0}; Divide"#, "error line 2: Divide cannot be evaluated");
+    open.says("Divide", "ok 1 … in a possible state at line 1");
+    open.says(r#"Divide; Pick[2]@{"x":0}"#, "open in a possible state at line 1");
+    open.says(r#"Divide@{"x":1,"y":1}; Pick[2]@{"x":0}"#, "wrong 2");
+    open.says(r#"Pick[1]@{"y":2}"#, "open several values satisfy the CHOOSE");
+    open.says(r#"Pick[2]@{"y":1}"#, "wrong 1");
+}
+
+#[test]
+fn json_stands_for_the_obvious_value() {
+    let check = |value: &str, right: &[serde_json::Value], wrong: &[serde_json::Value]| {
+        let spec = spec(&format!(r"Init == x = 0 /\ y = 0  Next == x' = ({value}) /\ y' = y"), "");
+        right.iter().for_each(|it| spec.says(&format!("Next@{}", json!({"x": it})), "ok"));
+        wrong.iter().for_each(|it| spec.says(&format!("Next@{}", json!({"x": it})), "wrong"));
+    };
+    check("4", &[json!(4.0), json!({"#bigint": "4"})], &[json!("4"), json!(null)]);
+    check("{1, 2}", &[json!([2, 1]), json!({"$set": [1, 2]})], &[json!([1, 1]), json!({"#tup": [1, 2]})]);
+    check(
+        "{<<7, 8>>}",
+        &[json!([{"1": 7, "2": 8}]), json!([{"#map": [[2, 8], [1, 7]]}])],
+        &[json!([[8, 7]])],
+    );
+    check(r"{[i \in 0..1 |-> i]}", &[json!([[0, 1]]), json!([{"0": 0, "1": 1}])], &[json!([[1, 0]])]);
+    check(r#"{[a |-> "none"]}"#, &[json!([{"a": null}])], &[json!([{"a": null, "b": 1}])]);
+    check(r#"1 :> 0 @@ "1" :> 0"#, &[json!({"#map": [["1", 0], [1, 0]]})], &[json!({"1": 0, "2": 0})]);
+    check("{{1, 2}, <<1, 2>>}", &[json!([[1, 2], [2, 1]])], &[json!([[2, 1], [2, 1]]), json!([[1, 2], 3])]);
+    check(r"{<<i, {i}>> : i \in 1..5000}", &[(1..=5000).rev().map(|it| json!([it, [it]])).collect()], &[]);
+}
