@@ -4,7 +4,7 @@
 //! verdict.
 use insta::assert_snapshot;
 
-use crate::{copy, exits, folder, own, prints, read_file, synod, write_file};
+use crate::{copy, exits, folder, own, prints, read_file, report, synod, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -43,5 +43,36 @@ fn the_traces_of_a_release_conform() {
     copy(&own("tests/compat"), &dir);
     for algorithm in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq"] {
         exits(&dir, &format!("conform {algorithm}.trace.jsonl"), 0);
+    }
+}
+
+#[test]
+fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
+    let dir = folder("conform-log");
+    let spec = "VARIABLE x\nInit == x = 0\nOn == x = 0 /\\ x' = 1\nOff == x' = 0\nNext == On \\/ Off";
+    write_file(&dir, "M.tla", format!("---- MODULE M ----\n{spec}\n===="));
+    write_file(&dir, "M.cfg", "INIT Init NEXT Next");
+    for count in 0..3 {
+        write_file(&dir, format!("{count}.jsonl"), "{\"action\": \"On\"}\n".repeat(count));
+    }
+    assert_snapshot!(prints(&dir, "conform --spec M.tla 1.jsonl", 0), @"
+    accepted: the log is a behaviour of M.tla with 1 step
+      never taken  Off
+    ");
+    assert_snapshot!(prints(&dir, "conform --spec M.tla 2.jsonl", 1), @"
+    REJECTED at line 2, after 1 step: On is not enabled
+      false in On: x = 0, which is 1 = 0 (M.tla:4)
+      in state     x = 1
+    ");
+    assert_eq!(report(&dir, "conform --spec M.tla 2.jsonl")["misfit"]["line"], 2);
+    for (rest, code) in [
+        ("2.jsonl --unlogged Off", 0),
+        ("2.jsonl --unlogged Off --max-states 1", 3),
+        ("0.jsonl", 3),
+        ("M.cfg", 2),
+        ("1.jsonl --steps 1", 2),
+        ("missing.jsonl", 10),
+    ] {
+        exits(&dir, &format!("conform --spec M.tla {rest}"), code);
     }
 }

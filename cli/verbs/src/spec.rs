@@ -26,9 +26,9 @@ mod traces;
 #[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
-mod verdicts;
+pub(crate) mod verdicts;
 #[cfg(feature = "spec")]
-pub(crate) use check::complain;
+pub(crate) use check::{complain, exit as exit_of};
 
 const EXAMPLES: &str = "\
 Examples:

@@ -21,6 +21,9 @@ use crate::{
 };
 
 pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
+    if let Some(spec) = &args.spec {
+        return Ok(super::log::conform(args, spec));
+    }
     let algorithm = args.algorithm.map_or_else(|| algorithm_in(&args.trace), Ok)?;
     let Some(Spec { name: spec, read }) = algorithm.spec else {
         return Err(Failure::usage(anyhow!(

@@ -319,7 +319,7 @@ pub(crate) fn complain(error: &TlaError) -> Exit {
     exit(error)
 }
 
-pub(super) fn exit(error: &TlaError) -> Exit {
+pub(crate) fn exit(error: &TlaError) -> Exit {
     match error {
         TlaError::NoSuchModel { .. } | TlaError::Refused { .. } | TlaError::BadModule { .. } => Exit::Usage,
         TlaError::LimitReached { .. } => Exit::Inconclusive,

@@ -3,7 +3,7 @@ use anstream::{eprintln, println};
 use serde_json::{Value as Json, json};
 use synod_tla::{Partial, PropertyVerdict, Report, Status};
 
-fn word_and_reason(status: &Status) -> (&'static str, Option<&str>) {
+pub(crate) fn word_and_reason(status: &Status) -> (&'static str, Option<&str>) {
     match status {
         Status::Holds => ("holds", None),
         Status::Violated => ("violated", None),
@@ -12,7 +12,7 @@ fn word_and_reason(status: &Status) -> (&'static str, Option<&str>) {
     }
 }
 
-pub(super) fn json(verdicts: &[PropertyVerdict]) -> Json {
+pub(crate) fn json(verdicts: &[PropertyVerdict]) -> Json {
     let entry = |it: &PropertyVerdict| match word_and_reason(&it.status) {
         (verdict, None) => json!({ "property": it.property, "verdict": verdict }),
         (verdict, Some(reason)) => json!({ "property": it.property, "verdict": verdict, "reason": reason }),
@@ -21,7 +21,7 @@ pub(super) fn json(verdicts: &[PropertyVerdict]) -> Json {
 }
 
 /// Prints one line for all properties with the same verdict and reason.
-pub(super) fn print(verdicts: &[PropertyVerdict]) {
+pub(crate) fn print(verdicts: &[PropertyVerdict]) {
     for (index, first) in verdicts.iter().enumerate() {
         let is_alike = |it: &&PropertyVerdict| it.status == first.status;
         if verdicts[..index].iter().any(|it| is_alike(&it)) {
@@ -50,7 +50,7 @@ pub(super) fn print_remarks(report: &Report) {
     print_notes(&report.notes, &report.warnings);
 }
 
-fn print_notes(notes: &[String], warnings: &[String]) {
+pub(crate) fn print_notes(notes: &[String], warnings: &[String]) {
     notes.iter().for_each(|note| eprintln!("note: {note}"));
     warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
 }
