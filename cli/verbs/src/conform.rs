@@ -17,12 +17,12 @@ const EXAMPLES: &str = "\
 Examples:
   synod run raft --seed 7 --ops 100 --faults none     records synod-out/raft-seed-7/trace.jsonl
   synod conform synod-out/raft-seed-7/trace.jsonl
-  synod conform --spec Lock.tla run.jsonl             validates any program's log against your own spec
+  synod conform --spec Lock.tla run.jsonl             any program's log, and your own spec
 
 Trace validation replays each recorded action in the spec. The action must be enabled, handle a message that the spec has
 sent, and lead to the node's recorded state. Messages, disk records and replies to clients are checked too (docs/conform.md).
 
-With --spec, each line of the log names an action of the spec. Its arguments, and variables after the step, are optional:
+With --spec, each line names an action, and optionally its arguments and variables after it:
   {\"action\": \"Acquire\", \"args\": [\"ann\"], \"state\": {\"token\": 4}}
 The cfg's invariants and action properties are checked too (docs/spec-and-code.md).";
 
