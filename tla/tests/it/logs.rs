@@ -192,7 +192,7 @@ fn an_action_counts_with_the_formula_around_it() {
         Note(v) == y' = v
         Mark(n) == y' = 7
         Never == UNCHANGED <<x, y>>
-        Step == IF x < 2 THEN I!Up /\ Note(x') ELSE x' = 0 /\ \A n \in {1, 2} : Mark(n)
+        Step == IF x < 2 THEN I!Up /\ Note(x') ELSE Mark(y') /\ x' = 0 /\ \A n \in {1, 2} : Mark(n)
         Next == \/ y # 7 /\ Step
                 \/ \E v \in Int : Read(v) /\ UNCHANGED <<x, y>>
                 \/ \E v \in {} : Never";
