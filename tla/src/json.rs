@@ -5,7 +5,6 @@ use crate::value::{Value, View};
 
 mod typed;
 pub(crate) use typed::to_typed;
-mod read;
 pub(crate) mod read;
 pub(crate) use read::stands_for;
 

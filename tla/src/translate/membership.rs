@@ -70,6 +70,13 @@ impl Lowering<'_> {
             Expr::SetFilter(name, base, test) => {
                 and([self.member(it, *base), Expr::Let(name, it.clone().into(), test)])
             }
+            Expr::BigUnion(sets) => match *sets {
+                Expr::SetEnum(sets) => {
+                    sets.into_iter().fold(truth(false), |any, set| call2(Expr::Or, any, self.member(it, set)))
+                }
+                Expr::SetMap(name, base, set) => Expr::Exists(name, base, self.member(it, *set).into()),
+                other => is_in(call1(Expr::BigUnion, other)),
+            },
             other => is_in(other),
         }
     }
@@ -170,6 +177,7 @@ pub(super) fn has_structure(set: &Expr) -> bool {
             has_structure(one) || has_structure(other)
         }
         Expr::Implicit(..) | Expr::SetFilter(..) => true,
+        Expr::BigUnion(_) => !is_enumerated_eagerly(set),
         _ => false,
     }
 }
@@ -181,6 +189,11 @@ fn is_enumerated_eagerly(base: &Expr) -> bool {
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
             is_enumerated_eagerly(one) && is_enumerated_eagerly(other)
         }
+        Expr::BigUnion(sets) => match &**sets {
+            Expr::SetEnum(sets) => sets.iter().all(is_enumerated_eagerly),
+            Expr::SetMap(_, _, set) => is_enumerated_eagerly(set),
+            _ => true,
+        },
         Expr::Implicit(_, set) => matches!(**set, ImplicitSet::Range(..)),
         _ => true,
     }
@@ -197,6 +210,10 @@ fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
             vec![one, other]
         }
         Expr::SetFilter(_, base, _) if !is_enumerated_eagerly(base) => vec![base],
+        Expr::BigUnion(sets) if has_structure(set) => match &**sets {
+            Expr::SetEnum(sets) => sets.iter().collect(),
+            _ => return,
+        },
         Expr::Implicit(_, set) => match &**set {
             ImplicitSet::All(_) => return,
             ImplicitSet::Range(one, other) | ImplicitSet::Functions(one, other) => vec![one, other],
