@@ -148,6 +148,7 @@ pub(crate) fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
         Expr::Gt(left, right) => (left, ">", right),
         Expr::Ge(left, right) => (left, ">=", right),
         Expr::In(left, right) => (left, "\\in", right),
+        Expr::Pick(parts) => (&parts[0], "\\in", &parts[1]),
         Expr::Subset(left, right) => (left, "\\subseteq", right),
         Expr::Not(inner) if let Expr::In(left, right) = &**inner => (left, "\\notin", right),
         _ => return None,

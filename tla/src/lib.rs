@@ -25,6 +25,9 @@
 //!    spec with a known mistake put in. Both name the property that must break, and the length of the shortest counterexample.
 //! 4. Each wrong [`Edit`] of a spec breaks a model that holds, and the models take every action and disjunct of their spec, except those in
 //!    a table ([`Reach`]).
+// The cells in a `Value` are caches, which take no part in its hash or its order.
+#![allow(clippy::mutable_key_type)]
+
 mod error;
 pub use error::TlaError;
 
@@ -58,9 +61,9 @@ pub use module::{Module, Options};
 mod pluscal;
 
 mod report;
-pub use report::{Partial, PropertyVerdict, Report, Status};
 #[doc(hidden)]
 pub use report::Called;
+pub use report::{Partial, PropertyVerdict, Report, Status};
 
 mod translate;
 pub use translate::Refusal;

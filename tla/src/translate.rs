@@ -69,6 +69,10 @@ impl Purpose<'_> {
         matches!(self, Purpose::Model)
     }
 
+    fn has_quotes(self) -> bool {
+        matches!(self, Purpose::Trace { has_quotes: true, .. } | Purpose::Log { has_quotes: true })
+    }
+
     fn is_log(self) -> bool {
         matches!(self, Purpose::Log { .. })
     }

@@ -180,8 +180,9 @@ impl Value {
     /// Returns the elements of a set, or the values of a function or tuple. Other values have none.
     #[inline(always)]
     pub(crate) fn items(&self) -> &[Value] {
-        match self.view() {
-            View::Set(items) | View::Function(_, items) | View::Tuple(items) => items,
+        let Some(node) = &self.node else { return &[] };
+        match &node.data {
+            Data::Set(items) | Data::Function(_, items) | Data::Tuple(items) => items,
             _ => &[],
         }
     }
@@ -209,9 +210,14 @@ impl Value {
     #[inline]
     pub(crate) fn position_in(&self, elements: &[Value]) -> Option<usize> {
         if elements.len() > MAX_SCAN {
-            return elements.binary_search(self).ok();
+            return self.search_in(elements);
         }
         elements.iter().position(|it| it == self)
+    }
+
+    #[inline(never)]
+    fn search_in(&self, elements: &[Value]) -> Option<usize> {
+        elements.binary_search(self).ok()
     }
 
     /// Returns the index of a key's value among the [items](Value::items) of this function.
@@ -224,9 +230,13 @@ impl Value {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn get(&self, key: &Value) -> Option<&Value> {
-        Some(&self.items()[self.index_of(key)?])
+        match &self.node.as_ref()?.data {
+            Data::Function(keys, values) => values.get(key.position_in(keys.items())?),
+            Data::Tuple(items) => items.get(usize::try_from(key.as_int()? - 1).ok()?),
+            _ => None,
+        }
     }
 
     pub(crate) fn field(&self, name: &str) -> Option<&Value> {

@@ -5,9 +5,9 @@ use anyhow::Result;
 
 use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
-/// Every run of CI checks these labs: the course's project, one that is cut from Raft, and one that is cut from Paxos. Each takes minutes.
-/// The slow tests grade `ping`, and cut all labs.
-const FIXED_SET: &[&str] = &["raft-project", "raft-log", "paxos"];
+/// Every run of CI checks these labs: the course's project, one that is cut from Raft, one that is cut from Paxos, and the one whose
+/// judge uses the TLA+ engine. The slow tests grade `ping`, and cut all labs.
+const FIXED_SET: &[&str] = &["raft-project", "raft-log", "paxos", "lease-lock"];
 
 pub(crate) fn fixed_set() -> Result<()> {
     run_checked(lab_check()?.args(FIXED_SET))

@@ -93,6 +93,8 @@ pub(crate) enum Bounds {
     Range(Code, Code),
     Domain(Code),
     Set(Code),
+    /// A subset that has all elements that matter, and the whole set for the case that the subset has an error.
+    Narrowed(Code, Box<Bounds>),
 }
 
 impl Bounds {
@@ -109,6 +111,7 @@ impl Bounds {
                     _ => Elements::Listed(values::domain(&function)?),
                 }
             }
+            Bounds::Narrowed(part, whole) => part.run(m).map(Elements::Listed).or_else(|_| whole.run(m))?,
             Bounds::Set(set) => {
                 let set = set.run(m)?;
                 elements(&set)?;
@@ -129,6 +132,19 @@ impl Compiler {
             }
             _ => Bounds::Set(self.value(set)),
         }
+    }
+
+    /// Compiles a set of which only the elements matter that satisfy a condition. If that begins like `m.type = "1a"`, a cached filter
+    /// selects them once, and not again for each node and ballot.
+    pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> Bounds {
+        let whole = self.elements(set);
+        let Some(test) =
+            test_of_tag(name, condition).filter(|_| self.is_model && matches!(set, Expr::Var(_)))
+        else {
+            return whole;
+        };
+        let part = Expr::SetFilter(name.clone(), set.clone().into(), test.clone().into());
+        Bounds::Narrowed(self.value(&part), whole.into())
     }
 
     /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
@@ -165,7 +181,10 @@ impl Compiler {
                 Code::new(move |m| set_of(run_all(&items, m)?, m))
             }
             Expr::SetFilter(name, base, test) => {
-                let base = self.elements(base);
+                let base = match **test {
+                    Expr::And(..) => self.candidates(name, base, test),
+                    _ => self.elements(base),
+                };
                 let (slot, test) = self.binding(name, |it| it.inexact(|it| it.test(test)));
                 Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &test, m)?)))
             }
@@ -232,6 +251,17 @@ impl Compiler {
                 Code::new(move |m| product(&at, &run_all(&sets, m)?, &|row| Value::function(&keys, row), m))
             }
         }
+    }
+}
+
+/// Returns the first conjunct of a condition, if it compares a field of this name with a literal.
+fn test_of_tag<'a>(name: &Name, condition: &'a Expr) -> Option<&'a Expr> {
+    match condition {
+        Expr::And(first, _) | Expr::Action(_, first) | Expr::Scope(_, first) => test_of_tag(name, first),
+        Expr::Eq(left, right) if let (Expr::FnApp(record, field), Expr::Lit(_)) = (&**left, &**right) => {
+            matches!((&**record, &**field), (Expr::Var(it), Expr::Lit(_)) if it == name).then_some(condition)
+        }
+        _ => None,
     }
 }
 

@@ -97,6 +97,8 @@ pub(crate) struct Compiler {
     names: HashMap<Name, usize>,
     /// The number of slots so far.
     pub(super) slots: usize,
+    /// The number of values compiled so far, by which the size of an expression is measured.
+    pub(super) size: usize,
     /// The inputs of the expressions so far, without the names that they bind themselves.
     pub(super) inputs: Vec<Input>,
     pub(super) definitions: Definitions,
@@ -129,6 +131,7 @@ impl Compiler {
             primed: variables.iter().cloned().zip(variables.len()..).collect(),
             names: variables.iter().cloned().zip(0..).collect(),
             slots: 2 * variables.len(),
+            size: 0,
             inputs: Vec::new(),
             definitions: Definitions::default(),
             literals: HashSet::new(),
@@ -209,6 +212,7 @@ impl Compiler {
     }
 
     pub(crate) fn value(&mut self, expr: &Expr) -> Code {
+        self.size += 1;
         match expr {
             Expr::Lit(literal) => Code::Constant(self.literal(literal)),
             Expr::Var(name) => Code::Slot(self.slot(name), name.clone()),

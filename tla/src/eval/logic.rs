@@ -189,10 +189,18 @@ impl Compiler {
         let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
             unreachable!("only a quantifier is thorough")
         };
-        let set = self.elements(set);
+        let condition = match (expr, &**body) {
+            (Expr::Exists(..), _) => Some(body),
+            (_, Expr::Implies(premise, _)) => Some(premise),
+            _ => None,
+        };
+        let set = match condition {
+            Some(condition) => self.candidates(name, set, condition),
+            None => self.elements(set),
+        };
         let (slot, body) = self.binding(name, |it| match visits {
-            Some(_) => it.inexact(|it| it.test(body)),
-            None => it.test(body),
+            Some(_) => it.inexact(|it| it.body(body)),
+            None => it.body(body),
         });
         let search = Search { slot, body, sought: matches!(expr, Expr::Exists(..)) };
         Box::new(move |m| {

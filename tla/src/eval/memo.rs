@@ -14,6 +14,7 @@ use crate::{
 };
 
 const MAX_ROWS: usize = 1 << 14;
+const LARGE_BODY: usize = 20;
 
 /// The work of a lookup and of storing a row, which a cache has to earn back.
 const HIT_WORK: i64 = 1;
@@ -72,7 +73,25 @@ impl Compiler {
     /// Compiles a formula that is evaluated again only when a variable that it reads has changed.
     pub(crate) fn cached_test(&mut self, formula: &Expr) -> Test {
         let (test, inputs) = self.with_inputs(|it| it.test(formula));
-        let code = self.memo(formula, Code::new(move |m| test(m).map(Value::bool)), &inputs);
+        self.memo_of_test(formula, test, &inputs)
+    }
+
+    /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
+    /// element, since sets that differ still share most of their elements.
+    pub(super) fn body(&mut self, formula: &Expr) -> Test {
+        let before = self.size;
+        let (test, inputs) = self.with_inputs(|it| it.test(formula));
+        self.inputs.extend(&inputs);
+        let size = self.size - before;
+        let reads_variable = inputs.iter().any(|it| *it < Input::Slot(2 * self.variables.len()));
+        if !self.is_model || reads_variable || size < LARGE_BODY || is_loop(formula) {
+            return test;
+        }
+        self.memo_of_test(formula, Box::new(move |m| m.meter.spend(size / 4).and_then(|()| test(m))), &inputs)
+    }
+
+    fn memo_of_test(&self, formula: &Expr, test: Test, inputs: &[Input]) -> Test {
+        let code = self.memo(formula, Code::new(move |m| test(m).map(Value::bool)), inputs);
         Box::new(move |m| Ok(code.run(m)? == Value::bool(true)))
     }
 
@@ -86,7 +105,7 @@ impl Compiler {
             slots,
             // A trace never returns to an old state, so only the last value is worth keeping.
             max_rows: if self.is_model { MAX_ROWS } else { 1 },
-            depends_on_assignments: depends_on_assignments(expr),
+            depends_on_assignments: depends_on_assignments(expr) || !(is_loop(expr) || is_constructor(expr)),
             table: RefCell::default(),
             credit: Cell::new(CREDIT),
             bypassed: Cell::new(0),

@@ -117,14 +117,16 @@ const SORTED_SETS: usize = 1 << 8;
 /// Up to this many pairs of values are compared one by one. More values are sorted.
 const MAX_PAIRS: usize = 1_000;
 
+/// A small set with the result of [`Order::sorted`].
+type SortedSet = (Value, Option<Elements>);
+
 pub(super) struct Order {
     ranks: Ranks,
     /// Whether values of different kinds may meet, so that each comparison has to be checked.
     pub(super) mixes_kinds: bool,
     /// The hashes of pairs that TLC can compare.
     compared: Vec<Cell<u64>>,
-    /// Small sets, each with the result of [`Order::sorted`].
-    sorted: RefCell<Vec<Option<(Value, Option<Elements>)>>>,
+    sorted: RefCell<Vec<Option<SortedSet>>>,
 }
 
 impl Order {

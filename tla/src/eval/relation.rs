@@ -85,7 +85,7 @@ impl Compiler {
                 Relation::Or(parts.into_iter().flatten().collect())
             }
             Expr::Exists(name, set, body) => {
-                let set = self.elements(set);
+                let set = self.candidates(name, set, body);
                 let (slot, body) = self.binding(name, |it| it.relation(body, at));
                 Relation::Exists(slot, set, body.into())
             }

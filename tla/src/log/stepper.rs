@@ -186,7 +186,6 @@ impl<'a> Stepper<'a> {
         }
         self.questions.line.replace(line.clone());
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
-        #[allow(clippy::mutable_key_type, reason = "the caches in a value do not affect its order")]
         let mut all = BTreeSet::new();
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();

@@ -195,6 +195,11 @@ impl<'a> Lowering<'a> {
                     }
                     "=" => call2(Expr::Eq, left, right),
                     "#" => call2(Expr::Neq, left, right),
+                    // The test hides its operands, whose values explain a rejection.
+                    r"\in" if self.purpose.has_quotes() => {
+                        let test = self.membership(left.clone(), right.clone());
+                        opaque(Expr::Pick([left, right, test].into()))
+                    }
                     r"\in" => self.membership(left, right),
                     _ => call1(Expr::Not, self.membership(left, right)),
                 };

@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use super::{
-    Purpose,
     kinds::Kind,
     lower::{Context, Level, Lowering, Role},
     scope::Meaning,
@@ -19,10 +18,7 @@ const MAX_TOKENS: usize = 80;
 impl Lowering<'_> {
     /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
     pub(super) fn quoted(&self, node: &Node, expr: Expr, kind: Kind, cx: Context) -> Expr {
-        if !matches!(
-            self.purpose,
-            Purpose::Trace { has_quotes: true, .. } | Purpose::Log { has_quotes: true }
-        ) {
+        if !self.purpose.has_quotes() {
             return expr;
         }
         // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.

@@ -37,7 +37,8 @@ fn followed(events: &[Value]) -> Followed {
 fn rejected(events: &[Value], matched: usize, conjunct: &str, state: (&str, &str)) -> String {
     let Followed::Rejected(rejected) = followed(events) else { panic!("it is accepted") };
     assert_eq!(rejected.matched, matched, "{}", rejected.why);
-    assert_eq!(rejected.conjunct.as_deref(), Some(conjunct), "{}", rejected.why);
+    let without_line = rejected.conjunct.as_deref().and_then(|it| Some(it.rsplit_once(" (Raft")?.0));
+    assert_eq!(without_line, Some(conjunct), "{}", rejected.why);
     let value = rejected.state.iter().find(|(name, _)| name == state.0).map(|(_, value)| &**value);
     assert!(value.is_some_and(|value| value.contains(state.1)), "{}: {value:?}", state.0);
     rejected.why.clone()
@@ -61,7 +62,7 @@ fn an_action_too_early_is_not_enabled_for_want_of_votes() {
     assert_snapshot!(rejected(&events, 2, conjunct, ("role", "pre-candidate")), @"StartElection is not enabled");
 }
 
-const RECEIVED: &str = "Trace[l].m \\in msgs";
+const RECEIVED: &str = "in Received: Ev.m \\in msgs";
 
 #[test]
 fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
@@ -81,7 +82,7 @@ fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
 fn another_state_than_was_seen_is_reported_as_such() {
     let mut events = a_pre_vote();
     events[3]["post"]["votedFor"] = json!("n2");
-    let conjunct = "votedFor'[s] = Trace[l].post.votedFor, which is \"n1\" = \"n2\"";
+    let conjunct = "in Post: votedFor'[s] = Ev.post.votedFor, which is \"n1\" = \"n2\"";
     assert_snapshot!(rejected(&events, 3, conjunct, ("votes", "n2")), @r#"StartElection is enabled, but does not lead to the node's recorded state: {"commitIndex":0,"currentTerm":1,"lastIndex":0,"lastTerm":0,"leader":"nil","role":"candidate","votedFor":"n2"}"#);
 }
 
@@ -100,7 +101,7 @@ fn a_broken_rule_is_named() {
         ),
         (
             json!({"action": "AdvanceCommitIndex", "node": "n1", "index": 1}),
-            "in LeaderCommits: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3",
+            "in LeaderCommits, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3",
         ),
         (
             json!({"action": "AdvanceCommitIndex", "node": "n1", "index": 7}),
