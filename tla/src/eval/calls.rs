@@ -26,6 +26,9 @@ pub(super) struct Definitions {
     shared: BTreeMap<usize, Shared>,
     /// The compiler owns the operators. Calls hold them weakly, since an operator calls itself.
     operators: Vec<(Name, Rc<OnceCell<Compiled>>)>,
+    /// The numbers of `ENABLED` formulas so far, and of recursive calls with a prime in an argument.
+    pub(super) enabled_formulas: usize,
+    primed_calls: usize,
 }
 
 struct Shared {
@@ -52,6 +55,8 @@ pub(crate) struct RecursiveCall {
     operator: Weak<OnceCell<Compiled>>,
     arguments: Vec<Code>,
     is_outermost: bool,
+    /// Arguments are passed as values, so an `ENABLED` in the body could not rebind their primes.
+    may_rebind_argument: bool,
 }
 
 impl Compiler {
@@ -99,6 +104,7 @@ impl Compiler {
 
     /// Compiles a call of a recursive operator. With a position, the operator is an action.
     pub(super) fn call(&mut self, expr: &Expr, at: Option<Position>) -> RecursiveCall {
+        let Definitions { enabled_formulas, primed_calls, .. } = self.definitions;
         let (index, arguments) = match expr {
             Expr::Recursive(operator, arguments) => (self.operator(operator, at), arguments),
             Expr::Call(name, arguments) => {
@@ -110,7 +116,12 @@ impl Compiler {
         };
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
         let is_outermost = matches!(expr, Expr::Recursive(..));
-        RecursiveCall { operator, arguments: self.inexact(|it| it.each(arguments)), is_outermost }
+        let has_enabled = self.definitions.enabled_formulas > enabled_formulas;
+        let (arguments, inputs) = self.with_inputs(|it| it.inexact(|it| it.each(arguments)));
+        self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));
+        self.inputs.extend(inputs);
+        let may_rebind_argument = has_enabled && self.definitions.primed_calls > primed_calls;
+        RecursiveCall { operator, arguments, is_outermost, may_rebind_argument }
     }
 
     fn operator(&mut self, operator: &Operator, at: Option<Position>) -> usize {
@@ -186,6 +197,9 @@ impl RecursiveCall {
     ) -> EvalResult<T> {
         let cell = self.cell();
         let operator = cell.get().expect("the operator is compiled");
+        if self.may_rebind_argument {
+            return fail(operator.at.refuse("ENABLED in a recursive operator with a primed argument"));
+        }
         if m.depth >= MAX_CALLS {
             return fail(operator.at.refuse(format!("a recursion more than {MAX_CALLS} deep")));
         }

@@ -154,6 +154,7 @@ impl Compiler {
 
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
     pub(super) fn enabled(&mut self, action: &Expr) -> Test {
+        self.definitions.enabled_formulas += 1;
         let (action, inputs) = self.with_inputs(|it| it.relation(action, Position::Enabled));
         let free: Vec<Input> = inputs.into_iter().filter(|it| !self.is_primed(*it)).collect();
         self.inputs.extend(free);

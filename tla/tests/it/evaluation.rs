@@ -65,3 +65,17 @@ fn a_printed_state_can_be_pasted_into_a_spec() {
     let pasted = format!("{first}  Step == x' = x  Inv == x = {}", violation.story[0].state[0].1);
     assert_eq!(verdict(&pasted, "INIT First NEXT Step INVARIANT Inv"), "1 states");
 }
+
+#[test]
+fn enabled_never_takes_a_primed_argument_for_a_constant() {
+    let line = |inner: &str, outer: &str| {
+        format!(
+            r"RECURSIVE R(_, _)  R(n, A) == IF n = 0 THEN ENABLED A ELSE R(n - 1, {inner})  Step == Next /\ R(1, {outer})"
+        )
+    };
+    for line in [line("A", "x' = 7"), line("x' = 7", "TRUE")] {
+        let refused = refused_construct(&line, "INIT Init NEXT Step", ("M.tla", 6));
+        assert_eq!(refused, "ENABLED in a recursive operator with a primed argument");
+    }
+    assert_eq!(verdict(&line("A", "x < 7"), "INIT Init NEXT Step"), "2 states");
+}
