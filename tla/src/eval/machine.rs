@@ -91,6 +91,8 @@ pub(crate) struct Machine {
     pub(crate) entered: Vec<usize>,
     /// The number of recursive calls under way.
     pub(super) depth: usize,
+    /// The number of elements of `\A` formulas whose continuations are under way.
+    pub(super) open_elements: usize,
     /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter is read.
     pub(super) deferred: BTreeMap<usize, Stop>,
     pub(crate) printed: Vec<String>,
@@ -112,6 +114,7 @@ impl Machine {
             target: None,
             entered: Vec::new(),
             depth: 0,
+            open_elements: 0,
             deferred: BTreeMap::new(),
             printed: Vec::new(),
             order: Order::new(model),

@@ -2,20 +2,23 @@
 //!
 //! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
 //! is a branch until all variables have a value.
-use std::{ops::Range, slice};
+use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{
     actions::Site,
     calls::RecursiveCall,
     collections::{Bounds, Elements},
     compile::{Code, Compiler, Input, Test, first_true},
-    machine::{EvalResult, Machine, Stop},
+    machine::{EvalResult, Machine, Stop, undefined},
 };
 use crate::{
     expr::{Expr, Label},
     translate::is_group,
     value::Value,
 };
+
+/// Each element of a `\A` that may assign takes stack until the step is complete.
+const MAX_OPEN_ELEMENTS: usize = 10_000;
 
 pub(crate) enum Relation {
     Test(Test),
@@ -179,15 +182,26 @@ impl Compiler {
 
 impl Relation {
     fn assigns(&self) -> bool {
+        self.has_leaf(|it| matches!(it, Relation::Assign(..) | Relation::Pick(..) | Relation::Call(_)))
+    }
+
+    fn has_call(&self) -> bool {
+        self.has_leaf(|it| matches!(it, Relation::Call(_)))
+    }
+
+    fn has_leaf(&self, is_sought: fn(&Relation) -> bool) -> bool {
         match self {
-            Relation::Test(_) | Relation::Guard(_) => false,
-            Relation::Assign(..) | Relation::Pick(..) | Relation::Call(_) => true,
-            Relation::And(parts) | Relation::Or(parts) => parts.iter().any(Relation::assigns),
+            Relation::Test(_)
+            | Relation::Guard(_)
+            | Relation::Assign(..)
+            | Relation::Pick(..)
+            | Relation::Call(_) => is_sought(self),
+            Relation::And(parts) | Relation::Or(parts) => parts.iter().any(|it| it.has_leaf(is_sought)),
             Relation::Exists(.., body)
             | Relation::Forall(.., body)
             | Relation::Scope(_, body)
-            | Relation::Action(_, body) => body.assigns(),
-            Relation::Case(arms) => arms.iter().any(|(_, arm)| arm.assigns()),
+            | Relation::Action(_, body) => body.has_leaf(is_sought),
+            Relation::Case(arms) => arms.iter().any(|(_, arm)| arm.has_leaf(is_sought)),
         }
     }
 
@@ -220,7 +234,7 @@ impl Relation {
                 Ok(())
             }
             Relation::Or(parts) if m.has_assigned_all() => {
-                tests(parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
+                tests(self, parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
             }
             Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
             Relation::Exists(slot, set, body) => {
@@ -229,7 +243,7 @@ impl Relation {
                     m.with(*slot, set.get(index), |m| body.run(m, then))
                 };
                 if m.has_assigned_all() {
-                    return tests(set.len(), m.order.is_sorted(&set), m, then, &run);
+                    return tests(self, set.len(), m.order.is_sorted(&set), m, then, &run);
                 }
                 (0..set.len()).try_for_each(|index| run(index, m, then))
             }
@@ -294,10 +308,21 @@ type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Then<'_>) -> EvalResult<()>;
 
 /// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
 /// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
-fn tests(count: usize, is_ordered: bool, m: &mut Machine, then: Then<'_>, run: Branch<'_>) -> EvalResult<()> {
+fn tests(
+    whole: &Relation,
+    count: usize,
+    is_ordered: bool,
+    m: &mut Machine,
+    then: Then<'_>,
+    run: Branch<'_>,
+) -> EvalResult<()> {
     let mut holds = false;
     for index in 0..count {
         let is_skipped = holds && is_ordered;
+        // The true branch may be the base case, beyond which a recursion never ends.
+        if is_skipped && m.depth > 0 && whole.has_call() {
+            break;
+        }
         let depth = m.entered.len();
         let printed = m.printed.len();
         // An error of the continuation always counts, unlike one of a branch that TLC would skip.
@@ -340,5 +365,46 @@ fn for_all(
     if first == set.len() {
         return then(m);
     }
-    m.with(slot, set.get(first), |m| body.run(m, &mut |m| for_all(slot, set, first + 1, body, m, then)))
+    if m.has_assigned_all() {
+        return test_all(slot, set, first, body, m, then);
+    }
+    if m.open_elements >= MAX_OPEN_ELEMENTS {
+        return undefined(format!(r"an action within a `\A` over more than {MAX_OPEN_ELEMENTS} elements"));
+    }
+    m.open_elements += 1;
+    let result =
+        m.with(slot, set.get(first), |m| body.run(m, &mut |m| for_all(slot, set, first + 1, body, m, then)));
+    m.open_elements -= 1;
+    result
+}
+
+/// Continues [`for_all`] once all variables have a value. All true branches then have the same step, so their sites are collected, and
+/// their exponentially many combinations are not tried. The last element stays bound, for the arguments of actions.
+fn test_all(
+    slot: usize,
+    set: &Elements,
+    first: usize,
+    body: &Relation,
+    m: &mut Machine,
+    then: Then<'_>,
+) -> EvalResult<()> {
+    let depth = m.entered.len();
+    let last = set.len() - 1;
+    let mut sites = BTreeSet::<usize>::new();
+    for index in first..last {
+        let mut holds = false;
+        let mut note = |m: &mut Machine| {
+            holds = true;
+            sites.extend(&m.entered[depth..]);
+            Ok(())
+        };
+        m.with(slot, set.get(index), |m| body.run(m, &mut note))?;
+        if !holds {
+            return Ok(());
+        }
+    }
+    m.entered.extend(sites);
+    m.with(slot, set.get(last), |m| body.run(m, then))?;
+    m.entered.truncate(depth);
+    Ok(())
 }

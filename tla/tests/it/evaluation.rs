@@ -79,3 +79,17 @@ fn enabled_never_takes_a_primed_argument_for_a_constant() {
     }
     assert_eq!(verdict(&line("A", "x < 7"), "INIT Init NEXT Step"), "2 states");
 }
+
+#[test]
+fn a_complete_step_is_tested_without_combining_all_branches() {
+    for (line, states) in [
+        (r"Step == Next /\ \A i \in 1..40 : x' = 1 - x \/ x' \in 0..i", 2),
+        (r"Step == x' \in 0..9 /\ \A i \in 1..3 : x' = 0 \/ x' # i", 7),
+        (r"Step == \A i \in 0..10001 : x' = 1", 2),
+        (r"RECURSIVE G(_)  G(n) == n <= 0 \/ G(n - 1) \/ G(n - 2)  Step == Next /\ G(4)", 2),
+    ] {
+        assert_eq!(verdict(line, "INIT Init NEXT Step"), format!("{states} states"), "{line}");
+    }
+    let open = r"Step == \A i \in 0..10001 : IF i = 10001 THEN x' = 1 ELSE TRUE";
+    assert_snapshot!(refused_construct(open, "INIT Init NEXT Step", ("M.tla", 6)), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
+}
