@@ -18,6 +18,7 @@ pub(crate) use meter::{Budget, Limit, Limits};
 mod machine;
 pub(crate) use machine::{EvalResult, Machine, Stop, mistake, note_printed, undefined};
 mod values;
+pub(crate) use values::check_depth;
 mod order;
 mod compile;
 pub(crate) use compile::{Code, Compiler, Test};

@@ -12,7 +12,7 @@ use std::{
 use hashbrown::HashTable;
 
 use crate::{
-    eval::{EvalResult, Limit, State, Stop},
+    eval::{EvalResult, Limit, State, Stop, check_depth},
     value::{Value, View, mix},
 };
 
@@ -148,6 +148,7 @@ impl<'a> Codec<'a> {
             value.stored_as().inspect(|it| it.set(Some(number)));
             return Ok(number);
         }
+        check_depth(value)?;
         let start = self.stack.len();
         self.push_entry(value)?;
         let entry = &self.stack[start..];

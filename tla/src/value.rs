@@ -32,7 +32,9 @@ struct Node {
     data: Data,
     /// The number of this value in the store of its search, once that is known.
     stored_as: Cell<Option<u32>>,
-    parts: OnceCell<u32>,
+    /// The results of [`Value::parts`] and [`Value::depth`], or 0 before the first call.
+    parts: Cell<u32>,
+    depth: Cell<u32>,
 }
 
 #[derive(PartialEq)]
@@ -143,7 +145,7 @@ impl Value {
             Data::Tuple(items) => of_items(4, items),
             Data::Function(keys, values) => of_items(keys.digest(), values),
         };
-        let node = Node { data, stored_as: Cell::new(None), parts: OnceCell::new() };
+        let node = Node { data, stored_as: Cell::new(None), parts: Cell::new(0), depth: Cell::new(0) };
         Value { word: hash as i64, node: Some(Rc::new(node)) }
     }
 
@@ -272,7 +274,20 @@ impl Value {
     /// Counts this value and all values nested in it, whether they are shared or not.
     pub(crate) fn parts(&self) -> u32 {
         let Some(node) = &self.node else { return 1 };
-        *node.parts.get_or_init(|| self.items().iter().fold(1, |sum, it| it.parts().saturating_add(sum)))
+        if node.parts.get() == 0 {
+            node.parts.set(self.items().iter().fold(1, |sum, it| it.parts().saturating_add(sum)));
+        }
+        node.parts.get()
+    }
+
+    /// Returns the length of the longest chain of nested nodes.
+    pub(crate) fn depth(&self) -> u32 {
+        let Some(node) = &self.node else { return 0 };
+        if node.depth.get() == 0 {
+            let of_keys = if let Data::Function(keys, _) = &node.data { keys.depth() } else { 0 };
+            node.depth.set(1 + self.items().iter().map(Value::depth).fold(of_keys, u32::max));
+        }
+        node.depth.get()
     }
 
     /// Returns the bytes of this value's node, without those of nested nodes.

@@ -10,6 +10,7 @@ use super::{
     compile::{Code, Compiler, Input, Mode},
     machine::{EvalResult, Machine, Stop, fail},
     relation::{Position, Relation, Then},
+    values::check_depth,
 };
 use crate::{
     expr::{Expr, Name, Operator},
@@ -146,7 +147,7 @@ impl Compiler {
 
 impl RecursiveCall {
     pub(super) fn value(&self, m: &mut Machine) -> EvalResult<Value> {
-        self.enter(m, |operator, m| match &operator.body {
+        let value = self.enter(m, |operator, m| match &operator.body {
             Body::Value(code) => code.run(m),
             Body::Function(code, known) if self.is_outermost => {
                 let outer = known.take();
@@ -165,7 +166,8 @@ impl RecursiveCall {
                 Ok(value)
             }
             Body::Action(_) => fail(operator.at.refuse("a recursive action in the place of a value")),
-        })
+        })?;
+        check_depth(&value).map(|()| value)
     }
 
     pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {

@@ -1,9 +1,20 @@
 //! The operators on values that need more than a line.
-use super::machine::{EvalResult, mismatch, mistake};
+use super::machine::{EvalResult, mismatch, mistake, undefined};
 use crate::{
     translate::did_you_mean,
     value::{Value, View},
 };
+
+/// Values are compared, printed and dropped by recursion, so their depth must fit the stack.
+const MAX_DEPTH: u32 = 2_000;
+
+/// Refuses a value that is nested too deeply. Only steps and recursive calls can nest values without a bound.
+pub(crate) fn check_depth(value: &Value) -> EvalResult<()> {
+    if value.depth() > MAX_DEPTH {
+        return undefined(format!("a value that is nested more than {MAX_DEPTH} deep"));
+    }
+    Ok(())
+}
 
 #[inline]
 pub(super) fn elements(set: &Value) -> EvalResult<&[Value]> {

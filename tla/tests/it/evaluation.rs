@@ -93,3 +93,13 @@ fn a_complete_step_is_tested_without_combining_all_branches() {
     let open = r"Step == \A i \in 0..10001 : IF i = 10001 THEN x' = 1 ELSE TRUE";
     assert_snapshot!(refused_construct(open, "INIT Init NEXT Step", ("M.tla", 6)), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
 }
+
+#[test]
+fn a_value_cannot_outgrow_the_stack() {
+    let doubling = "RECURSIVE W(_, _)  W(n, a) == IF n = 0 THEN <<a>> ELSE W(n - 1, W(n - 1, a))";
+    for next in ["<<x>>", "(x :> 1)", "<<Len(W(12, x))>>"] {
+        let line = format!("{doubling}  First == x = <<>>  Step == x' = {next}");
+        let refused = refused_construct(&line, "INIT First NEXT Step", ("M.tla", 6));
+        assert!(refused.ends_with("nested more than 2000 deep"), "{refused}");
+    }
+}
