@@ -2,7 +2,8 @@
 //!
 //! `input` streams the log as JSON objects, and `line` checks their names and values. `narrow` cuts the next-state relation down to the steps
 //! of one action, which read the current line through `questions`. `stepper` keeps the states that fit the lines so far. When none is
-//! left, `blame` finds the reason, and `verdict` decides whether that reason is certain.
+//! left, `blame` finds the reason, and `verdict` decides whether that reason is certain. A `CHOOSE` puts it in doubt, unless
+//! `folds` shows that the choice has no effect.
 use std::io::{self, Read};
 
 use thiserror::Error;
@@ -16,6 +17,8 @@ mod input;
 mod line;
 mod narrow;
 mod questions;
+pub(crate) use questions::Questions;
+mod folds;
 mod outline;
 mod stepper;
 mod blame;

@@ -15,8 +15,8 @@ pub(crate) trait Host {
     /// Computes an [`Expr::Host`], and runs only the operands that it needs.
     fn answer(&self, question: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value>;
 
-    /// Learns that several values satisfy a `CHOOSE`, so that TLA+ leaves its result open.
-    fn note_open_choice(&self, at: &Location);
+    /// Learns that several values satisfy the `CHOOSE` that binds this name, so that TLA+ leaves its result open.
+    fn note_open_choice(&self, name: &Name, at: &Location);
 }
 
 impl Compiler {
@@ -37,7 +37,7 @@ impl Compiler {
     pub(super) fn reported_choice(&mut self, choice: &Choice, host: Rc<dyn Host>) -> Code {
         let set = self.elements(&choice.set);
         let (slot, condition) = self.binding(&choice.name, |it| it.test(&choice.condition));
-        let at = choice.at.clone();
+        let (name, at) = (choice.name.clone(), choice.at.clone());
         Code::new(move |m| {
             let set = set.run(m)?;
             let set = m.order.sorted(&set).unwrap_or(set);
@@ -47,7 +47,7 @@ impl Compiler {
                 if chosen.is_none() {
                     chosen = holds?.then(|| set.get(index));
                 } else if !matches!(holds, Ok(false)) {
-                    host.note_open_choice(&at);
+                    host.note_open_choice(&name, &at);
                     break;
                 }
             }

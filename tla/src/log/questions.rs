@@ -1,14 +1,14 @@
 //! Answers the questions that a narrowed action asks about the current line. An action is thus compiled once for all its lines.
-use std::{cell::RefCell, iter, rc::Rc};
+use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;
 
-use super::{line::Line, outline::Outline};
+use super::{folds::harmless_choices, line::Line, outline::Outline};
 use crate::{
     eval::{Code, EvalResult, Host, Machine},
-    expr::Expr,
+    expr::{Expr, Name},
     json::{read::entries, stands_for},
-    translate::Location,
+    translate::{Location, Spec},
     value::Value,
 };
 
@@ -54,14 +54,19 @@ impl Source {
 }
 
 #[derive(Default)]
-pub(super) struct Questions {
+pub(crate) struct Questions {
     all: RefCell<Vec<Question>>,
     pub(super) line: RefCell<Rc<Line>>,
-    /// The place of the first `CHOOSE` that had several candidates.
-    pub(super) open_choice: RefCell<Option<Location>>,
+    /// The place of the first `CHOOSE` that had several candidates, and may affect a result.
+    pub(crate) open_choice: RefCell<Option<Location>>,
+    harmless_choices: BTreeSet<Name>,
 }
 
 impl Questions {
+    pub(crate) fn new(spec: &Spec) -> Self {
+        Questions { harmless_choices: harmless_choices(spec), ..Questions::default() }
+    }
+
     /// Returns an expression whose value is the answer.
     pub(super) fn ask(&self, question: Question, operands: Vec<Expr>) -> Expr {
         let mut all = self.all.borrow_mut();
@@ -103,7 +108,9 @@ impl Host for Questions {
         }
     }
 
-    fn note_open_choice(&self, at: &Location) {
-        self.open_choice.borrow_mut().get_or_insert_with(|| at.clone());
+    fn note_open_choice(&self, name: &Name, at: &Location) {
+        if !self.harmless_choices.contains(name) {
+            self.open_choice.borrow_mut().get_or_insert_with(|| at.clone());
+        }
     }
 }

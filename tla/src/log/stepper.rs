@@ -81,6 +81,10 @@ pub(super) struct Stepper<'a> {
     is_taken: Vec<bool>,
     /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
     pub(super) failure: Option<(u64, String)>,
+    /// The latest line whose action may have depended on a `CHOOSE`, and the place of that. Possible states may be missing after it too.
+    pub(super) open_choice: Option<(u64, Location)>,
+    /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all later steps of its action.
+    choices: BTreeMap<Option<String>, Location>,
     /// The properties that could not be evaluated, each with the reason.
     pub(super) unchecked: BTreeMap<&'a Name, String>,
 }
@@ -91,7 +95,7 @@ impl<'a> Stepper<'a> {
             return Err(model.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT").into());
         }
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
-        let questions = Rc::new(Questions::default());
+        let questions = Rc::new(Questions::new(&model.spec));
         evaluator.compiler.host = Some(questions.clone());
         for (at, assumption) in &model.assumptions {
             match evaluator.holds(assumption).map_err(|stop| stop.in_definition(None, at)) {
@@ -102,7 +106,6 @@ impl<'a> Stepper<'a> {
                 Err(fault) => return Err(fault.unwrap_or(at.refuse("an ASSUME this large")).into()),
             }
         }
-        questions.open_choice.take();
         let compile =
             |(name, formula, subject)| (name, evaluator.compile(|it| it.cached_test(formula)), subject);
         Ok(Stepper {
@@ -114,6 +117,8 @@ impl<'a> Stepper<'a> {
             most_states: 0,
             is_taken: vec![false; model.actions.len()],
             failure: None,
+            open_choice: None,
+            choices: BTreeMap::new(),
             unchecked: BTreeMap::new(),
         })
     }
@@ -185,6 +190,8 @@ impl<'a> Stepper<'a> {
                 .insert(line.action.clone(), self.evaluator.compile(|it| it.relation(&formula, position)));
         }
         self.questions.line.replace(line.clone());
+        // A `CHOOSE` in a property or an assumption has no bearing on the steps that the spec allows.
+        self.questions.open_choice.take();
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
         let mut all = BTreeSet::new();
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
@@ -195,6 +202,12 @@ impl<'a> Stepper<'a> {
             }
             if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
         });
+        if let Some(at) = self.questions.open_choice.take() {
+            self.choices.entry(line.action.clone()).or_insert(at);
+        }
+        if let Some(at) = self.choices.get(&line.action) {
+            self.open_choice = Some((line.number, at.clone()));
+        }
         match result.map_err(|stop| *stop) {
             Ok(()) | Err(Stop::Limit(Limit::States)) => {}
             Err(Stop::Limit(limit)) => {
@@ -226,8 +239,6 @@ impl<'a> Stepper<'a> {
     fn checked(&mut self, state: State, from: Option<&Possible>, line: u64) -> Possible {
         let Evaluator { model, machine, .. } = &mut self.evaluator;
         let mut breaches = from.map(|it| it.breaches.clone()).unwrap_or_default();
-        // A `CHOOSE` in a property has no bearing on the steps that the spec allows.
-        let open_choice = self.questions.open_choice.take();
         for (index, (name, test, subject)) in self.properties.iter().enumerate() {
             let before = match (subject, from) {
                 (Subject::Steps, Some(from)) => Some(&from.state),
@@ -250,7 +261,6 @@ impl<'a> Stepper<'a> {
                 }
             }
         }
-        self.questions.open_choice.replace(open_choice);
         Possible { state, breaches }
     }
 

@@ -58,7 +58,7 @@ struct Run<'a> {
     /// Whether a step has said more than that the next-state relation was taken.
     constrains: bool,
     has_values: bool,
-    /// The last line that had all variables. No possible state is missing after it, whatever failed before.
+    /// The last line that had all variables. No possible state is missing after it, whatever failed or was chosen before.
     last_full_state: u64,
     /// The first line without an action, and the number of such lines.
     skipped: Option<(u64, u64)>,
@@ -101,8 +101,7 @@ impl Run<'_> {
     /// Explains why no state is possible after a line, or why each one has violated a property.
     fn misfit(&mut self, line: &Line, before: &[Possible]) -> Result<Misfit, LogError> {
         let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { has_quotes: true })?;
-        let open_choice = self.stepper.questions.open_choice.take();
-        let misfit = match self.stepper.failure.clone() {
+        Ok(match self.stepper.failure.clone() {
             _ if !self.possible.is_empty() => {
                 blame::of_property(&mut self.stepper, &quoted, line, &self.possible)
             }
@@ -111,9 +110,7 @@ impl Run<'_> {
                 return Err(self.model.at.mistake("no state satisfies the initial predicate").into());
             }
             _ => blame::of_line(&mut self.stepper, &quoted, line, before),
-        };
-        self.stepper.questions.open_choice.replace(open_choice);
-        Ok(misfit)
+        })
     }
 
     fn report(&self, misfit: Option<Misfit>) -> LogReport {
@@ -164,7 +161,7 @@ impl Run<'_> {
     fn doubt(&self) -> Option<String> {
         let failure = self.stepper.failure.as_ref().filter(|(line, _)| *line > self.last_full_state);
         failure.map(failure_text).or_else(|| {
-            let at = self.stepper.questions.open_choice.borrow().clone()?;
+            let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_full_state)?;
             Some(format!(
                 r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",
                 at.file, at.line

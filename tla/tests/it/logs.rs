@@ -252,3 +252,47 @@ fn json_stands_for_the_obvious_value() {
     check("{{1, 2}, <<1, 2>>}", &[json!([[1, 2], [2, 1]])], &[json!([[2, 1], [2, 1]]), json!([[1, 2], 3])]);
     check(r"{<<i, {i}>> : i \in 1..5000}", &[(1..=5000).rev().map(|it| json!([it, [it]])).collect()], &[]);
 }
+
+#[test]
+fn a_line_with_all_variables_settles_earlier_choices() {
+    let definitions = r"Init == x = 0 /\ y = 0
+        Pick == y' = (CHOOSE v \in 1..2 : TRUE) /\ x' = x
+        Copy == x' = y /\ y' = 0
+        Next == Pick \/ Copy";
+    let open = spec(definitions, "");
+    open.says(r#"Pick@{"x":0}; Copy@{"x":2}"#, "open several values");
+    open.says(r#"Pick@{"x":0,"y":1}; Copy@{"x":2}"#, "wrong 2");
+    open.says(r#"Pick@{"x":0,"y":1}; Pick; Copy@{"x":2}"#, "open several values");
+}
+
+#[test]
+fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
+    let check = |fold: &str, call: &str, expected| {
+        println!("{fold}");
+        let definitions = format!(r"{fold} Init == x = 1..4 /\ y = 0 Next == y' = {call} /\ x' = x");
+        spec(&definitions, "").says(r#"Next@{"y":-99}"#, expected);
+    };
+    for (step, expected) in [
+        (r"e * a + F(S \ {e}, a)", "wrong"),
+        (r"F(S \ {e}, a * e)", "wrong"),
+        (r"IF e > 2 THEN F(S \ {e}, a) + 1 ELSE F(S \ {e}, a)", "wrong"),
+        (r"LET m == F(S \ {e}, a) IN IF e > m THEN e ELSE m", "wrong"),
+        (r"e - F(S \ {e}, a)", "open"),
+        (r"e + 2 * F(S \ {e}, a)", "open"),
+        (r"e + F(S \ {e}, a) + F(S \ {e}, a)", "open"),
+        (r"e + F(S \ {e, e + 1}, a)", "open"),
+        (r"e * a + F(S \ {e}, a + 1)", "open"),
+        (r"F(S \ {e}, a + a + e)", "open"),
+        (r"(IF 2 \in S THEN e ELSE 0) + F(S \ {e}, a)", "open"),
+        (r"IF e > 2 THEN e ELSE F(S \ {e}, a)", "open"),
+        (r"(CHOOSE v \in 0..e : TRUE) + F(S \ {e}, a)", "open"),
+    ] {
+        let head = r"RECURSIVE F(_, _) F(S, a) == IF S = {} THEN a ELSE LET e == CHOOSE e \in S : TRUE IN";
+        check(&format!("{head} {step}"), "F(x, 1)", expected);
+    }
+    let function = r"Fold(op(_, _), base, S) ==
+        LET f[s \in SUBSET S] == IF s = {} THEN base ELSE LET e == CHOOSE e \in s : TRUE IN op(e, f[s \ {e}]) IN f[S]";
+    check(function, "Fold(LAMBDA a, b : a + b, 0, x)", "wrong");
+    check(function, r"Fold(LAMBDA a, b : {a} \cup b, {}, x)", "wrong");
+    check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "open");
+}

@@ -1,0 +1,211 @@
+//! Finds each `CHOOSE` that only orders the terms of a fold, so that all its candidates lead to the same result:
+//!
+//! ```tla
+//! Sum(S) == IF S = {} THEN 0 ELSE LET x == CHOOSE x \in S : TRUE IN f[x] + Sum(S \ {x})
+//! ```
+//!
+//! The order has no effect if one commutative and associative operation combines the terms, and no term depends on the elements that are
+//! left. The result so far may be a parameter. Trying all orders instead would take exponential time.
+use std::{collections::BTreeSet, iter, sync::Arc};
+
+use crate::{
+    expr::{Expr, ImplicitSet, Literal, Name, Operator, Shape},
+    translate::Spec,
+};
+
+/// Returns the name that each such `CHOOSE` binds.
+pub(super) fn harmless_choices(spec: &Spec) -> BTreeSet<Name> {
+    let all = spec.init.iter().chain(&spec.next).flat_map(|it| descendants(it, None));
+    all.filter_map(|it| if let Expr::Recursive(operator, _) = it { choice_of(operator) } else { None })
+        .collect()
+}
+
+fn choice_of(operator: &Operator) -> Option<Name> {
+    let body = match bare(&operator.body) {
+        // A recursive function first tests that the key is in its domain.
+        Expr::If(_, body, _) if operator.is_function => bare(body),
+        body => body,
+    };
+    let Expr::If(condition, then, otherwise) = body else { return None };
+    let (set, empty, step) = match bare(condition) {
+        Expr::Eq(set, empty) => (bare(set), bare(empty), otherwise),
+        Expr::Neq(set, empty) => (bare(set), bare(empty), then),
+        _ => return None,
+    };
+    let set = match (set, empty) {
+        (Expr::Cardinality(set), Expr::Lit(Literal::Int(0))) => set,
+        (_, Expr::SetEnum(items)) if items.is_empty() => set,
+        _ => return None,
+    };
+    let set = operator.parameters.iter().find(|it| is_name(set, it))?;
+    let choice = descendants(step, None).into_iter().find_map(|it| match it {
+        Expr::Choose(it)
+            if is_name(&it.set, set) && *bare(&it.condition) == Expr::Lit(Literal::Bool(true)) =>
+        {
+            Some(&it.name)
+        }
+        _ => None,
+    })?;
+    let mut accumulators = iter::once(None).chain(operator.parameters.iter().map(Some));
+    accumulators
+        .any(|accumulator| Fold { operator, set, choice, accumulator }.has_step(step))
+        .then(|| choice.clone())
+}
+
+/// The roles that the names of a recursive operator would have in a fold.
+struct Fold<'a> {
+    operator: &'a Operator,
+    set: &'a Name,
+    choice: &'a Name,
+    accumulator: Option<&'a Name>,
+}
+
+impl Fold<'_> {
+    fn has_step(&self, step: &Expr) -> bool {
+        match self.accumulator {
+            Some(_) => self.is_call_on_the_rest(step),
+            None => self.adds_terms(step, &|it| self.is_call_on_the_rest(it), &mut None),
+        }
+    }
+
+    fn is_call_on_the_rest(&self, expr: &Expr) -> bool {
+        let Expr::Call(name, arguments) = bare(expr) else { return false };
+        let fits = |(parameter, argument): (&Name, &Expr)| {
+            if parameter == self.set {
+                let Expr::SetMinus(all, removed) = bare(argument) else { return false };
+                let Expr::SetEnum(removed) = bare(removed) else { return false };
+                is_name(all, self.set) && matches!(&removed[..], [only] if is_choice(only, self.choice))
+            } else if Some(parameter) == self.accumulator {
+                self.adds_terms(argument, &|it| is_name(it, parameter), &mut None)
+            } else {
+                is_name(argument, parameter)
+            }
+        };
+        *name == self.operator.name && iter::zip(&self.operator.parameters, arguments).all(fits)
+    }
+
+    /// Returns whether an expression combines the result so far with any number of terms, always by the operation in `used`.
+    fn adds_terms(
+        &self,
+        expr: &Expr,
+        is_result: &dyn Fn(&Expr) -> bool,
+        used: &mut Option<Operation>,
+    ) -> bool {
+        if let Some((operation, one, other)) = Operation::of(expr) {
+            let (term, rest) = if self.is_term(one) { (one, other) } else { (other, one) };
+            *used.get_or_insert(operation) == operation
+                && self.is_term(term)
+                && self.adds_terms(rest, is_result, used)
+        } else if let Expr::If(condition, one, other) = bare(expr) {
+            self.is_term(condition) && [one, other].iter().all(|it| self.adds_terms(it, is_result, used))
+        } else {
+            is_result(expr)
+        }
+    }
+
+    /// Returns whether an expression has the same value for an element, whenever that is chosen.
+    fn is_term(&self, expr: &Expr) -> bool {
+        descendants(expr, Some(self.choice)).into_iter().all(|it| match it {
+            Expr::Var(name) => name != self.set && Some(name) != self.accumulator,
+            Expr::Call(name, _) => *name != self.operator.name,
+            _ => true,
+        })
+    }
+}
+
+/// An operation that is commutative and associative.
+#[derive(Clone, Copy, PartialEq)]
+enum Operation {
+    Sum,
+    Product,
+    Union,
+    Intersection,
+    Minimum,
+    Maximum,
+}
+
+impl Operation {
+    fn of(expr: &Expr) -> Option<(Operation, &Expr, &Expr)> {
+        use Expr::*;
+        Some(match bare(expr) {
+            Add(a, b) => (Self::Sum, a, b),
+            Mul(a, b) => (Self::Product, a, b),
+            Union(a, b) => (Self::Union, a, b),
+            Intersect(a, b) => (Self::Intersection, a, b),
+            If(condition, a, b) => {
+                let (Lt(low, high) | Le(low, high) | Gt(high, low) | Ge(high, low)) = bare(condition) else {
+                    return None;
+                };
+                match (bare(low), bare(high)) {
+                    sorted if sorted == (bare(a), bare(b)) => (Self::Minimum, a, b),
+                    sorted if sorted == (bare(b), bare(a)) => (Self::Maximum, a, b),
+                    _ => return None,
+                }
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// Returns the expression within all marks that leave its value as it is.
+fn bare(expr: &Expr) -> &Expr {
+    match expr.unshared() {
+        Expr::Opaque(inner) => bare(inner),
+        other => other,
+    }
+}
+
+fn is_name(expr: &Expr, name: &Name) -> bool {
+    matches!(bare(expr), Expr::Var(it) if it == name)
+}
+
+fn is_choice(expr: &Expr, name: &Name) -> bool {
+    matches!(bare(expr), Expr::Choose(it) if it.name == *name)
+}
+
+/// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed once.
+fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
+    let (mut all, mut open, mut shared) = (Vec::new(), vec![root], BTreeSet::new());
+    while let Some(expr) = open.pop() {
+        let is_repeated = matches!(expr, Expr::Shared(_, it) if !shared.insert(Arc::as_ptr(it)));
+        if !is_repeated && !skipped.is_some_and(|it| is_choice(expr, it)) {
+            all.push(expr);
+            open.extend(children(expr));
+        }
+    }
+    all
+}
+
+#[rustfmt::skip]
+fn children(expr: &Expr) -> Vec<&Expr> {
+    use Expr::*;
+    match expr {
+        Lit(_) | Var(_) | Prime(_) | Fail(_) => Vec::new(),
+        And(a, b) | Or(a, b) | Implies(a, b) | Equiv(a, b) | Exists(_, a, b) | Forall(_, a, b) | Eq(a, b) | Neq(a, b)
+        | Lt(a, b) | Le(a, b) | Gt(a, b) | Ge(a, b) | Add(a, b) | Sub(a, b) | Mul(a, b) | Div(a, b) | Mod(a, b)
+        | Exp(a, b) | In(a, b) | Subset(a, b) | SetFilter(_, a, b) | SetMap(_, a, b) | Union(a, b) | Intersect(a, b)
+        | SetMinus(a, b) | FnDef(_, a, b) | FnApp(a, b) | SingleFn(a, b) | FnMerge(a, b) | Append(a, b) | Concat(a, b)
+        | SelectSeq(_, a, b) | Let(_, a, b) | Assert(_, a, b) | Print(a, b) | LeadsTo(a, b) | WeakFairness(a, b)
+        | StrongFairness(a, b) | HasShape(a, Shape::Function(b)) => vec![a, b],
+        Not(a) | Thorough(_, a) | HasShape(a, _) | BigUnion(a) | Cardinality(a) | IsFiniteSet(a) | Domain(a) | Len(a)
+        | Head(a) | Tail(a) | Scope(_, a) | Opaque(a) | ToString(a) | Quoted(_, a) | Enabled(a) | Always(a)
+        | Eventually(a) => vec![a],
+        If(a, b, c) | SubSeq(a, b, c) => vec![a, b, c],
+        Branches(all) | SetEnum(all) | TupleLit(all) | Call(_, all) | Defined(all) | Host(_, all) => all.iter().collect(),
+        Pick(all) | BoxAction(all) | DiamondAction(all) => all.iter().collect(),
+        Shared(_, a) => vec![a],
+        Case(arms) => arms.iter().flat_map(|(guard, arm)| [guard, arm]).collect(),
+        Choose(choice) => vec![&choice.set, &choice.condition],
+        Except(a, updates) => updates.iter().flat_map(|it| it.path.iter().chain([&it.new])).chain([&**a]).collect(),
+        RecordLit(fields) => fields.iter().map(|(_, it)| it).collect(),
+        Recursive(operator, arguments) => arguments.iter().chain([&operator.body]).collect(),
+        Action(label, a) => label.arguments.iter().flatten().chain([&**a]).collect(),
+        Implicit(_, set) => match &**set {
+            ImplicitSet::All(_) => Vec::new(),
+            ImplicitSet::Subsets(a) | ImplicitSet::Sequences(a) => vec![a],
+            ImplicitSet::Range(a, b) | ImplicitSet::Functions(a, b) => vec![a, b],
+            ImplicitSet::Tuples(all) => all.iter().collect(),
+            ImplicitSet::Records(fields) => fields.iter().map(|(_, it)| it).collect(),
+        },
+    }
+}
