@@ -1,6 +1,7 @@
 //! An example to copy: a two-phase commit in plain async Rust, tested against Gray and Lamport's spec.
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
+    panic::catch_unwind,
     pin::pin,
     task::{Context, Poll, Waker},
 };
@@ -8,10 +9,11 @@ use std::{
 use serde_json::{Value, json};
 use synod_tla::{Driver, DriverError, Module, SpecTest, Step, TestError};
 
-use commit::{Bug, Coordinator, Message, Network, Participant};
+use commit::{Bug, Coordinator, Message, Network, Participant, Phase};
 
 const SPEC: &str = "atomic-commit/MCTwoPhase.tla";
 
+#[derive(Clone, PartialEq, Eq, Hash)]
 struct Cluster {
     coordinator: Coordinator,
     participants: BTreeMap<String, Participant>,
@@ -73,7 +75,7 @@ fn each_planted_bug_fails_on_a_shortest_path() {
         let result = SpecTest::new(SPEC).cfg("small").run(|_| Ok(Cluster::new(Some(bug))));
         let Err(TestError::Mismatch(found)) = result else { panic!("{bug:?}: {result:?}") };
         println!("{bug:?}: {found}\n");
-        assert_eq!(found.path.len(), steps);
+        assert_eq!((found.path.len(), fewest_steps_to(bug)), (steps, steps));
         assert!(found.reproduces && found.path[steps - 1].starts_with(last));
         assert!(variable.is_none_or(|name| found.differences.iter().any(|it| it.variable == name)));
     }
@@ -85,6 +87,61 @@ fn the_code_follows_a_counterexample_to_its_end() -> Result<(), TestError> {
     let coverage = SpecTest::new(SPEC).cfg("small").replay(&report).run(|_| Ok(Cluster::new(None)))?;
     assert_eq!((coverage.paths, coverage.taken), (1, 10));
     Ok(())
+}
+
+/// Searches breadth first, without Synod, for a step in which code with a bug differs from the correct code. States are merged only if
+/// all their fields are equal, so the search also sees the state that the spec lacks.
+fn fewest_steps_to(bug: Bug) -> usize {
+    let mut level = vec![(Cluster::new(None), Cluster::new(Some(bug)))];
+    let mut seen = HashSet::new();
+    let mut steps = 0;
+    while !level.is_empty() {
+        steps += 1;
+        for (right, wrong) in std::mem::take(&mut level) {
+            let Ok(results) = catch_unwind(|| successors(&wrong)) else { return steps };
+            for mut pair in successors(&right).into_iter().zip(results) {
+                if seen.insert(pair.clone()) {
+                    if pair.0.state().unwrap() != pair.1.state().unwrap() {
+                        return steps;
+                    }
+                    level.push(pair);
+                }
+            }
+        }
+    }
+    panic!("{bug:?} has no effect")
+}
+
+/// Applies each action that the spec enables to a copy. The guards read only what `state` shows.
+fn successors(from: &Cluster) -> Vec<Cluster> {
+    let mut all = Vec::new();
+    let mut add = |is_enabled: bool, action: &dyn Fn(&mut Cluster)| {
+        if is_enabled {
+            let mut next = from.clone();
+            action(&mut next);
+            all.push(next);
+        }
+    };
+    let is_open = from.coordinator.phase == Phase::Init;
+    let have_voted = from.participants.keys().all(|it| from.coordinator.votes.contains(it));
+    add(is_open && have_voted, &|it| block_on(it.coordinator.commit(&mut it.network)));
+    add(is_open, &|it| block_on(it.coordinator.abort(&mut it.network)));
+    for (name, participant) in &from.participants {
+        let is_working = participant.phase == Phase::Working;
+        add(is_working, &|it| block_on(it.participants.get_mut(name).unwrap().prepare(&mut it.network)));
+        add(is_working, &|it| block_on(it.participants.get_mut(name).unwrap().give_up()));
+        for message in &from.network.sent {
+            match message {
+                Message::Prepared { rm } => {
+                    add(is_open && rm == name, &|it| block_on(it.coordinator.receive_vote(rm.clone())))
+                }
+                _ => {
+                    add(true, &|it| block_on(it.participants.get_mut(name).unwrap().receive(message.clone())))
+                }
+            }
+        }
+    }
+    all
 }
 
 /// Stands in for the `block_on` of a real runtime, such as tokio's.
@@ -103,7 +160,7 @@ mod commit {
 
     use serde::Serialize;
 
-    #[derive(Clone, Copy, Debug, PartialEq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
     pub(super) enum Bug {
         VotesWithoutPreparing,
         AbortsSilentlyAfterAVote,
@@ -113,7 +170,7 @@ mod commit {
         PanicsAtASecondCommit,
     }
 
-    #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize)]
+    #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
     #[serde(tag = "type")]
     pub(super) enum Message {
         Prepared { rm: String },
@@ -121,7 +178,7 @@ mod commit {
         Abort,
     }
 
-    #[derive(Clone, Copy, PartialEq, Serialize)]
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize)]
     #[serde(rename_all = "lowercase")]
     pub(super) enum Phase {
         Init,
@@ -138,7 +195,7 @@ mod commit {
         }
     }
 
-    #[derive(Default)]
+    #[derive(Clone, Default, PartialEq, Eq, Hash)]
     pub(super) struct Network {
         pub sent: BTreeSet<Message>,
     }
@@ -150,6 +207,7 @@ mod commit {
         }
     }
 
+    #[derive(Clone, PartialEq, Eq, Hash)]
     pub(super) struct Coordinator {
         pub phase: Phase,
         pub votes: Vec<String>,
@@ -185,6 +243,7 @@ mod commit {
         }
     }
 
+    #[derive(Clone, PartialEq, Eq, Hash)]
     pub(super) struct Participant {
         pub phase: Phase,
         name: String,
