@@ -133,7 +133,7 @@ pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json
     }
 }
 
-fn is_null(name: &str) -> bool {
+pub(super) fn is_null(name: &str) -> bool {
     ["null", "nil", "none"].iter().any(|it| name.eq_ignore_ascii_case(it))
 }
 

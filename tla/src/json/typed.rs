@@ -11,6 +11,7 @@ use serde::{
     forward_to_deserialize_any,
 };
 
+use super::read::is_null;
 use crate::value::{Value, View};
 
 pub(crate) fn to_typed<T: DeserializeOwned>(value: &Value) -> Result<T, Error> {
@@ -62,7 +63,26 @@ impl<'de> Deserializer<'de> for Reader {
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        visitor.visit_some(self)
+        match self.0.view() {
+            View::Str(name) | View::Model(name) if is_null(name) => visitor.visit_none(),
+            _ => visitor.visit_some(self),
+        }
+    }
+
+    /// A function on `0..n` is read as a sequence, because an array in a state may stand for one.
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.0.view() {
+            View::Function(keys, items)
+                if (0..).zip(keys.items()).all(|(at, key)| key.as_int() == Some(at)) =>
+            {
+                Reader(Value::tuple(items.to_vec())).deserialize_any(visitor)
+            }
+            _ => self.deserialize_any(visitor),
+        }
+    }
+
+    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_seq(visitor)
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Error> {
@@ -78,7 +98,7 @@ impl<'de> Deserializer<'de> for Reader {
     }
 
     forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char string bytes byte_buf unit unit_struct seq tuple
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char string bytes byte_buf unit unit_struct
         tuple_struct struct identifier ignored_any
     }
 }
