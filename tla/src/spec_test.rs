@@ -144,7 +144,7 @@ impl SpecTest {
             let mut driven = Driven::new(new, &graph.model.spec.vars);
             let mut walk = Walk::new(graph, &mut driven, self);
             match walk.run() {
-                Ok(coverage) => Ok(Coverage { unobserved: driven.unobserved(), ..coverage }),
+                Ok(coverage) => Ok(driven.with_gaps(coverage)),
                 Err(Halt::Error(error)) => Err(error),
                 Err(Halt::Fault(fault)) => Err(TestError::Mismatch(walk.mismatch(fault)?.into())),
             }

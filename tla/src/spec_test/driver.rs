@@ -8,7 +8,7 @@ use std::{
 use serde_json::Value as Json;
 
 use super::{
-    Difference, Step, TestError,
+    Coverage, Difference, Step, TestError,
     graph::Graph,
     step::variable,
     walk::{Fault, Fit, Halt, Results, Subject},
@@ -37,25 +37,36 @@ pub(super) struct Driven<'a, D, F> {
     new: F,
     object: Option<D>,
     vars: &'a [Name],
-    was_observed: Vec<bool>,
+    /// The number of states that the driver showed, and for each variable the number of those that had it.
+    states: usize,
+    observations: Vec<usize>,
 }
 
 impl<'a, D, F> Driven<'a, D, F> {
     pub(super) fn new(new: F, vars: &'a [Name]) -> Self {
-        Driven { new, object: None, vars, was_observed: vec![false; vars.len()] }
+        Driven { new, object: None, vars, states: 0, observations: vec![0; vars.len()] }
     }
 
-    pub(super) fn unobserved(&self) -> Vec<String> {
-        iter::zip(self.vars, &self.was_observed).filter(|it| !it.1).map(|it| it.0.to_string()).collect()
+    /// Adds the variables that were not always compared.
+    pub(super) fn with_gaps(&self, mut coverage: Coverage) -> Coverage {
+        for (name, &count) in iter::zip(self.vars, &self.observations) {
+            if count == 0 {
+                coverage.unobserved.push(name.to_string());
+            } else if count < self.states {
+                coverage.partly_observed.push(name.to_string());
+            }
+        }
+        coverage
     }
 
     /// Returns the members of a state with the indices of their variables.
     fn observe(&mut self, state: Json) -> Result<Vec<(usize, Json)>, String> {
+        self.states += 1;
         match state {
             Json::Object(members) if !members.is_empty() => {
                 let member = |(name, json): (String, Json)| {
                     let index = variable(self.vars, &name)?;
-                    self.was_observed[index] = true;
+                    self.observations[index] += 1;
                     Ok((index, json))
                 };
                 members.into_iter().map(member).collect()

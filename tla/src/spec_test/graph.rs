@@ -4,6 +4,7 @@
 use std::{
     mem,
     ops::Range,
+    rc::Rc,
     sync::{Arc, atomic::Ordering::Relaxed},
 };
 
@@ -12,6 +13,7 @@ use crate::{
     Engine, Module, TlaError,
     eval::{Budget, EvalResult, Evaluator, Limits, Position, Relation, Stop, Test},
     expr::Name,
+    log::Questions,
     store::{Codec, Rows, Store, hash_of, row_bytes},
     translate::{Named, Translated},
     value::Value,
@@ -197,6 +199,22 @@ impl<'a> Graph<'a> {
                 distinct: self.states.len() as u64 - 1,
             }),
         }
+    }
+
+    /// Returns the place of a `CHOOSE` with several candidates in the initial predicate, or in a step from the target of one of these edges.
+    pub(super) fn open_choice(&mut self, edges: impl Iterator<Item = usize>) -> Option<String> {
+        let spec = &self.model.spec;
+        let host = Rc::new(Questions::new(spec));
+        let mut evaluator = Evaluator::new(self.model, self.budget.clone());
+        evaluator.compiler.host = Some(host.clone());
+        let (init, next) = spec.init.as_ref().zip(spec.next.as_ref())?;
+        let (init, next) =
+            evaluator.compile(|it| (it.relation(init, Position::Init), it.relation(next, Position::Top)));
+        evaluator.states(&init, None).ok()?;
+        for edge in edges {
+            evaluator.states(&next, Some(&self.step(edge).state)).ok()?;
+        }
+        host.open_choice.take().map(|at| format!("{}:{}", at.file, at.line))
     }
 
     pub(super) fn is_loop(&self, edge: usize) -> bool {

@@ -26,6 +26,8 @@ pub struct Coverage {
     pub ambiguous: usize,
     /// The variables that the driver never showed.
     pub unobserved: Vec<String>,
+    /// The variables that the driver showed in some states, and left out in others.
+    pub partly_observed: Vec<String>,
 }
 
 impl Coverage {
@@ -59,6 +61,9 @@ impl fmt::Display for Coverage {
         }
         if !self.unobserved.is_empty() {
             write!(f, "\nnot compared: {}", self.unobserved.join(", "))?;
+        }
+        if !self.partly_observed.is_empty() {
+            write!(f, "\nnot compared in some states: {}", self.partly_observed.join(", "))?;
         }
         if self.ambiguous > 0 {
             let steps = count(self.ambiguous, "step");
@@ -130,6 +135,8 @@ pub struct Mismatch {
     pub(super) changes: Vec<String>,
     /// The number of results that the spec allows for the last step.
     pub(super) results: usize,
+    /// The place of a `CHOOSE` that the code may have decided in another way.
+    pub(super) open_choice: Option<String>,
 }
 
 /// A variable on which spec and code disagree.
@@ -164,6 +171,13 @@ impl fmt::Display for Mismatch {
         }
         if let Some(error) = &self.error {
             write!(f, "\n{error}")?;
+        }
+        if let Some(place) = &self.open_choice {
+            write!(
+                f,
+                "\nseveral values satisfy the CHOOSE in {place}, and the test expects the one that TLC takes"
+            )?;
+            write!(f, r"; if the code may take another, write `\E`")?;
         }
         if !self.reproduces {
             write!(f, "\nthis path passed on a second try: the code is random, or its objects share state")?;

@@ -56,6 +56,7 @@ impl Walk<'_, '_> {
             reproduces,
             changes,
             results,
+            open_choice: self.graph.open_choice(best.path.iter().rev().skip(1).map(|it| it.taken)),
         })
     }
 

@@ -306,3 +306,43 @@ fn traces_take_each_transition_and_replace_only_older_traces() {
     test.write_traces(&out).unwrap_err();
     assert_eq!(files().filter(|it| it == b"{}").count(), 2);
 }
+
+#[test]
+fn a_mismatch_names_a_choice_that_the_code_may_have_made_differently() {
+    for (condition, is_open) in [("TRUE", true), ("v < 2", false)] {
+        let (_dir, test) =
+            spec(&format!(r"VARIABLE x Init == x = 0 Next == x' = CHOOSE v \in 1..2 : {condition}"), "");
+        let text = mismatch(run(&test, |_, _| Ok(2))).to_string();
+        assert_eq!(text.contains("the CHOOSE in"), is_open, "{text}");
+    }
+}
+
+#[test]
+fn a_variable_that_some_states_lack_is_reported() {
+    struct Forgetful(Json);
+    impl Driver for Forgetful {
+        fn apply(&mut self, _: &Step) -> Result<(), DriverError> {
+            self.0 = json!({"x": 1});
+            Ok(())
+        }
+
+        fn state(&mut self) -> Result<Json, DriverError> {
+            Ok(self.0.clone())
+        }
+    }
+    let (_dir, test) = spec(r"VARIABLES x, y Init == x = 0 /\ y = 0 Next == x' = 1 /\ y' = 1", "");
+    let coverage = test.run(|_| Ok(Forgetful(json!({"x": 0, "y": 0})))).unwrap();
+    assert!(coverage.to_string().ends_with("not compared in some states: y"), "{coverage}");
+}
+
+#[test]
+fn an_argument_reads_into_the_types_that_a_state_may_have() {
+    let body = "CONSTANT Nil VARIABLE x Init == x = 0 Put(f) == x' = x Next == Put(0 :> Nil @@ 1 :> 7)";
+    let (_dir, test) = spec(body, "CONSTANT Nil = Nil");
+    let code = |x, step: &Step| {
+        assert_eq!(step.arg::<Vec<Option<u8>>>(0)?, [None, Some(7)]);
+        assert_eq!(step.arg::<[Option<u8>; 2]>(0)?, [None, Some(7)]);
+        Ok(x)
+    };
+    run(&test, code).unwrap();
+}
