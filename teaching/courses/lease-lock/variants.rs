@@ -74,6 +74,26 @@ pub const VARIANTS: &[Variant] = &[
         },
     },
     Variant {
+        change: "a release lowers the client's token by one",
+        breaks: &[UNIQUE, FENCED],
+        step: |state, action, _, usual| {
+            let mut next = usual?;
+            if let Release(c) = action {
+                next.token[c] = state.token[c] - 1;
+            }
+            Some(next)
+        },
+    },
+    Variant {
+        change: "all clients hold each lease together, and only one gets its token",
+        breaks: &[CAN_WRITE],
+        step: |_, action, size, usual| match action {
+            Acquire(_) => usual.map(|next| State { holders: (0..size.clients).collect(), ..next }),
+            Release(_) => usual.map(|next| State { holders: Vec::new(), ..next }),
+            _ => usual,
+        },
+    },
+    Variant {
         change: "two clients can hold the lock at once, and a refused client keeps its token",
         breaks: &[CAN_WRITE],
         step: |state, action, size, usual| match (action, &state.holders[..]) {
