@@ -25,6 +25,8 @@ pub(super) struct Line {
     pub(super) arguments: Option<Vec<Json>>,
     /// The logged values, by the index of their variable.
     pub(super) state: BTreeMap<usize, Json>,
+    /// A variable that the line has beside `action` and not in `state`, so that its value is not compared.
+    pub(super) misplaced: Option<usize>,
 }
 
 impl fmt::Display for Line {
@@ -91,7 +93,10 @@ impl<'a> Vocabulary<'a> {
         if let Some((part, why)) = arguments.iter().flatten().chain(state.values()).find_map(invalid_part) {
             return Err(format!("{} {why}", brief(part)));
         }
-        Ok(Some(Line { number, action, arguments, state }))
+        let vars = &self.model.spec.vars;
+        let misplaced =
+            (0..vars.len()).find(|it| object.contains_key(&*vars[*it]) && !state.contains_key(it));
+        Ok(Some(Line { number, action, arguments, state, misplaced }))
     }
 
     /// Returns the full name of an action. The name of its instance may be left out where only one instance has the action.

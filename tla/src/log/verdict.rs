@@ -33,6 +33,7 @@ pub(super) fn of_log(
         has_values: false,
         last_full_state: 0,
         skipped: None,
+        misplaced: None,
     };
     while let Some((number, object)) = log.next()? {
         match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
@@ -62,11 +63,14 @@ struct Run<'a> {
     last_full_state: u64,
     /// The first line without an action, and the number of such lines.
     skipped: Option<(u64, u64)>,
+    /// The first line with a variable outside `state`, and that variable.
+    misplaced: Option<(u64, usize)>,
 }
 
 impl Run<'_> {
     fn take(&mut self, line: Rc<Line>) -> Result<Option<Misfit>, LogError> {
         let number = line.number;
+        self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
         if line.action.is_none() && !self.possible.is_empty() {
             let why = "Init may only be the first action; give each run a log of its own".into();
             return Err(LogError::BadLine { line: number, why });
@@ -137,6 +141,10 @@ impl Run<'_> {
         warnings.extend(self.skipped.map(|(first, count)| match count {
             1 => format!("line {first} has no `action`, and was skipped"),
             _ => format!("{count} lines have no `action`, and were skipped; the first is line {first}"),
+        }));
+        warnings.extend(self.misplaced.map(|(line, var)| {
+            let name = &self.model.spec.vars[var];
+            format!("`{name}` in line {line} was not compared; a variable belongs in `state`")
         }));
         if status == Status::Holds {
             warnings.extend(self.stepper.failure.as_ref().map(failure_text));
