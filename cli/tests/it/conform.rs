@@ -4,7 +4,7 @@
 //! verdict.
 use insta::assert_snapshot;
 
-use crate::{copy, exits, folder, own, prints, read_file, report, synod, write_file};
+use crate::{copy, exits, fails, folder, own, prints, read_file, report, synod, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -74,5 +74,8 @@ fn a_log_of_any_program_has_the_exit_code_of_its_verdict() {
         ("missing.jsonl", 10),
     ] {
         exits(&dir, &format!("conform --spec M.tla {rest}"), code);
+    }
+    for mistake in ["1.jsonl", "M.tla 1.jsonl", "--spec 1.jsonl M.tla", "--spec M.tla 1.jsonl 2.jsonl"] {
+        fails(&dir, &format!("conform {mistake}"), 2, "synod conform --spec My.tla run.jsonl");
     }
 }

@@ -8,6 +8,7 @@ use crate::{args, exit};
 
 #[cfg(feature = "spec")]
 mod check;
+mod hints;
 #[cfg(feature = "spec")]
 mod log;
 #[cfg(feature = "spec")]
@@ -33,7 +34,7 @@ const OF_TRACES: [&str; 4] = ["algorithm", "steps", "specs", "export"];
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP), allow_missing_positional = true)]
 pub(crate) struct ConformArgs {
     /// The algorithm whose spec to use [default: the one that the trace names]
-    #[arg(value_parser = args::algorithm_if(|entry| entry.spec.is_some()))]
+    #[arg(value_parser = hints::NotAFile(args::algorithm_if(|entry| entry.spec.is_some())))]
     pub algorithm: Option<&'static Entry>,
 
     /// The recorded run: a trace.jsonl from `synod run` or `synod merge`. With --spec, a log in JSON Lines, or - for stdin

@@ -3,7 +3,11 @@
 //! The trace is converted to spec actions, each a JSON event with the number of its step, and `follow_with_details` replays them in the TLA+
 //! spec. The converter marks an event with `beyond` if the run had a fault outside the algorithm's assumptions, which makes a rejection
 //! inconclusive.
-use std::{fs::File, io::BufReader};
+use std::{
+    fs::File,
+    io::{BufReader, Read},
+    path::Path,
+};
 
 use anstream::println;
 use anyhow::anyhow;
@@ -12,7 +16,7 @@ use synod_tla::{Followed, SpecDir, export_for_tlc, follow_with_details};
 
 use synod_lab_core::{Spec, conform::recorded::Recorded};
 
-use super::ConformArgs;
+use super::{ConformArgs, hints::WITH_SPEC};
 use crate::{
     commands::{algorithm_in, progress_bar, ticking},
     exit::Exit,
@@ -21,8 +25,17 @@ use crate::{
 };
 
 pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
+    if args.trace.extension().is_some_and(|it| it == "tla") {
+        return Err(Failure::usage(anyhow!("{} is a spec, not a log\n  {WITH_SPEC}", args.trace.display())));
+    }
     if let Some(spec) = &args.spec {
         return Ok(super::log::conform(args, spec));
+    }
+    if args.algorithm.is_none() && is_foreign_json(&args.trace) {
+        let file = args.trace.display();
+        return Err(Failure::usage(anyhow!(
+            "{file} is not a trace from `synod run` or `synod merge`\n  {WITH_SPEC}"
+        )));
     }
     let algorithm = args.algorithm.map_or_else(|| algorithm_in(&args.trace), Ok)?;
     let Some(Spec { name: spec, read }) = algorithm.spec else {
@@ -80,4 +93,17 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
         }
         Err(error) => complain(&error),
     })
+}
+
+/// Returns whether a file begins with JSON that lacks the `schema` of Synod's headers.
+fn is_foreign_json(path: &Path) -> bool {
+    /// A log may be one large array, which is not worth reading for a hint.
+    const MAX_BYTES: u64 = 1 << 20;
+    // A pipe can be read only once.
+    path.is_file()
+        && File::open(path).is_ok_and(|file| {
+            let mut values = serde_json::Deserializer::from_reader(BufReader::new(file.take(MAX_BYTES)))
+                .into_iter::<Json>();
+            matches!(values.next(), Some(Ok(first)) if first.get("schema").is_none())
+        })
 }
