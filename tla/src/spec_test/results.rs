@@ -155,7 +155,8 @@ impl fmt::Display for Mismatch {
             0 => write!(f, "the code does not start in an initial state of the spec")?,
             steps => {
                 let claim = if self.is_shortest { ", and on no shorter path" } else { "" };
-                write!(f, "the code leaves the spec after {}{claim}", count(steps, "step"))?;
+                let verb = if self.open_choice.is_some() { "may leave" } else { "leaves" };
+                write!(f, "the code {verb} the spec after {}{claim}", count(steps, "step"))?;
             }
         }
         let names = || ["Init"].into_iter().chain(self.path.iter().map(String::as_str));

@@ -295,6 +295,9 @@ fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
     check(function, "Fold(LAMBDA a, b : a + b, 0, x)", "wrong");
     check(function, r"Fold(LAMBDA a, b : {a} \cup b, {}, x)", "wrong");
     check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "open");
+}
+
+#[test]
 fn a_variable_outside_state_gets_a_warning() {
     let spec = spec(r"Init == x = 0 /\ y = 0 Set == x' = 1 /\ y' = 1 Next == Set", "");
     let line = r#"{"action": "Set", "x": 7, "y": 7, "state": {"x": 1}}"#;

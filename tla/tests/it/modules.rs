@@ -96,7 +96,7 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         "Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>",
         "RECURSIVE R(_)  R(F(_)) == R(LAMBDA k : F(k))  Inv == R(LAMBDA k : k)",
         "Inv == RandomElement({1}) = 1",
-        r#"Inv == \E s \in {"a", "b"} : s = "a" \/ Assert(FALSE, s)"#,
+        r#"Inv == \E s \in {"a", "b"} : s = "b" \/ Assert(FALSE, s)"#,
         r#"Inv == ToString({x}) # "a""#,
         "Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]",
         "Inv == TRUE  INSTANCE SequencesExt",
@@ -169,7 +169,7 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> TRUE] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare TRUE with 1, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare FALSE with 1, because their kinds differ; only a model value compares with every kind
     "#);
     assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6)), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
@@ -267,7 +267,7 @@ fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
         let report = check(&with_line(&line), "INIT First NEXT Step").expect(step);
         assert_eq!((&*verdict_text(&report), report.printed.len()), (verdict, 0), "{step}");
     }
-    let unordered = r#"Step == Next /\ \E s \in {"b", "a"} : x' >= 0 /\ Assert(s = "b", 1)"#;
+    let unordered = r#"Step == Next /\ \E s \in {<<"b">>, <<"a">>} : x' >= 0 /\ Assert(s = <<"b">>, 1)"#;
     assert_snapshot!(refused_construct(unordered, "INIT Init NEXT Step", ("M.tla", 6)), @"a formula that it cannot evaluate: in Step, an Assert that fails where TLC may not evaluate it");
 }
 

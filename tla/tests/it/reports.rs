@@ -152,7 +152,7 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         r"Step == Next /\ {[1..8 -> {k, k + 1}] : k \in 1..60} # {}",
         r"Step == Next /\ [k \in 1..60 |-> SUBSET (k..k + 8)] # <<>>",
         r"Step == Next /\ {(1..20) \X (k..k + 20) : k \in 1..60} # {}",
-        r"Step == Next /\ {k..k + 999 : k \in 1..60} # {}",
+        r"Step == Next /\ {k..k + 9999 : k \in 1..60} # {}",
         r"RECURSIVE D(_, _)  D(s, n) == IF n = 0 THEN s ELSE D(s \o s, n - 1)  Step == x' = Len(D(<<1>>, 20))",
     ] {
         let specs = scratch();
