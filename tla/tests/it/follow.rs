@@ -101,7 +101,7 @@ fn a_broken_rule_is_named() {
         ),
         (
             json!({"action": "AdvanceCommitIndex", "node": "n1", "index": 1}),
-            "in LeaderCommits, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3",
+            "in LeaderCommits, IsOnAQuorum, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3",
         ),
         (
             json!({"action": "AdvanceCommitIndex", "node": "n1", "index": 7}),
