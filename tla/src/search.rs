@@ -6,7 +6,7 @@
 //! 2. One thread adds the new states, in the order of their predecessors.
 //! 3. All threads check the invariants of the new states.
 //!
-//! So each state has the number and the predecessor that it would have on one thread, and the first violation is the same one.
+//! Each state thus has the number and the predecessor that it would have on one thread, and the first violation is the same one.
 use std::{
     iter,
     path::Path,

@@ -87,7 +87,8 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
 
 #[test]
 fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
-    let body = COUNTER.replace("% 4", "% 2000") + "\nTyped == x \\in Nat\nLive == \\A k \\in 1..999 : <>(x = k)";
+    let body =
+        COUNTER.replace("% 4", "% 2000") + "\nTyped == x \\in Nat\nLive == \\A k \\in 1..999 : <>(x = k)";
     let cfg = "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Typed";
     let dir = model("spec-liveness", &[("M", &body)], cfg);
     let output = exits(&dir, "spec M.tla --engine tla-checker --memory 1200KB", 3);

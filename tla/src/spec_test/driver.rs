@@ -29,7 +29,7 @@ pub trait Driver {
     /// Returns a JSON object with one or more variables of the spec. The others are not compared.
     ///
     /// # Errors
-    /// The same as for `apply`.
+    /// An error fails the test, as one of `apply` does.
     fn state(&mut self) -> Result<Json, DriverError>;
 }
 
