@@ -75,7 +75,7 @@ fn a_wrong_action_is_rejected_in_the_words_of_the_spec_although_a_later_record_i
       failing condition: in Count, Follows: {p \in 0..99 : reached[s][p] /\ p + 1 = n} # {}, which is {} # {} (CounterTrace.tla:10)
       {"action":"Count","n":5,"node":"n1","post":5}
     state of the spec:
-      reached["n1"][5] = false
+      reached["n1"][5] = FALSE
       l = 3
       up = {"n1", "n2"}
       msgs = {}
