@@ -151,13 +151,14 @@ pub struct Difference {
 
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.path.len() {
-            0 => write!(f, "the code does not start in an initial state of the spec")?,
-            steps => {
-                let claim = if self.is_shortest { ", and on no shorter path" } else { "" };
-                let verb = if self.open_choice.is_some() { "may leave" } else { "leaves" };
-                write!(f, "the code {verb} the spec after {}{claim}", count(steps, "step"))?;
-            }
+        let claim = if self.is_shortest { ", and on no shorter path" } else { "" };
+        let verb = if self.open_choice.is_some() { "may leave" } else { "leaves" };
+        // An error may be a mistake in the driver, so it is no verdict on the code.
+        match (self.path.len(), &self.error) {
+            (0, Some(_)) => write!(f, "the code or its driver fails at the start")?,
+            (0, None) => write!(f, "the code does not start in an initial state of the spec")?,
+            (step, Some(_)) => write!(f, "the code or its driver fails in step {step}{claim}")?,
+            (steps, None) => write!(f, "the code {verb} the spec after {}{claim}", count(steps, "step"))?,
         }
         let names = || ["Init"].into_iter().chain(self.path.iter().map(String::as_str));
         let width = names().map(str::len).max().unwrap_or(0).min(40);

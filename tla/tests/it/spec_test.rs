@@ -104,6 +104,7 @@ fn errors_and_panics_have_a_path() {
     assert_eq!((found.path.len(), found.error.as_deref()), (2, Some("the code panicked: at 2")));
     let found = mismatch(run(&test, |_, step| step.arg(0)));
     assert_eq!(found.error.as_deref(), Some("the driver failed: Read has no argument 0; the first is 0"));
+    assert!(found.to_string().starts_with("the code or its driver fails in step 1"), "{found}");
     assert!(mismatch(test.run::<Number<'_>>(|_| Err("no disk".into()))).path.is_empty());
 }
 
