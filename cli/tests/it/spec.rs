@@ -128,6 +128,13 @@ fn a_module_is_checked_with_its_cfg() {
 }
 
 #[test]
+fn traces_at_the_memory_limit_get_a_remedy_that_applies() {
+    let body = "EXTENDS Naturals VARIABLE x Init == x \\in 1..100000 Next == x' = x";
+    let dir = crate::spec_verdicts::model("spec-traces-memory", &[("M", body)], "INIT Init NEXT Next");
+    has(&stderr_of(&dir, "spec M.tla --traces out --memory 100KB", 3), "or a smaller --max-steps");
+}
+
+#[test]
 fn traces_are_written_for_a_model_or_for_its_counterexample() {
     let body = "VARIABLE x Init == x = 0 Set(v) == x' = v Next == Set(0) \\/ Set(1) Zero == x = 0";
     let dir =
@@ -137,6 +144,7 @@ fn traces_are_written_for_a_model_or_for_its_counterexample() {
     assert_eq!(sample["sampled_by"], 7);
     exits(&dir, "spec M.tla --traces out --counterexample --jobs 1", 1);
     has(&read_file(&dir, "out/M.counterexample-000001.itf.json"), r#""mbt::actionTaken":"Set""#);
+    has(&stderr_of(&dir, "spec M.tla M.cfg", 2), "spec M.tla --cfg M.cfg`");
     for line in ["raft --traces out", "M.tla --traces M.cfg", "M.tla --seed 1", "M.tla --jobs 0"] {
         exits(&dir, &format!("spec {line}"), 2);
     }

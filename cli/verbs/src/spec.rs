@@ -73,7 +73,7 @@ pub(crate) struct SpecArgs {
     pub memory: Option<usize>,
 
     /// Number of threads of the built-in engine [default: one per core]
-    #[arg(long, value_name = "N", value_parser = whole::<u16>(1..=1024), allow_negative_numbers = true)]
+    #[arg(long, alias = "workers", value_name = "N", value_parser = whole::<u16>(1..=1024), allow_negative_numbers = true)]
     pub jobs: Option<u16>,
 
     /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)

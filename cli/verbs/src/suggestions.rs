@@ -74,6 +74,11 @@ pub(crate) fn instead(words: &[String]) -> Option<String> {
             let does = if meant.contains("--seed") { "runs a seed again" } else { "simulates a run" };
             Some(format!("`{verb}` takes a file, and {operand} is an algorithm; `{meant}` {does}"))
         }
+        "spec" if rest.get(1).is_some_and(|word| word.ends_with(".cfg") && !word.starts_with('-')) => {
+            let mut meant = rest.to_vec();
+            meant.insert(1, "--cfg".into());
+            Some(format!("a cfg needs its option; did you mean `{}`?", command(verb, &meant)))
+        }
         // In a checkout, `raft` is both an algorithm and a folder.
         "conform" if algorithms::find(operand).is_some() => None,
         "replay" | "shrink" | "lin" | "conform" | "trace" if path.is_dir() => Some(in_folder(verb, path)),

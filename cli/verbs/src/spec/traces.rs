@@ -1,10 +1,10 @@
 //! `synod spec My.tla --traces FOLDER`: writes paths through a model as ITF files, for tests in any language.
 use std::path::Path;
 
-use anstream::println;
+use anstream::{eprintln, println};
 use anyhow::anyhow;
 use serde_json::json;
-use synod_tla::{Coverage, Module, Partial, SpecTest, TestError};
+use synod_tla::{Coverage, Module, Partial, SpecTest, TestError, TlaError};
 
 use super::{
     SpecArgs,
@@ -24,6 +24,11 @@ pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Resu
     }
     let coverage = match paths(args, file, folder) {
         Ok(coverage) => coverage,
+        // The usual remedy is TLC, which writes no traces.
+        Err(TestError::Spec(error @ TlaError::LimitReached { limit: "memory", .. })) if !args.json => {
+            eprintln!("error: {error}\n  try a larger --memory, smaller constants, or a smaller --max-steps");
+            return Ok(Exit::Inconclusive);
+        }
         Err(TestError::Spec(error)) => return Ok(without_verdict(args, &error, &Partial::default())),
         Err(other) => return Err(Failure::usage(anyhow!("{other}"))),
     };
