@@ -105,7 +105,7 @@ fn a_broken_rule_is_named() {
         ),
         (
             json!({"action": "AdvanceCommitIndex", "node": "n1", "index": 7}),
-            "in LeaderCommits: i \\in 1..Len(log[s]), which is 7 \\in {1}",
+            "in LeaderCommits: i \\in 1..LastIndex(s), which is 7 \\in {1}",
         ),
         (
             json!({"action": "UpdateTerm", "node": "n1", "m": vote("n1", 0)}),
@@ -118,7 +118,7 @@ fn a_broken_rule_is_named() {
         (json!({"action": "HandleRequestVoteRequest", "node": "n2", "m": vote("n1", 3)}), RECEIVED),
         (
             json!({"action": "SendAppendEntries", "node": "n1", "prev": 0, "upTo": 2}),
-            "in SendAppendEntries: upTo <= Len(log[s]), which is 2 <= 1",
+            "in SendAppendEntries: upTo <= LastIndex(s), which is 2 <= 1",
         ),
         (
             json!({"action": "StartRound", "node": "n1"}),
