@@ -208,14 +208,27 @@ impl RecursiveCall {
         m.meter.spend(2 + self.arguments.len())?;
         let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
         let mut values = Vec::with_capacity(parameters.len());
+        let mut mistakes = Vec::new();
         for (slot, argument) in parameters.clone().zip(&self.arguments) {
-            values.push(argument.run(m).map(Some).or_else(|stop| m.defer(slot, *stop).map(|()| None))?);
+            values.push(match argument.run(m) {
+                Ok(value) => Some(value),
+                Err(stop) => {
+                    mistakes.push((slot, deferrable(*stop)?));
+                    None
+                }
+            });
         }
+        // The caller may be the same operator, and have a mistake of its own in one of these slots.
+        let outer = (!mistakes.is_empty()).then(|| m.deferred.clone());
+        m.deferred.extend(mistakes);
         m.slots[parameters.clone()].swap_with_slice(&mut values);
         m.depth += 1;
         let result = body(operator, m);
         m.depth -= 1;
         m.slots[parameters].swap_with_slice(&mut values);
+        if let Some(outer) = outer {
+            m.deferred = outer;
+        }
         result
     }
 }
@@ -241,15 +254,13 @@ impl Machine {
             std::mem::swap(&mut self.slots[slot], value);
         }
     }
+}
 
-    /// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read.
-    fn defer(&mut self, slot: usize, stop: Stop) -> EvalResult<()> {
-        match stop {
-            Stop::Mistake(_) | Stop::Undefined(_) => {}
-            Stop::Failed(ref fault) if fault.is_mistake => {}
-            _ => return Err(stop.uncertain().into()),
-        }
-        self.deferred.insert(slot, stop);
-        Ok(())
+/// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read. Other errors cannot wait.
+fn deferrable(stop: Stop) -> EvalResult<Stop> {
+    match stop {
+        Stop::Mistake(_) | Stop::Undefined(_) => Ok(stop),
+        Stop::Failed(ref fault) if fault.is_mistake => Ok(stop),
+        _ => Err(stop.uncertain().into()),
     }
 }

@@ -103,3 +103,11 @@ fn a_value_cannot_outgrow_the_stack() {
         assert!(refused.ends_with("nested more than 2000 deep"), "{refused}");
     }
 }
+
+#[test]
+fn an_error_names_the_argument_that_was_used() {
+    let line =
+        "RECURSIVE R(_, _)  R(n, a) == IF n = 0 THEN 0 ELSE R(0, <<x>>[88]) + a  Inv == R(1, <<x>>[77]) = 0";
+    let error = check(&with_line(line), "INIT Init NEXT Next INVARIANT Inv").expect_err(line).to_string();
+    assert!(error.contains("77 is not in the domain"), "{error}");
+}
