@@ -48,7 +48,7 @@ fn run() -> Result<u8, TlaError> {
     let edits = Edit::all(&specs)?;
     let mut all: Vec<_> = specs.algorithms().into_iter().map(Check::Reach).collect();
     all.extend(specs.algorithms().into_iter().map(Check::Readme));
-    all.extend(["Choices", "Mixed"].map(Check::Fixture));
+    all.extend(["Choices", "Lazy", "Mixed"].map(Check::Fixture));
     all.extend(specs.models().iter().map(Check::Model));
     for edit in &edits {
         all.push(Check::Edit(specs.model(&edit.model)?, edit));

@@ -38,6 +38,14 @@ fn a_shared_value_follows_the_variables() {
     }
 }
 
+/// TLC has no verdict here, because it sorts the infinite sets.
+#[test]
+fn membership_in_a_union_builds_none_of_its_sets() {
+    let line =
+        r"All == UNION {[1..n -> Nat] : n \in 0..2}  Inv == <<x, 2>> \in All /\ <<x, x, x>> \notin All";
+    assert_eq!(verdict(line, "INIT Init NEXT Next INVARIANT Inv"), "2 states");
+}
+
 #[test]
 fn an_action_may_be_recursive() {
     for (line, states) in [

@@ -20,7 +20,7 @@ ASSUME Fold(LAMBDA sum, row : sum + Fold(LAMBDA a, b : a * b, row, 1), <<<<2, 3>
 
 ASSUME (CHOOSE k \in 1..9 : <<0, 7>>[k] = 7) = 2
 
-ASSUME <<1, 2>> \in UNION {[1..n -> Nat] : n \in 0..2} /\ <<-1>> \notin UNION {[1..1 -> Nat]}
+ASSUME <<1, 2>> \in UNION {[1..n -> 0..3] : n \in 0..2} /\ <<-1>> \notin UNION {[1..1 -> Nat]}
 
 \* TLC has "zz" before "yy", and so never applies the record to "yy".
 Only == [zz |-> 1]
