@@ -142,7 +142,8 @@ fn to_probe<'a>(
             let is_step = |name: &&str| {
                 let definition = scope[name].1;
                 !definition.is_temporal()
-                    && (definition.has_primes() || uses(name).any(|it| steps.contains(it)))
+                    && (definition.has_primes()
+                        || definition.words_outside_enabled().any(|it| steps.contains(it)))
             };
             let found: BTreeSet<_> = scope.keys().copied().filter(is_step).collect();
             if found == steps {
@@ -170,6 +171,14 @@ fn to_probe<'a>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_invariant_about_enabled_is_no_action() {
+        let text = "---- MODULE M ----\nVARIABLE x\nGet == x' = x\nRead == Get\nInv == ENABLED Get\n====\n";
+        let modules = BTreeMap::from([("M".into(), Module::read(text.into()))]);
+        let cfgs = [("M", String::new())];
+        assert_eq!(to_probe(&modules, &cfgs)["M"], BTreeMap::from([("Get", true), ("Read", true)]));
+    }
 
     #[test]
     fn actions_and_what_they_use_get_probes_and_properties_do_not() {

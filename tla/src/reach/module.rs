@@ -59,6 +59,12 @@ impl Definition {
         self.body.iter().map(|token| &*token.text)
     }
 
+    /// Skips the name after each `ENABLED`, because `ENABLED Get(k)` is a state predicate and takes no step.
+    pub(super) fn words_outside_enabled(&self) -> impl Iterator<Item = &str> {
+        let previous = [""].into_iter().chain(self.words());
+        previous.zip(self.words()).filter(|(previous, _)| *previous != "ENABLED").map(|(_, word)| word)
+    }
+
     pub(super) fn has_primes(&self) -> bool {
         self.words().any(|word| word == "'" || word == "UNCHANGED")
     }
