@@ -1,6 +1,6 @@
-//! The text forms in which released files and released types store facts, and the only code that parses them.
+//! The forms in which released files and released types store facts, and the only code that parses them.
 //!
-//! These forms look like English, but they are formats. Trace hashes and replay files depend on every byte, and users' programs may read
+//! The texts look like English, but they are formats. Trace hashes and replay files depend on every byte, and users' programs may read
 //! them. Never reword one. What people read comes from the `Display` of the typed value.
 mod faults;
 pub(crate) use faults::byzantine_text;
@@ -8,6 +8,8 @@ pub use faults::{Members, fault_text, parse_fault, parse_partition, partition_te
 
 mod failure;
 pub(crate) use failure::parse_kind;
+
+mod round;
 
 mod verdicts;
 pub use verdicts::{
