@@ -29,7 +29,7 @@ pub struct Cell {
     pub(crate) name: Option<String>,
     /// The cell's place in a log.
     pub(crate) number: Option<u64>,
-    /// What a caption says that the node does when the cell appears.
+    /// A caption uses this phrase, such as `locks x`, when the cell appears.
     pub(crate) phrase: Option<String>,
 }
 

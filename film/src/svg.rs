@@ -36,7 +36,7 @@ pub struct Diagram<'a> {
     hides_heartbeats: bool,
     hidden_names: Vec<String>,
     is_narrow: bool,
-    /// What each message says, by its JSON.
+    /// The texts on the arrows, by the JSON of their messages.
     contents: BTreeMap<String, String>,
     /// The names of the nodes' rows that are drawn before and after the steps.
     state: Vec<String>,

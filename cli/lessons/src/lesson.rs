@@ -125,7 +125,7 @@ pub struct LabelledFigure {
     /// The names of the messages that are left out, or `heartbeats`.
     #[serde(default)]
     pub without: Vec<String>,
-    /// What the arrows say, by the names of their messages. Each text names fields, as in `term {term}`.
+    /// The labels of the arrows, by message name. Each label names fields, as in `term {term}`.
     #[serde(default)]
     pub labels: BTreeMap<String, String>,
     /// The names of the nodes' rows that are drawn before and after, such as `log`.

@@ -2,6 +2,7 @@
 //!
 //! A file holds single operations, which are checked for linearizability or a weaker model, or transactions, which are checked for an
 //! isolation level. It gets a `Judgement` (the result) or a `Refusal` (why it was not checked). A `Tally` counts its calls by outcome.
+mod compat;
 pub(crate) mod consistency;
 mod details;
 mod hints;

@@ -32,7 +32,7 @@ pub(super) struct Layout {
     pub width: i64,
     /// The distance between two nodes.
     pub pitch: i64,
-    /// Where the room of the lanes and their labels begins and ends.
+    /// The lanes and their labels lie between these two x coordinates.
     left: i64,
     pub right: i64,
     /// The width of a line of a caption.

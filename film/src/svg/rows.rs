@@ -27,7 +27,7 @@ pub(super) struct Contents {
     pub rows: Vec<Row>,
     /// The lanes that were cut off by hand, each between two steps.
     pub cuts: Vec<(u32, Range<usize>)>,
-    /// What the nodes hold before the first row, and after the last.
+    /// The nodes' states before the first row, and after the last.
     pub before: Vec<Table>,
     pub after: Vec<Table>,
     pub footer: Vec<(Ink, String)>,
@@ -49,7 +49,7 @@ pub(super) struct Row {
     pub arrows: Vec<Arrow>,
     /// The name of these messages, or of the timer that fires.
     pub label: Option<(Ink, String)>,
-    /// What these messages say.
+    /// The text that shows the fields of these messages.
     pub content: Option<String>,
     pub notes: Vec<(Ink, String)>,
 }
@@ -300,7 +300,7 @@ impl<'a> Run<'a> {
         cut.into_iter().chain(is_shown.then_some(own)).chain(others).collect()
     }
 
-    /// Returns the arrow of a message that ends at or below this step, its label, and what it says.
+    /// Returns the arrow of a message that ends at or below this step, its label, and the text of its fields.
     fn arrow(&self, packet: &Packet, step: usize) -> (Arrow, String, Option<String>) {
         let Recording { nodes, snapshots, lanes, .. } = self.recording;
         let (from, to) = (packet.from.unwrap_or_default(), packet.to.unwrap_or_default());

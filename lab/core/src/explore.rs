@@ -110,7 +110,7 @@ fn scope<A: Simulated>(
     let tolerance = A::tolerance(scope.nodes);
     scope.liars =
         lies::plan(&model, scope.liars, &asked, scope.nodes, &tolerance).map_err(OptionError::Liars)?;
-    let faults = faults::with_wipes::<A>(&mut scope, wipes).map_err(OptionError::Liars)?;
+    let faults = faults::with_wipes::<A>(&mut scope, wipes).map_err(OptionError::invalid_wipes)?;
     Ok((scope, faults))
 }
 

@@ -23,6 +23,7 @@ use crate::{
     summary::Leaders,
 };
 
+mod compat;
 mod replicas;
 use replicas::Replicas;
 mod sentences;

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use serde_json::Value as Json;
 use synod_lab_core::key_value::short;
 
-/// This also limits how deep the parser recurses.
+/// The limit on a label's length also limits how deep the parser recurses.
 const MAX_BYTES: usize = 500;
 
 /// Writes a value, or returns `None` if the value is of another kind.

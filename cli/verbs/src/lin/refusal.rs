@@ -7,6 +7,7 @@ use synod_linearizability::{
     transactions::TransactionError,
 };
 
+use super::compat::skippable_line;
 use crate::exit::Exit;
 
 /// Why a file was not checked.
@@ -14,16 +15,16 @@ use crate::exit::Exit;
 pub(crate) enum Refusal {
     #[error("cannot be read: {0}; check that it exists and is a file")]
     Unreadable(io::Error),
-    /// It is not text.
+    /// The file is not text.
     #[error("{0}")]
     NoText(String),
-    /// It is not a history.
+    /// The file is not a history.
     #[error("{0}")]
     Malformed(String),
-    /// It begins like a history of transactions, but is malformed.
+    /// The file begins like a history of transactions, but is malformed.
     #[error("{0}")]
     MalformedTransactions(TransactionError),
-    /// The options do not apply to its contents.
+    /// The options do not apply to the file's contents.
     #[error("{0}")]
     Unsuitable(&'static str),
     /// A column that is not read changes the verdict if it is a part of the key.
@@ -50,7 +51,7 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
         HistoryError::Named { error, .. } | HistoryError::Dated { error, .. } => remedy(error, text, options),
         HistoryError::Ambiguous { .. } | HistoryError::NotOfType { .. } => " with --model".to_owned(),
         HistoryError::Initial { .. } | HistoryError::Start { .. } => " with --initial".to_owned(),
-        HistoryError::Log { line, .. } => format!(" with --format{}", skip(text, *line)),
+        HistoryError::Log { line, .. } => format!(" with --format{}", skip_hint(text, *line)),
         HistoryError::MissingField { field: "key", function, .. } => format!(
             ", or name the column that has it with {}; if there is only one object, pass {}",
             columns("key"),
@@ -70,17 +71,12 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
              calls do overlap, pass --no-clients".to_owned()
         }
         HistoryError::CallAfterGivingUp { .. } => ", or pass --no-clients".to_owned(),
-        HistoryError::NoOperation { line, reason } | HistoryError::Syntax { line, reason, .. } | HistoryError::Time { line, reason }
-            if !reason.contains("--") && !reason.starts_with("no operation has") =>
-        {
-            skip(text, *line)
-        }
-        _ => String::new(),
+        _ => skippable_line(error).map(|line| skip_hint(text, line)).unwrap_or_default(),
     }
 }
 
 /// Proposes to skip a line. A comment stands for all comments, and any other pattern is the whole line, so that it hides no operation.
-fn skip(text: &str, line: usize) -> String {
+fn skip_hint(text: &str, line: usize) -> String {
     let content = text.lines().nth(line.saturating_sub(1)).unwrap_or_default().trim();
     if content.is_empty() || content.len() > 200 || text.lines().nth(1).is_none() {
         return String::new();

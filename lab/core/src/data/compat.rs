@@ -5,12 +5,13 @@
 //! | the description of a run that violates nothing | a placeholder in `Counterexample::violation` |
 //! | the verdicts on a replay | a private field of `Replayed::rows` |
 //! | the properties that a model check left out | the text of `Exploration::bounds` |
+//! | the reason why a model check cannot lose disks | `OptionError::Liars` |
 use serde_json::Value as Json;
 use synod_protocol::{Violation, compat, verdicts::Verdicts};
 
 use super::{
     Counterexample, Replayed, Schedule,
-    model_check::{CheckReport, Exploration},
+    model_check::{CheckReport, Exploration, OptionError},
 };
 
 /// The placeholder property in the replay file of a run without a violation.
@@ -64,6 +65,13 @@ impl Replayed {
     pub(crate) fn with_verdicts(mut self, verdicts: Verdicts) -> Replayed {
         self.rows.compat = verdicts;
         self
+    }
+}
+
+impl OptionError {
+    /// Creates the error for a budget whose lost disks the algorithm does not tolerate.
+    pub(crate) fn invalid_wipes(message: String) -> OptionError {
+        OptionError::Liars(message)
     }
 }
 

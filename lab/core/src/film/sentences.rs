@@ -5,7 +5,10 @@
 use synod_film::{InSnapshot, Look};
 use synod_protocol::{Node, NodeId, Step};
 
-use super::Captions;
+use super::{
+    Captions,
+    compat::{can_share_sentence, without_emphasis},
+};
 
 /// A step with more phrases than these would fill the screen.
 const MAX_PHRASES: usize = 6;
@@ -35,25 +38,14 @@ pub(super) fn join(node: NodeId, mut phrases: Vec<String>) -> Option<String> {
         phrases.truncate(MAX_PHRASES - 1);
         phrases.push("takes further actions".to_owned());
     }
-    let is_plain = |phrase: &str| !phrase.contains([',', ':', ';']) && !phrase.contains(" and ");
     let mut sentences: Vec<String> = Vec::new();
     for phrase in phrases {
-        match sentences.pop_if(|last| is_plain(last) && !phrase.contains(" and ")) {
+        match sentences.pop_if(|last| can_share_sentence(last, &phrase)) {
             Some(last) => sentences.push(format!("{last}, and {phrase}")),
             None => sentences.push(phrase),
         }
     }
     (!sentences.is_empty()).then(|| format!("{node} {}.", sentences.join(". It ")))
-}
-
-/// Removes the capitals with which a caption stands out in a terminal.
-fn without_emphasis(caption: &str) -> String {
-    let word = |word: &str| {
-        let letters = word.trim_end_matches([',', ':', ';']);
-        let is_stressed = letters.len() > 1 && letters.chars().all(|it| it.is_ascii_uppercase());
-        if is_stressed { word.to_lowercase() } else { word.to_owned() }
-    };
-    caption.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
 struct InSentences<N: Node> {

@@ -12,12 +12,15 @@ use synod_protocol::{
     note::{Importance, RoleChange, Shown, Term},
 };
 
-use super::Line;
+use super::{
+    Line,
+    compat::{has_reason, split_reason},
+};
 
 /// Follows the candidates and the leaders of a run, and adds what it knows of them to lines and captions.
 #[derive(Debug, Default)]
 pub struct Leaders {
-    standings: BTreeMap<NodeId, Standing>,
+    roles: BTreeMap<NodeId, ElectionRole>,
     candidacies: u64,
     elected: Vec<Elected>,
 }
@@ -35,7 +38,7 @@ pub struct Elected {
 }
 
 #[derive(Debug)]
-enum Standing {
+enum ElectionRole {
     Candidate { term: Term, since: Time, voters: Vec<NodeId> },
     Leader(Term),
 }
@@ -44,20 +47,20 @@ impl Leaders {
     /// Sees each step before its events. A node that restarts is neither a candidate nor a leader.
     pub fn watch<N: Node>(&mut self, step: &Step<'_, N>) {
         if let (Place::Node(node), StepKind::Booted { .. }) = (step.place, &step.what) {
-            self.standings.remove(&node);
+            self.roles.remove(&node);
         }
     }
 
     /// Takes the note of an event. If the role of the node changes, this returns the one that it had.
-    fn update_role(&mut self, at: Time, node: NodeId, note: &Note) -> Option<Standing> {
+    fn update_role(&mut self, at: Time, node: NodeId, note: &Note) -> Option<ElectionRole> {
         match note.role.as_ref()? {
             RoleChange::Asks { term: Some(term), .. } => {
                 self.candidacies += 1;
-                let candidate = Standing::Candidate { term: term.clone(), since: at, voters: Vec::new() };
-                self.standings.insert(node, candidate)
+                let candidate = ElectionRole::Candidate { term: term.clone(), since: at, voters: Vec::new() };
+                self.roles.insert(node, candidate)
             }
             RoleChange::GetsVote { voter, number } => {
-                if let Some(Standing::Candidate { term, voters, .. }) = self.standings.get_mut(&node)
+                if let Some(ElectionRole::Candidate { term, voters, .. }) = self.roles.get_mut(&node)
                     && term.number == *number
                     && !voters.contains(voter)
                 {
@@ -67,9 +70,9 @@ impl Leaders {
             }
             RoleChange::Leads(term) => {
                 self.elected.push(Elected { at, node, term: term.clone() });
-                self.standings.insert(node, Standing::Leader(term.clone()))
+                self.roles.insert(node, ElectionRole::Leader(term.clone()))
             }
-            RoleChange::Asks { term: None, .. } | RoleChange::Resigns { .. } => self.standings.remove(&node),
+            RoleChange::Asks { term: None, .. } | RoleChange::Resigns { .. } => self.roles.remove(&node),
             _ => None,
         }
     }
@@ -79,7 +82,7 @@ impl Leaders {
         let before = self.update_role(at, node, &note);
         let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
         let completed = match (&note.role, before) {
-            (Some(RoleChange::Leads(_)), Some(Standing::Candidate { since, voters, .. })) => {
+            (Some(RoleChange::Leads(_)), Some(ElectionRole::Candidate { since, voters, .. })) => {
                 let voters: Vec<String> = voters.iter().map(NodeId::to_string).collect();
                 match voters.is_empty() {
                     // A candidate that won at once, and without votes, needed no other node.
@@ -87,7 +90,7 @@ impl Leaders {
                     false => Some(format!("{text}, elected by {}", voters.join(" "))),
                 }
             }
-            (Some(RoleChange::Resigns { why }), Some(Standing::Leader(term))) => match *why == text {
+            (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(term))) => match *why == text {
                 true => Some(format!("{why} and gives up {term}")),
                 false => lacks_reason(&note).then(|| format!("{why} and {text}")),
             },
@@ -102,11 +105,11 @@ impl Leaders {
     /// Takes the note of an event, and returns its caption in the timeline. A leader that resigns always has a caption.
     pub fn caption(&mut self, at: Time, node: NodeId, note: Note) -> Option<String> {
         let before = self.update_role(at, node, &note);
-        let (Some(RoleChange::Resigns { why }), Some(Standing::Leader(_))) = (&note.role, before) else {
+        let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, before) else {
             return note.explained().filter(|_| note.shown == Shown::Everywhere);
         };
         let text = note.explained().unwrap_or_else(|| (*why).to_owned());
-        Some(match text.split_once(": ") {
+        Some(match split_reason(&text) {
             Some((what, reason)) => format!("{what} and STOPS LEADING: {reason}"),
             None if *why != text && lacks_reason(&note) => format!("{text} and STOPS LEADING: it {why}"),
             None => format!("{text} and STOPS LEADING"),
@@ -115,9 +118,9 @@ impl Leaders {
 
     /// Returns the role of a node that is a candidate or a leader.
     pub(crate) fn role(&self, node: NodeId) -> Option<Role> {
-        Some(match self.standings.get(&node)? {
-            Standing::Candidate { term, .. } => Role::new("candidate", Rank::Tries).of(term),
-            Standing::Leader(term) => Role::new("leader", Rank::Leads).of(term),
+        Some(match self.roles.get(&node)? {
+            ElectionRole::Candidate { term, .. } => Role::new("candidate", Rank::Tries).of(term),
+            ElectionRole::Leader(term) => Role::new("leader", Rank::Leads).of(term),
         })
     }
 
@@ -143,6 +146,5 @@ impl Leaders {
 
 /// Says whether a resignation needs its reason added. An event without a caption of its own is the reason itself: `learns of term 2`.
 fn lacks_reason(note: &Note) -> bool {
-    let has_colon = note.text.as_ref().is_some_and(|text| text.contains(':'));
-    note.shown != Shown::Nowhere && note.reason.is_none() && !has_colon
+    note.shown != Shown::Nowhere && !has_reason(note)
 }

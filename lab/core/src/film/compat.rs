@@ -1,0 +1,16 @@
+//! Recovers the emphasis and the clauses of a caption from its text, because the released `Captions::event` returns only a string.
+
+/// Removes the capitals with which a caption stands out in a terminal.
+pub(super) fn without_emphasis(caption: &str) -> String {
+    let word = |word: &str| {
+        let letters = word.trim_end_matches([',', ':', ';']);
+        let is_stressed = letters.len() > 1 && letters.chars().all(|it| it.is_ascii_uppercase());
+        if is_stressed { word.to_lowercase() } else { word.to_owned() }
+    };
+    caption.split(' ').map(word).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns whether `first, and second` is easy to read: the first phrase is a single clause, and neither has an "and" of its own.
+pub(super) fn can_share_sentence(first: &str, second: &str) -> bool {
+    !first.contains([',', ':', ';']) && !first.contains(" and ") && !second.contains(" and ")
+}
