@@ -1,5 +1,4 @@
-//! `synod check` of an algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
-//! pinned, so that a change of what can happen is noticed.
+//! Model-checks each scope in `scopes/` exhaustively. The number of states is pinned, so that a change of behaviour fails a test.
 //!
 //! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the expected counts of each scope.
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! Algorithms with a leader, on disks that are slower than their election timeout, and with a leader whose disk hangs.
+//! Tests leader election on disks that are slower than the election timeout, and with a leader whose disk hangs.
 //!
 //! `size(3, 400, 20)` is a run with 3 nodes, 400 calls and 20 seconds. `Who::Favourite` is the current leader. A knob is a setting of the
 //! simulator: `disk.sync` is the time of a normal fsync, and `disk.slow_sync` that during a disk fault.

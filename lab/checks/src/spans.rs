@@ -1,4 +1,4 @@
-//! The spans of runs, as `synod run` exports them.
+//! Builds the spans of a run as `synod run` exports them, and checks their names.
 //!
 //! A row is a span as Jaeger lists it. `tell` converts recorded steps to spans, and the algorithm's narrator groups them into traces.
 //! `is_story` selects the summary traces, which link to their messages instead of containing them.

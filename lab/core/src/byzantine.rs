@@ -56,18 +56,20 @@ impl ByzantineModel {
         let nodes = config.nodes;
         let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
-        let mut asked = config.liars.clone();
-        if asked.twins.is_none() && asked.mutations.is_none() && by_default && tolerated > 0 {
+        let mut settings = config.liars.clone();
+        if settings.twins.is_none() && settings.mutations.is_none() && by_default && tolerated > 0 {
             let (twins, mutations) =
                 [(0, 0), (1, 0), (1, 0), (0, 1), (0, 1), (1, 1)][draws.below(6) as usize];
-            asked.twins = Some(twins * tolerated);
-            asked.mutations = Some(mutations * tolerated);
+            settings.twins = Some(twins * tolerated);
+            settings.mutations = Some(mutations * tolerated);
         }
-        if !asked.is_asked_for() {
+        if !settings.is_asked_for() {
             return;
         }
         let end = Time::ZERO.after(config.safety);
-        let Some(plan) = self.draw_plan(&asked, nodes, &config.tolerance, Some(end), draws) else { return };
+        let Some(plan) = self.draw_plan(&settings, nodes, &config.tolerance, Some(end), draws) else {
+            return;
+        };
         let liars = plan.identities().len() as u32;
         config.liars = Lying { plan, ..Lying::default() };
         if liars == 0 {
@@ -87,26 +89,26 @@ impl ByzantineModel {
     /// no such time, and gets a plan that needs neither a clock nor a memory.
     pub(crate) fn draw_plan(
         &self,
-        asked: &Lying,
+        settings: &Lying,
         nodes: u32,
         tolerance: &Tolerance,
         end: Option<Time>,
         draws: &mut Draws,
     ) -> Option<Liars> {
-        let twins = asked.twins.unwrap_or(0) as usize;
-        let mutating = asked.mutations.unwrap_or(0) as usize;
+        let twins = settings.twins.unwrap_or(0) as usize;
+        let mutating = settings.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
         // The nodes that can never lie hear both copies of a twin.
         let both = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
         let count = twins.max(mutating);
-        if asked.twins.or(asked.mutations).is_none() || count > liars.len() || count >= nodes as usize {
+        if settings.twins.or(settings.mutations).is_none() || count > liars.len() || count >= nodes as usize {
             return None;
         }
         // The first nodes lead first in most algorithms, so they lie more often than the others.
         if end.is_some() && draws.chance(0.5) {
             draws.shuffle(&mut liars);
         }
-        if let Some(first) = asked.first {
+        if let Some(first) = settings.first {
             let index = liars.iter().position(|id| id.0 == first)?;
             liars.rotate_left(index);
         }
@@ -114,7 +116,7 @@ impl ByzantineModel {
             return Some(Liars::default());
         }
         let mut plan = Liars { both, mutator: self.mutator, ..Liars::with_twins(nodes, &liars[..twins]) };
-        match (&asked.side, end) {
+        match (&settings.side, end) {
             _ if twins == 0 => {}
             (Some(side), _) => plan = plan.split(&side.iter().copied().map(NodeId).collect::<Vec<_>>()),
             (None, Some(end)) => plan.splits = splits(&plan, end, draws),

@@ -83,14 +83,14 @@ impl Causality {
     /// Fails if the trace cannot be read, or contains impossible steps.
     pub fn read(trace: Reader<impl BufRead>) -> Result<Causality, TraceFileError> {
         let mut values = trace.values();
-        let mut reading = EventBuilder::default();
+        let mut builder = EventBuilder::default();
         while let Some(step) = values.next() {
             match step {
                 Err(TraceFileError::LeftOut { .. }) => values.pass_gap(),
-                step => reading.add(values.typed(step?)?),
+                step => builder.add(values.typed(step?)?),
             }
         }
-        Ok(Causality { events: reading.events })
+        Ok(Causality { events: builder.events })
     }
 
     /// Returns the steps that were recorded, in their order.

@@ -40,7 +40,7 @@ impl<N: Node> ConfirmedReads<N> {
 pub const CONFIRMED_READS: &str = "Confirmed Reads";
 
 /// Monitors the reads of a run. It records nothing while no read is pending, because a message sent before a read cannot confirm it.
-pub(crate) struct ReadWatch<N: Node> {
+pub(crate) struct ReadQuorumCheck<N: Node> {
     reads: ConfirmedReads<N>,
     tracker: Tracker,
 }
@@ -49,7 +49,7 @@ pub(crate) struct ReadWatch<N: Node> {
 #[derive(Clone, Default)]
 struct Tracker {
     /// Each client's pending read: its number, and the step in which it began.
-    open: BTreeMap<ClientId, (u64, u64)>,
+    pending_reads: BTreeMap<ClientId, (u64, u64)>,
     /// For each node, the latest stamp that it has received from each other node.
     received: Vec<Vec<Stamp>>,
     /// For each node, the messages that have not left it: step, effect, and the latest step of the addressee that it had seen then.
@@ -104,48 +104,51 @@ impl Packets {
     }
 }
 
-impl<N: Node> Clone for ReadWatch<N> {
+impl<N: Node> Clone for ReadQuorumCheck<N> {
     fn clone(&self) -> Self {
-        ReadWatch { reads: self.reads, tracker: self.tracker.clone() }
+        ReadQuorumCheck { reads: self.reads, tracker: self.tracker.clone() }
     }
 }
 
-impl<N: Node> ReadWatch<N> {
+impl<N: Node> ReadQuorumCheck<N> {
     pub(crate) fn new(reads: ConfirmedReads<N>) -> Self {
-        ReadWatch { reads, tracker: Tracker::default() }
+        ReadQuorumCheck { reads, tracker: Tracker::default() }
     }
 
-    fn answered(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
+    fn check_answer(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
         let Some(asked_in) = self.tracker.asked_in(caller) else { return Ok(()) };
-        (self.reads.by)(node).map_or(Ok(()), |by| self.tracker.confirms(&by, id, caller, asked_in))
+        (self.reads.by)(node).map_or(Ok(()), |by| self.tracker.check_quorum(&by, id, caller, asked_in))
     }
 }
 
 impl Tracker {
     /// Returns the step in which this read began, if it is pending.
     fn asked_in(&self, caller: Caller) -> Option<u64> {
-        self.open.get(&caller.client).filter(|(number, _)| *number == caller.number).map(|(_, step)| *step)
+        self.pending_reads
+            .get(&caller.client)
+            .filter(|(number, _)| *number == caller.number)
+            .map(|(_, step)| *step)
     }
 
     /// Notes a client's call, and opens it if it is a read. A retry keeps the step in which the read first began.
-    fn called(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
+    fn on_call(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
         if self.asked_in(caller).is_none() {
-            self.closed(caller.client);
+            self.close_read(caller.client);
             if is_read() {
-                self.open.insert(caller.client, (caller.number, step));
+                self.pending_reads.insert(caller.client, (caller.number, step));
             }
         }
     }
 
     /// Ends a client's pending read. After the last one, the tracked messages are forgotten, because they cannot confirm a later read.
-    fn closed(&mut self, client: ClientId) {
-        if self.open.remove(&client).is_some() && self.open.is_empty() {
+    fn close_read(&mut self, client: ClientId) {
+        if self.pending_reads.remove(&client).is_some() && self.pending_reads.is_empty() {
             self.unsent.iter_mut().for_each(VecDeque::clear);
             self.in_flight = Packets::default();
         }
     }
 
-    fn received(&mut self, id: NodeId, from: NodeId, packet: PacketId) {
+    fn on_delivery(&mut self, id: NodeId, from: NodeId, packet: PacketId) {
         if let Some(stamp) = self.in_flight.take(packet) {
             let latest = entry_of(entry_of(&mut self.received, id), from);
             latest.sent_in = latest.sent_in.max(stamp.sent_in);
@@ -154,14 +157,14 @@ impl Tracker {
     }
 
     /// Records what the node knows in the step that sends a message. The message carries nothing newer, however late it leaves.
-    fn sends(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
+    fn on_queued(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
         let has_seen = entry_of(entry_of(&mut self.received, id), to).sent_in;
         entry_of(&mut self.unsent, id).push_back((output, has_seen));
     }
 
     /// Stamps a message as it leaves its node. `output` is its step and the index of its effect. Messages mostly leave in order, after
     /// the node's fsync, but one from `send_early` overtakes those that wait.
-    fn sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
+    fn on_sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
         let unsent = entry_of(&mut self.unsent, id);
         let oldest = unsent.pop_front_if(|(other, _)| *other == output);
         let found =
@@ -172,7 +175,13 @@ impl Tracker {
     }
 
     /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `asked_in`, in which the read began.
-    fn confirms(&mut self, by: &Quorum, id: NodeId, caller: Caller, asked_in: u64) -> Result<(), Violation> {
+    fn check_quorum(
+        &mut self,
+        by: &Quorum,
+        id: NodeId,
+        caller: Caller,
+        asked_in: u64,
+    ) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
         self.has_checked = true;
         let received = entry_of(&mut self.received, id);
@@ -197,7 +206,7 @@ fn entry_of<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
     &mut kept[index]
 }
 
-impl<N: Node> Observer<N> for ReadWatch<N> {
+impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         // A Byzantine node confirms nothing, and its steps are hidden.
         if nodes.has_liars() {
@@ -205,29 +214,29 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             return Ok(());
         }
         if let StepKind::Called { caller, request, .. } = &step.what {
-            self.tracker.called(step.number, *caller, &|| (self.reads.is_read)(request));
+            self.tracker.on_call(step.number, *caller, &|| (self.reads.is_read)(request));
         }
-        if self.tracker.open.is_empty() {
+        if self.tracker.pending_reads.is_empty() {
             return Ok(());
         }
         match (&step.what, step.place) {
             (StepKind::Handled { packet, input, effects, .. }, Place::Node(id)) => {
                 if let (Some(packet), Input::Message(from, _)) = (packet, &**input) {
-                    self.tracker.received(id, *from, *packet);
+                    self.tracker.on_delivery(id, *from, *packet);
                 }
                 for (effect, number) in effects.iter().zip(0..) {
                     if let Effect::Send(to, _) = effect {
-                        self.tracker.sends(id, *to, (step.number, number));
+                        self.tracker.on_queued(id, *to, (step.number, number));
                     }
                 }
                 for effect in effects.iter() {
                     if let (Effect::Reply(caller, Answer::Done(_)), Some(node)) = (effect, nodes.get(id)) {
-                        self.answered(node, id, *caller)?;
+                        self.check_answer(node, id, *caller)?;
                     }
                 }
             }
             (StepKind::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
-                self.tracker.sent(id, *packet, (*cause, *effect));
+                self.tracker.on_sent(id, *packet, (*cause, *effect));
             }
             (StepKind::Crashed { .. }, Place::Node(id)) => entry_of(&mut self.tracker.unsent, id).clear(),
             (StepKind::Duplicated { packet, twin }, _) => {
@@ -240,9 +249,9 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             }
             // A client that is redirected to another node repeats the same read there, so the read stays open.
             (StepKind::Returned { caller, answer, .. }, _) if matches!(**answer, Answer::Done(_)) => {
-                self.tracker.closed(caller.client);
+                self.tracker.close_read(caller.client);
             }
-            (StepKind::GaveUp { caller }, _) => self.tracker.closed(caller.client),
+            (StepKind::GaveUp { caller }, _) => self.tracker.close_read(caller.client),
             _ => {}
         }
         Ok(())

@@ -153,7 +153,7 @@ impl Counterexample {
         let notes = [
             self.lost_record_notes(rows),
             self.cut_off_note(),
-            self.promise_note(),
+            self.liveness_note(),
             self.mixed_note(),
             self.old_disk_note(),
         ]
@@ -214,7 +214,7 @@ impl Counterexample {
     }
 
     /// Says how to declare that an algorithm need not answer every call.
-    fn promise_note(&self) -> Vec<String> {
+    fn liveness_note(&self) -> Vec<String> {
         if self.violation.property != Violation::LIVENESS {
             return Vec::new();
         }

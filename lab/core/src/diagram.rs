@@ -49,7 +49,7 @@ pub struct Rows {
     /// How many records each node wrote.
     written: Vec<u64>,
     /// The latest call of each client that reached a node.
-    asked: Vec<(ClientId, u64)>,
+    latest_calls: Vec<(ClientId, u64)>,
     /// The kinds of messages and timers that each node has handled.
     handled: Vec<(NodeId, String)>,
     /// Whether any client has received a response.
@@ -101,7 +101,7 @@ impl<A: Simulated> Diagram<A> {
         let rows = Rows {
             is_up: vec![false; nodes],
             written: vec![0; nodes],
-            asked: Vec::new(),
+            latest_calls: Vec::new(),
             handled: Vec::new(),
             is_answered: false,
             rows: Vec::new(),
@@ -116,7 +116,7 @@ impl<A: Simulated> Diagram<A> {
     }
 
     /// Describes a node's step, and leaves the drawing to [`Rows`].
-    fn node(&mut self, id: NodeId, what: &StepKind<'_, A::Node>) {
+    fn add_node_step(&mut self, id: NodeId, what: &StepKind<'_, A::Node>) {
         let mut records = 0;
         let mut captions = Vec::new();
         for effect in what.effects() {
@@ -141,7 +141,7 @@ impl<A: Simulated> Diagram<A> {
                     NodeStep::Step { from: Some(*from), text: A::label(message), is_new, is_timer: false }
                 }
                 Input::Request(caller, request) => {
-                    let is_again = self.rows.is_asked_again(*caller);
+                    let is_again = self.rows.is_retry(*caller);
                     let again = if is_again { " again" } else { "" };
                     let text = format!("{} asks{again}: {}", caller.client, A::format_request(request));
                     // A repeated request counts as quiet: clients that get no answer ask again without end.
@@ -153,7 +153,7 @@ impl<A: Simulated> Diagram<A> {
             StepKind::Ended { why } => NodeStep::End { why },
             _ => return,
         };
-        self.rows.node(id, step, records, &captions);
+        self.rows.add_node_step(id, step, records, &captions);
     }
 
     /// Follows the outputs of a step that was just drawn. `row` is the step's row, if it has one.
@@ -201,15 +201,15 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
     fn observe(&mut self, step: &Step<'_, A::Node>, nodes: Nodes<'_, A::Node>) -> Result<(), Violation> {
         let row = self.rows.len();
         match (step.place, &step.what) {
-            (Place::Node(id), what) => self.node(id, what),
+            (Place::Node(id), what) => self.add_node_step(id, what),
             (Place::Client(client), StepKind::Returned { caller, answer, .. }) => {
                 if let Answer::Done(response) = &**answer {
                     self.rows.is_answered = true;
                     let text = format!("{client} receives: {}", A::format_response(response));
-                    self.rows.row(Some(caller.via), None, "◀", text);
+                    self.rows.add_row(Some(caller.via), None, "◀", text);
                 }
             }
-            _ if let Some(event) = step.fault_event(nodes) => self.rows.fault(&event),
+            _ if let Some(event) = step.fault_event(nodes) => self.rows.add_fault(&event),
             _ => {}
         }
         self.follow_outputs(step, (self.rows.len() > row).then_some(row));
@@ -245,11 +245,11 @@ impl Rows {
     }
 
     /// Returns whether the request is a retry. A client without a response retries, perhaps at another node.
-    fn is_asked_again(&mut self, Caller { client, number, .. }: Caller) -> bool {
-        match self.asked.iter_mut().find(|(other, _)| *other == client) {
+    fn is_retry(&mut self, Caller { client, number, .. }: Caller) -> bool {
+        match self.latest_calls.iter_mut().find(|(other, _)| *other == client) {
             Some((_, latest)) => std::mem::replace(latest, number.max(*latest)) >= number,
             None => {
-                self.asked.push((client, number));
+                self.latest_calls.push((client, number));
                 false
             }
         }
@@ -271,16 +271,16 @@ impl Rows {
             (Some(_), true) => CRASH,
             (Some(_), false) => STEP,
         };
-        self.row(at, from, mark, text);
+        self.add_row(at, from, mark, text);
     }
 
     /// Adds the step in which a node panicked. That step never finished, so only the violation describes it.
-    pub(crate) fn panic(&mut self, NodePanic { node, activity, .. }: NodePanic<'_>) {
+    pub(crate) fn add_panic(&mut self, NodePanic { node, activity, .. }: NodePanic<'_>) {
         let Some(activity) = activity else { return };
         self.add_extra(ExtraRow { at: Some(node), from: None, text: activity.to_owned() }, true);
     }
 
-    fn fault(&mut self, event: &FaultEvent) {
+    fn add_fault(&mut self, event: &FaultEvent) {
         if let FaultEvent::Phase(phase) = event {
             self.liveness_phase = match phase {
                 Phase::Liveness { cut_off, .. } => Some((self.len(), cut_off.clone())),
@@ -293,10 +293,10 @@ impl Rows {
             FaultEvent::Phase(phase) => phase.to_string(),
             event => event.to_string(),
         };
-        self.row(None, None, "", text);
+        self.add_row(None, None, "", text);
     }
 
-    fn row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
+    fn add_row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
         let is_bad = mark == CRASH;
         self.rows.push(Row {
             lanes: self.is_up.clone(),
@@ -312,7 +312,7 @@ impl Rows {
     }
 
     /// Adds a row for what a node did. `records` is how many records it wrote, and `captions` are the events that it noted.
-    fn node(&mut self, id: NodeId, step: NodeStep<'_>, records: u64, captions: &str) {
+    fn add_node_step(&mut self, id: NodeId, step: NodeStep<'_>, records: u64, captions: &str) {
         let Some(slot) = (id.0 as usize).checked_sub(1).filter(|slot| *slot < self.is_up.len()) else {
             return;
         };
@@ -326,7 +326,7 @@ impl Rows {
                 let is_first =
                     kept == 0 && self.written[slot] == 0 && !self.rows.iter().any(|row| row.at == Some(id));
                 if !is_first {
-                    self.row(
+                    self.add_row(
                         Some(id),
                         None,
                         BOOT,
@@ -338,7 +338,7 @@ impl Rows {
                 self.is_up[slot] = true;
             }
             NodeStep::Step { from, text, is_new, is_timer } => {
-                self.row(Some(id), from, STEP, with_captions(text));
+                self.add_row(Some(id), from, STEP, with_captions(text));
                 if let Some(row) = self.rows.last_mut() {
                     row.is_quiet = records == 0 && captions.is_empty() && !is_new;
                     row.is_timer = is_timer;
@@ -353,16 +353,16 @@ impl Rows {
                 }
                 let lost =
                     if lost > 0 { format!(", loses {}", count(lost, "record")) } else { String::new() };
-                self.row(Some(id), None, CRASH, format!("CRASHES{lost}"));
+                self.add_row(Some(id), None, CRASH, format!("CRASHES{lost}"));
                 self.written[slot] = kept;
                 self.is_up[slot] = false;
             }
             NodeStep::Wipe => {
-                self.row(Some(id), None, CRASH, "its disk is replaced by an empty one".to_owned());
+                self.add_row(Some(id), None, CRASH, "its disk is replaced by an empty one".to_owned());
                 self.written[slot] = 0;
             }
             NodeStep::End { why } => {
-                self.row(Some(id), None, CRASH, format!("fails permanently: {why}"));
+                self.add_row(Some(id), None, CRASH, format!("fails permanently: {why}"));
                 self.is_up[slot] = false;
             }
         }

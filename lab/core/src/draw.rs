@@ -78,16 +78,14 @@ impl Overrides {
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
-/// The keys of the random streams. In order, they draw the cluster and its clients, the timing of faults, delivery priorities, whether to
-/// omit the rarer faults, the workload, the clients' deadline, and whether to inject only crashes. Smaller keys belong to the classes of
-/// faults, and 1,001 to the settings of the nodes.
-const SHAPE: u64 = 1_000;
-const PACE: u64 = 1_002;
-const ORDER: u64 = 1_003;
-const PLAIN: u64 = 1_004;
-const LOAD: u64 = 1_005;
-const DEADLINE: u64 = 1_007;
-const QUIET: u64 = 1_008;
+/// The keys of the random streams. Smaller keys belong to the classes of faults, and 1,001 to the settings of the nodes.
+const CLUSTER_KEY: u64 = 1_000;
+const FAULT_TIMING_KEY: u64 = 1_002;
+const PRIORITIES_KEY: u64 = 1_003;
+const COMMON_FAULTS_ONLY_KEY: u64 = 1_004;
+const WORKLOAD_KEY: u64 = 1_005;
+const CLIENT_DEADLINE_KEY: u64 = 1_007;
+const CRASHES_ONLY_KEY: u64 = 1_008;
 
 /// Draws the run of this seed, with faults of these classes. The run follows the scenario, if any, and overrides apply after all draws.
 pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
@@ -165,18 +163,19 @@ pub(crate) fn make_time_for_liveness(config: &mut Config) {
 
 /// Draws the settings of the simulator, without the algorithm's tolerance: the user may have asked for fewer nodes than it needs.
 pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
-    let mut draws = Draws::new(seed, Site::Swarm, SHAPE, 0);
+    let mut draws = Draws::new(seed, Site::Swarm, CLUSTER_KEY, 0);
     let base = Config::new(seed);
     // Half of the seeds omit the rarer classes, because a cluster under many simultaneous faults makes little progress.
-    let is_plain = Draws::new(seed, Site::Swarm, PLAIN, 0).chance(0.5);
+    let common_faults_only = Draws::new(seed, Site::Swarm, COMMON_FAULTS_ONLY_KEY, 0).chance(0.5);
     // A Byzantine node that builds messages from earlier ones (`composes`) needs a cluster that makes much progress, so some of these
     // seeds have no faults but crashes.
-    let is_quiet = subject.table().byzantine.composes
+    let crashes_only = subject.table().byzantine.composes
         && faults == subject.faults
-        && Draws::new(seed, Site::Swarm, QUIET, 0).chance(0.2);
+        && Draws::new(seed, Site::Swarm, CRASHES_ONLY_KEY, 0).chance(0.2);
     // The rarer classes are those that `Fault` lists after `Clock`.
-    let is_drawn =
-        |fault: &Fault| if is_quiet { *fault == Fault::Crash } else { !is_plain || *fault <= Fault::Clock };
+    let is_drawn = |fault: &Fault| {
+        if crashes_only { *fault == Fault::Crash } else { !common_faults_only || *fault <= Fault::Clock }
+    };
     let faults: Vec<Fault> = faults.iter().copied().filter(is_drawn).collect();
     let mut config = Config {
         nodes: one_of(&mut draws, &[3, 3, 3, 3, 5, 5, 5, 5, 4, 7]),
@@ -199,14 +198,18 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }
     config.nemesis.at_favourite = one_of(&mut draws, &[0.0, 0.5, 0.9, 1.0]);
     for (fault, strikes) in &mut config.nemesis.strikes {
-        let draws = &mut Draws::new(seed, Site::Swarm, PACE, *fault as u64);
+        let draws = &mut Draws::new(seed, Site::Swarm, FAULT_TIMING_KEY, *fault as u64);
         *strikes = match fault {
-            Fault::Crash => Strikes { pause: span(draws, 20, 3_000), lasts: span(draws, 20, 2_000) },
-            _ => Strikes { pause: span(draws, 100, 5_000), lasts: span(draws, 200, 5_000) },
+            Fault::Crash => {
+                Strikes { pause: duration_range(draws, 20, 3_000), lasts: duration_range(draws, 20, 2_000) }
+            }
+            _ => {
+                Strikes { pause: duration_range(draws, 100, 5_000), lasts: duration_range(draws, 200, 5_000) }
+            }
         };
     }
     // Deliveries by priority, and not by chance, find orders that chance does not (Burckhardt et al. 2010).
-    let mut order = Draws::new(seed, Site::Swarm, ORDER, 0);
+    let mut order = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
     // Priorities can delay a packet without a bound, so they are drawn only together with the fault of delays.
     let is_drawn = order.chance(0.1) && faults.contains(&Fault::Delay);
     config.network.priorities = is_drawn.then(|| Priorities {
@@ -216,9 +219,9 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     });
     config.nodes = config.nodes.max(subject.least_nodes);
     if let Some((_, scenario)) = &overrides.scenario {
-        make_room(subject, &mut config, scenario);
+        fit_to_scenario(subject, &mut config, scenario);
     }
-    config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, LOAD, 0));
+    config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
     // A drawn workload may dictate the size of the cluster.
     config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
     // A drawn workload may itself remove the leader, or move its office.
@@ -229,7 +232,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         // These clients call again under the same id after giving up. That matters most when they give up sooner than a cluster replaces
         // its leader.
         config.client.give_up_after =
-            MS(one_of(&mut Draws::new(seed, Site::Swarm, DEADLINE, 0), &[120, 400, 1_500]));
+            MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
     // An algorithm may require of itself that it keeps up with a drawn load. That says nothing about a load that the user has changed.
     if overrides
@@ -262,7 +265,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
 
 /// Makes the cluster large enough and the run long enough for a scenario, unless the scenario sets the number of nodes or the
 /// time itself.
-fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
+fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MAX_NODES: u32 = 99;
     for call in config.clone().with_scenario(scenario.clone()).scripted_calls() {
         config.nodes = config.nodes.max(call.via.0.min(MAX_NODES));
@@ -312,7 +315,7 @@ fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
 
 /// Draws a range of times. It ends at `min` milliseconds, or at twice, four times, … as many, up to `max`. It begins at an eighth of
 /// its end.
-fn span(draws: &mut Draws, min: u64, max: u64) -> Range<Duration> {
+fn duration_range(draws: &mut Draws, min: u64, max: u64) -> Range<Duration> {
     let doublings = u64::from((max / min).max(1).ilog2());
     let longest = min << draws.below(doublings + 1);
     MS(longest / 8)..MS(longest)

@@ -21,7 +21,7 @@ const FOR_EACH_REQUEST: u64 = 8;
 
 /// Counts the packets in flight, and the length of each chain of messages that a node sends itself.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Endless {
+pub(crate) struct MessageLoopCheck {
     in_flight: u64,
     /// How many requests clients have sent that have had no answer.
     unanswered: u64,
@@ -31,7 +31,7 @@ pub(crate) struct Endless {
     last: Option<(u64, usize)>,
 }
 
-impl Endless {
+impl MessageLoopCheck {
     fn called(&mut self) {
         self.in_flight += 1;
         self.unanswered += 1;
@@ -67,7 +67,7 @@ impl Endless {
     }
 }
 
-impl<N: Node> Observer<N> for Endless {
+impl<N: Node> Observer<N> for MessageLoopCheck {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         match &step.what {
             StepKind::Sent { packet, to, cause, .. } => {
@@ -114,14 +114,14 @@ mod tests {
 
     #[test]
     fn a_backlog_of_requests_is_no_flood() {
-        let mut endless = Endless::default();
+        let mut endless = MessageLoopCheck::default();
         (0..2 * MAX_IN_FLIGHT).for_each(|_| endless.called());
         assert!(!endless.exceeds(endless.in_flight, MAX_IN_FLIGHT));
     }
 
     #[test]
     fn a_backlog_explains_only_so_many_messages_of_a_node_to_itself() {
-        let mut endless = Endless::default();
+        let mut endless = MessageLoopCheck::default();
         (0..1_000).for_each(|_| endless.called());
         let refused = (1..30_000).find(|&nth| endless.sent_itself(NodeId(1), PacketId(nth), nth).is_err());
         assert_eq!(refused, Some(18_001));

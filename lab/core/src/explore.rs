@@ -1,8 +1,8 @@
 //! Model-checks a small cluster within a fault budget, and turns a violation into a counterexample.
 //!
 //! A scope is a named configuration to check: the cluster, each client's script of requests, a budget of faults, and an opening, which is
-//! a fixed sequence of steps before the search starts. A `Watch` holds invariants (`always`) and coverage goals (`sometimes`, here also
-//! called events). The promise is the consistency guarantee to clients, and liars are Byzantine nodes.
+//! a fixed sequence of steps before the search starts. A `Watch` holds invariants (`always`) and coverage goals (`sometimes`).
+//! The promise is the consistency guarantee to clients, and liars are Byzantine nodes.
 #[cfg(feature = "stateright")]
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
@@ -172,8 +172,8 @@ pub fn model_check<A: Explored>(
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
-    let search: Search<A::Node, A::Memory> = |cluster, event, engine, threads, limits, progress, _| {
-        cluster.check_showing(event, engine, threads, limits, progress)
+    let search: Search<A::Node, A::Memory> = |cluster, goal, engine, threads, limits, progress, _| {
+        cluster.check_showing(goal, engine, threads, limits, progress)
     };
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
@@ -189,7 +189,7 @@ pub fn model_check<A: Explored>(
     let skipped = invariant_names::<A>(&scope.config);
     let mut explored =
         explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
-    skipped.iter().for_each(|name| explored.exempt(name, reason));
+    skipped.iter().for_each(|name| explored.mark_unchecked(name, reason));
     Ok(explored)
 }
 
@@ -257,8 +257,8 @@ pub fn explore_with_invariants<A: Simulated>(
         .map(Exploration::from)
 }
 
-/// Finds an event by its name, which may be written as one word: `a-node-crashed`.
-fn event<A: Simulated, M: Watch<A::Node>>(
+/// Finds a coverage goal by its name, which may be written as one word: `a-node-crashed`.
+fn find_goal<A: Simulated, M: Watch<A::Node>>(
     cluster: &Cluster<A::Node, M>,
     scope: &'static str,
     asked: &str,
@@ -297,16 +297,16 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let restrictions = if scope.budget.crashes > 0 { faults::restrictions(&faults) } else { String::new() };
     let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
     let first_steps = cluster.opening().len() as u64;
-    let event = match &options.show {
-        Some(asked) => event::<A, M>(&cluster, scope.name, asked)?,
+    let goal = match &options.show {
+        Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
         None => "",
     };
     let has_settled = cluster.has_settled();
     let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
     let (checked, goal_path): (Checked<A::Node>, _) =
-        search(cluster, event, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
-    let shown = goal_path.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
+        search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
+    let shown = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
     let found = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
@@ -358,7 +358,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     // Only a search that has seen every state knows that a check never applies.
     for (name, verdict) in skipped.iter() {
         match verdict {
-            Verdict::NotChecked(reason) if checked.is_exhausted => explored.exempt(name, reason),
+            Verdict::NotChecked(reason) if checked.is_exhausted => explored.mark_unchecked(name, reason),
             _ => {}
         }
     }

@@ -258,17 +258,17 @@ fn qualified_names(
 impl Counterexample {
     /// Returns the timeline as a self-contained HTML page, which opens at the violation.
     pub fn film(&self, subject: &Subject) -> String {
-        page_of(self.filmed(subject))
+        page_of(self.timeline(subject))
     }
 
     /// Returns the timeline of a violation that a replay does not detect, such as one that a course exercise's tests found.
     pub fn film_as_violated(&self, subject: &Subject) -> String {
-        page_of(self.filmed(subject).map(|film| film.violated(self.violation.clone())))
+        page_of(self.timeline(subject).map(|film| film.violated(self.violation.clone())))
     }
 
     /// Returns the whole run as an SVG picture, for slides or documentation.
     pub fn picture(&self, subject: &Subject) -> String {
-        let film = self.filmed(subject);
+        let film = self.timeline(subject);
         film.and_then(|film| film.svg(Some((0, u64::MAX))).ok()).unwrap_or_default()
     }
 
@@ -281,7 +281,7 @@ impl Counterexample {
     }
 
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
-    fn filmed(&self, subject: &Subject) -> Option<Film> {
+    fn timeline(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
         // `stage` plays the run and writes its trace. The default `AutoSteps` adds no further actions.
         let (scene, _) = (subject.stage)(self, &AutoSteps::default(), &mut trace);

@@ -59,7 +59,7 @@ pub fn table(
 ) -> Result<Table, String> {
     let Over { setting, values } = &plan.over;
     let seeds = plan.seeds;
-    let count = count_of(plan)?;
+    let count = seed_count(plan)?;
     let configured = |value: &str, seed| {
         let (config, node) = configure(value, seed)?;
         config.check().map_err(|error| error.to_string()).map(|()| (config, node))
@@ -79,7 +79,7 @@ pub fn table(
     let mut sum = Sum::default();
     let mut error = None;
     // `hunt` makes the runs on several threads, and hands their results to the closure in order.
-    hunt(0..count * values.len() as u64, jobs_of(plan), interrupted, &run, &mut |number, sample| {
+    hunt(0..count * values.len() as u64, thread_count(plan), interrupted, &run, &mut |number, sample| {
         let (value, seed) = run_of(number);
         match sample {
             Ok(sample) => sum.add(seed, sample, plan),
@@ -97,14 +97,14 @@ pub fn table(
     error.map_or_else(|| Ok(Table::new(subject.name, plan, rows)), Err)
 }
 
-fn count_of(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
+fn seed_count(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
     match seeds.count(None) {
         count @ 1..=MOST_SEEDS => Ok(count),
         count => Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MOST_SEEDS}")),
     }
 }
 
-fn jobs_of(plan: &Plan) -> usize {
+fn thread_count(plan: &Plan) -> usize {
     plan.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from)).max(1)
 }
 

@@ -20,10 +20,12 @@ pub(crate) fn set_field(
     // One setting may need another, so only its type is checked here.
     let Err(why) = read(node) else { return Ok(()) };
     // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide that: it may be null.
-    *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_times(value) };
+    *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_durations(value) };
     let hint = match time(&before) {
-        Some(Time::At(_)) => format!("write a time, such as {}", format_value(&before)),
-        Some(Time::Between(_)) => format!("write a range of times, such as {}", format_value(&before)),
+        Some(DurationSetting::Fixed(_)) => format!("write a time, such as {}", format_value(&before)),
+        Some(DurationSetting::Between(_)) => {
+            format!("write a range of times, such as {}", format_value(&before))
+        }
         None if before.is_boolean() => "write true or false".to_owned(),
         None if path.contains("bytes") => "write a size, such as 4096 or 1MiB".to_owned(),
         None if before.is_number() => format!("write a number, such as {before}; {why}"),
@@ -52,7 +54,7 @@ fn with_size(value: Json) -> Json {
 }
 
 /// Converts strings such as `2s` or `40ms..80ms` to durations.
-fn with_times(value: Json) -> Json {
+fn with_durations(value: Json) -> Json {
     let time = |text: &str| humantime::parse_duration(text.trim()).ok();
     match value {
         Json::String(text) => {
@@ -63,30 +65,32 @@ fn with_times(value: Json) -> Json {
             json.unwrap_or(Json::String(text))
         }
         Json::Object(fields) => {
-            Json::Object(fields.into_iter().map(|(name, value)| (name, with_times(value))).collect())
+            Json::Object(fields.into_iter().map(|(name, value)| (name, with_durations(value))).collect())
         }
         other => other,
     }
 }
 
 /// A setting that is a time, or a range from which one is drawn.
-enum Time {
-    At(Duration),
+enum DurationSetting {
+    Fixed(Duration),
     Between(Range<Duration>),
 }
 
-fn time(value: &Json) -> Option<Time> {
+fn time(value: &Json) -> Option<DurationSetting> {
     // A list of two numbers could be read as a time, too.
     let value = value.is_object().then_some(value)?;
-    let between = || from_json(value).map(Time::Between);
-    from_json(value).map(Time::At).or_else(|_| between()).ok()
+    let between = || from_json(value).map(DurationSetting::Between);
+    from_json(value).map(DurationSetting::Fixed).or_else(|_| between()).ok()
 }
 
 /// Converts the durations in a value to strings: `"50ms"`, `"150ms..300ms"`.
 fn with_duration_strings(value: &Json) -> Json {
     match (time(value), value) {
-        (Some(Time::At(time)), _) => span(time).into(),
-        (Some(Time::Between(Range { start, end })), _) => format!("{}..{}", span(start), span(end)).into(),
+        (Some(DurationSetting::Fixed(time)), _) => span(time).into(),
+        (Some(DurationSetting::Between(Range { start, end })), _) => {
+            format!("{}..{}", span(start), span(end)).into()
+        }
         (None, Json::Object(fields)) => Json::Object(
             fields.iter().map(|(name, value)| (name.clone(), with_duration_strings(value))).collect(),
         ),

@@ -18,7 +18,7 @@ use crate::{
     series::Counter,
     simulated::{Simulated, safety_checks, simulation},
     subject::{Subject, latency_ns, node_config_from_json},
-    summary::{FaultPeriods, Story, Storyteller, WithFirsts},
+    summary::{FaultPeriods, Story, Storyteller, WithFirstEvents},
     verdict::{Properties, RunEnd, liveness},
 };
 
@@ -144,7 +144,8 @@ pub fn run<A: Simulated>(
     everything: bool,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
-    let main_events = WithFirsts(Storyteller::new(A::summary(), everything), A::describe);
+    let main_events =
+        WithFirstEvents { collector: Storyteller::new(A::summary(), everything), describe: A::describe };
     let counters = (Counting::new(A::sometimes()), Counter::new(config, A::count, A::takes_effect));
     let causes = (FaultPeriods::default(), ShortTimers::new(config));
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
@@ -163,10 +164,10 @@ pub fn run<A: Simulated>(
     let outage = simulation.longest_outage();
     let finished = simulation.finish();
     let outcome = &finished.outcome;
-    let ((WithFirsts(storyteller, _), (mut counting, counter)), (causes, (invariants, _))) =
+    let ((WithFirstEvents { collector, .. }, (mut counting, counter)), (causes, (invariants, _))) =
         observers.into_inner();
     let (fault_periods, short_timers) = causes;
-    let (events_summary, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
+    let (events_summary, algorithm) = collector.finish(outcome.end, counter.counted.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
     let promise = A::promise();
     let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;

@@ -30,7 +30,7 @@ mod invariants;
 pub use invariants::{Invariants, invariant};
 pub(crate) use invariants::{invariant_names, invariants, properties, safety_checks};
 mod byzantine;
-pub(crate) use byzantine::Correct;
+pub(crate) use byzantine::CorrectNodesOnly;
 pub use byzantine::{Byzantine, Compose, Parts};
 mod setup;
 pub(crate) use setup::{adapted_to_faults, load, with_hooks};

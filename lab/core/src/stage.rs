@@ -54,8 +54,8 @@ pub(crate) fn play<A: Simulated>(
     }
     let actions = actions::from_lines::<A::Node>(session.actions());
     // The nodes repeat the random choices that the actions record.
-    let chance = actions::chance(&actions);
-    let mut world = checker.world(session.nodes, &observers, chance);
+    let random_choices = actions::random_choices(&actions);
+    let mut world = checker.world(session.nodes, &observers, random_choices);
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut world)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
     let more = world.go_on(&auto_steps.cut_off, auto_steps.most);

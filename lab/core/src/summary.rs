@@ -47,7 +47,7 @@ pub trait Summary<N: Node> {
 
 #[doc(hidden)]
 pub use Summary as Chronicle;
-pub(crate) use firsts::WithFirsts;
+pub(crate) use firsts::WithFirstEvents;
 pub use leaders::{Elected, Leaders};
 pub(crate) use outage::FaultPeriods;
 pub use outage::LongestOutage;
@@ -217,7 +217,7 @@ pub struct Story {
     plain: usize,
     series: Series,
     /// The first minor events after each fault, which fill up the summary of a short run for teaching.
-    firsts: firsts::Firsts,
+    firsts: firsts::FirstEvents,
     /// This field is no part of the summary. Only `run::compat` uses it.
     pub(crate) compat: compat::RunFindings,
 }

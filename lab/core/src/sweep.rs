@@ -307,8 +307,8 @@ impl Report {
         let timed =
             repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
         let is_timed = timed.is_some();
-        let found =
-            timed.or_else(|| search::investigate_moves(subject, &options.untimed_config(subject, &config)?));
+        let found = timed
+            .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
         let mixed = options.mixed_config(subject, &config).filter(|_| found.is_none());
         let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node))?;
         let search::Found { counterexample, before, effort } = &found;

@@ -255,11 +255,11 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         &self,
         nodes: u32,
         observer: DynObserver<'a, A::Node>,
-        chance: synod_simulator::untimed::RandomChoices,
+        random_choices: synod_simulator::untimed::RandomChoices,
     ) -> UntimedCluster<A::Node, DynObserver<'a, A::Node>> {
         let config = self.config(nodes);
         let max_down = A::max_down(&config);
-        let mut world = UntimedCluster::with_liars(nodes, config, &self.liars, observer, chance);
+        let mut world = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
         world.promise = A::liveness();
         world.max_down = max_down;
         world.has_rejoined = A::has_rejoined;

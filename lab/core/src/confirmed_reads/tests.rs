@@ -1,4 +1,4 @@
-//! Tests `ReadWatch`, which requires that a quorum confirms each read after the read began. The toy server asks the others before it
+//! Tests `ReadQuorumCheck`, which requires that a quorum confirms each read after the read began. The toy server asks the others before it
 //! answers; its careless variant also counts a confirmation of an earlier read.
 //!
 //! An `Address` selects a message in flight: `older: 0` is the newest of its kind, and `again` leaves a duplicate in flight.
@@ -79,9 +79,9 @@ fn in_flight(from: u32, to: u32, kind: &'static str) -> Address {
 }
 
 /// n2 confirms the first read, and a duplicate of its confirmation arrives after the second read began.
-fn second_call(is_careful: bool, reads: bool) -> UntimedCluster<Asker, ReadWatch<Asker>> {
+fn second_call(is_careful: bool, reads: bool) -> UntimedCluster<Asker, ReadQuorumCheck<Asker>> {
     let majority = |_: &Asker| Some(Quorum::majority_of(&[N1, NodeId(2), NodeId(3)]));
-    let watch = ReadWatch::new(ConfirmedReads::new(|reads| *reads, majority));
+    let watch = ReadQuorumCheck::new(ConfirmedReads::new(|reads| *reads, majority));
     let mut world = UntimedCluster::new(NODES, is_careful, watch);
     let asks = Action::Request { client: CLIENT, via: N1, request: reads, arrives: true };
     let answer = Address::new(Place::Node(N1), Place::Client(CLIENT), Address::ANSWER);

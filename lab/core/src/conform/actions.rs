@@ -1,4 +1,4 @@
-//! The steps of a run, as the actions of its trace spec.
+//! Translates the steps of a run into the actions of its trace spec.
 //!
 //! A trace spec is the TLA+ module that validates a run. A record is a write to a node's disk, and an early send is a message that does
 //! not wait for the fsync. `TELLS_SYNCS` and `TELLS_CRASHES` say whether the spec has the actions `Sync` and `Crash`. Liars are Byzantine
@@ -34,12 +34,20 @@ pub struct Actions<A: Conforms> {
     list: Vec<Option<(u64, Json)>>,
     nodes: BTreeMap<NodeId, Incarnation<<A::Node as Node>::View>>,
     audit: Audit<A>,
-    /// The action `Breach` with its step, and whether a fault may excuse it.
-    breach: Option<(u64, Json, bool)>,
+    breach: Option<AuditFailure>,
     /// Finds the first lost or late message or drifting clock, if the algorithm needs a synchronous network.
     synchrony: Option<Synchrony>,
     /// The first step in which a disk was lost, if the algorithm does not tolerate that.
     wiped: Option<(u64, String)>,
+}
+
+/// The first step that the audit rejected, with its action `Breach`.
+#[derive(Debug)]
+struct AuditFailure {
+    step: u64,
+    action: Json,
+    /// Whether a fault that the algorithm does not tolerate may have caused the failure.
+    is_excusable: bool,
 }
 
 /// The actions of a node since it booted.
@@ -47,7 +55,7 @@ pub struct Actions<A: Conforms> {
 struct Incarnation<V> {
     is_up: bool,
     view: Option<V>,
-    actions: Vec<Taken>,
+    actions: Vec<UndoableAction>,
     /// The outputs that have left the node, each as the number of its step and its index among the effects.
     sent: BTreeSet<(u64, usize)>,
     /// How many records the node has, including those from before it booted.
@@ -58,7 +66,7 @@ struct Incarnation<V> {
 
 /// An action that a crash may undo.
 #[derive(Debug)]
-struct Taken {
+struct UndoableAction {
     /// The index of the action in the list.
     index: usize,
     /// How many records the node had written when the action was done.
@@ -82,8 +90,14 @@ impl<V> Default for Incarnation<V> {
 
 impl<A: Conforms> Default for Actions<A> {
     fn default() -> Self {
-        let (list, nodes, audit) = Default::default();
-        Actions { list, nodes, audit, breach: None, synchrony: None, wiped: None }
+        Actions {
+            list: Vec::new(),
+            nodes: BTreeMap::new(),
+            audit: Audit::default(),
+            breach: None,
+            synchrony: None,
+            wiped: None,
+        }
     }
 }
 
@@ -127,7 +141,7 @@ impl<A: Conforms> Actions<A> {
             Place::Network => "the network".to_owned(),
         };
         let action = json!({ "action": "Breach", "node": who, "breach": format!("{who} {why}") });
-        self.breach = Some((step.number, action, is_excusable));
+        self.breach = Some(AuditFailure { step: step.number, action, is_excusable });
     }
 
     fn translate(&mut self, step: &Step<'_, A::Node>) {
@@ -139,7 +153,7 @@ impl<A: Conforms> Actions<A> {
             StepKind::Booted { records, view, effects, .. } => {
                 // A process that is killed records no crash.
                 if self.nodes.get(&id).is_some_and(|incarnation| incarnation.is_up) {
-                    self.went_down(step.number, id, *records);
+                    self.on_crash(step.number, id, *records);
                 }
                 let incarnation = self.nodes.entry(id).or_default();
                 *incarnation = Incarnation {
@@ -167,7 +181,7 @@ impl<A: Conforms> Actions<A> {
                 self.nodes.entry(id).or_default().sent.insert((*cause, *effect as usize));
             }
             StepKind::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
-            StepKind::Crashed { records } => self.went_down(step.number, id, *records),
+            StepKind::Crashed { records } => self.on_crash(step.number, id, *records),
             StepKind::Wiped => {
                 self.nodes.remove(&id);
                 if !A::FAULTS.contains(&Fault::Wipe) {
@@ -186,7 +200,7 @@ impl<A: Conforms> Actions<A> {
         // This is the earliest fault that the algorithm does not tolerate, with its step.
         let beyond = self.wiped.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
         let (from, fault) = beyond.unwrap_or((u64::MAX, String::new()));
-        if let Some((step, breach, is_excusable)) = self.breach {
+        if let Some(AuditFailure { step, action: breach, is_excusable }) = self.breach {
             if !is_excusable {
                 // The run is wrong whatever the spec says of the actions after the fault.
                 actions.retain(|(step, _)| *step < from);
@@ -202,7 +216,7 @@ impl<A: Conforms> Actions<A> {
     }
 
     /// Handles a crash in step `number`, after which the node has only its first `survived` records.
-    fn went_down(&mut self, number: u64, id: NodeId, survived: u64) {
+    fn on_crash(&mut self, number: u64, id: NodeId, survived: u64) {
         let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|taken| taken.index);
         if A::TELLS_SYNCS {
             self.synced(number, id, survived);
@@ -250,12 +264,16 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    fn push(&mut self, number: u64, id: NodeId, mut action: Json) -> &mut Taken {
+    fn push(&mut self, number: u64, id: NodeId, mut action: Json) -> &mut UndoableAction {
         action["node"] = json!(id.to_string());
         let index = self.list.len();
         self.list.push(Some((number, action)));
         let incarnation = self.nodes.entry(id).or_default();
-        incarnation.actions.push_mut(Taken { index, records: incarnation.records, in_memory_at: None })
+        incarnation.actions.push_mut(UndoableAction {
+            index,
+            records: incarnation.records,
+            in_memory_at: None,
+        })
     }
 
     /// Counts a record. `is_owned` says that the record belongs to the node's last action.
@@ -306,8 +324,9 @@ impl<A: Conforms> Actions<A> {
         let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
             return;
         };
-        let has_left = |taken: &Taken| taken.in_memory_at.is_some_and(|at| sent.contains(&at));
-        let is_revealed = |taken: &Taken| taken.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
+        let has_left = |taken: &UndoableAction| taken.in_memory_at.is_some_and(|at| sent.contains(&at));
+        let is_revealed =
+            |taken: &UndoableAction| taken.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
         let mut has_undone = false;
         for (position, taken) in actions
             .iter()

@@ -152,11 +152,11 @@ impl<A: Conforms> Audit<A> {
         match &step.what {
             StepKind::Booted { records, effects, view, .. } => {
                 self.crashed(id, *records)?;
-                self.stepped(id, None, effects, view)
+                self.check_effects(id, None, effects, view)
             }
             StepKind::Handled { input, effects, view, .. } => {
-                self.handled(id, input)?;
-                self.stepped(id, Some(input), effects, view)
+                self.check_input(id, input)?;
+                self.check_effects(id, Some(input), effects, view)
             }
             StepKind::Synced { records } => self.disks.entry(id).or_default().sync(*records),
             StepKind::Crashed { records } => self.crashed(id, *records),
@@ -184,7 +184,7 @@ impl<A: Conforms> Audit<A> {
     }
 
     /// Checks that a message was really sent to node `id`, and remembers a request for the check of its answer.
-    fn handled(&mut self, id: NodeId, input: &Input<A::Node>) -> Result<(), Breach> {
+    fn check_input(&mut self, id: NodeId, input: &Input<A::Node>) -> Result<(), Breach> {
         match input {
             Input::Message(from, _) if self.liars.is_liar(*from) => {}
             Input::Message(from, message) if !self.sent_digests.contains(&digest(&(from, id, message))) => {
@@ -210,7 +210,7 @@ impl<A: Conforms> Audit<A> {
         Ok(())
     }
 
-    fn stepped(
+    fn check_effects(
         &mut self,
         node: NodeId,
         input: Option<&Input<A::Node>>,

@@ -40,7 +40,7 @@ pub struct Executed {
     log: Vec<Committed>,
     state: State,
     /// How many entries each server knows to be committed.
-    known: BTreeMap<NodeId, u64>,
+    commit_index: BTreeMap<NodeId, u64>,
     /// The length of the log when each call was first asked.
     log_length_at_call: BTreeMap<(ClientId, u64), u64>,
 }
@@ -48,10 +48,16 @@ pub struct Executed {
 #[derive(Debug)]
 struct Committed {
     entry: Entry,
-    /// The server that committed it first, and how many records it had written by then.
-    by: (NodeId, u64),
-    /// That server lost one of these records. If it decides alone, no other node has seen the entry, and another may take its place.
+    by: Committer,
+    /// The committer lost one of its records. If it decides alone, no other node has seen the entry, and another may take its place.
     may_be_undone: bool,
+}
+
+/// The server that committed an entry first, and how many records it had written by then.
+#[derive(Clone, Copy, Debug)]
+struct Committer {
+    node: NodeId,
+    records: u64,
 }
 
 /// The state that the log leads to.
@@ -77,14 +83,14 @@ impl Executed {
         up_to: u64,
         entry: &dyn Fn(u64) -> Option<Entry>,
     ) -> Result<(), String> {
-        for index in self.known(at.node) + 1..=up_to {
-            self.commit_one(index, entry(index), (at.node, at.records))?;
+        for index in self.commit_index(at.node) + 1..=up_to {
+            self.commit_one(index, entry(index), Committer { node: at.node, records: at.records })?;
         }
-        self.known.insert(at.node, up_to);
+        self.commit_index.insert(at.node, up_to);
         Ok(())
     }
 
-    fn commit_one(&mut self, index: u64, entry: Option<Entry>, by: (NodeId, u64)) -> Result<(), String> {
+    fn commit_one(&mut self, index: u64, entry: Option<Entry>, by: Committer) -> Result<(), String> {
         let offset = index as usize - 1;
         let entry = match (entry, self.log.get(offset)) {
             (None, Some(_)) => return Ok(()),
@@ -93,7 +99,7 @@ impl Executed {
                 return Err(format!(
                     "commits {} at {index}, where {} committed {}",
                     entry.text(),
-                    first.by.0,
+                    first.by.node,
                     first.entry.text()
                 ));
             }
@@ -112,8 +118,8 @@ impl Executed {
     }
 
     /// Records the server's commit index after a step. A boot or a snapshot can also change it.
-    pub fn stepped<N: Node>(&mut self, at: &Context<'_, N>, known: u64) {
-        self.known.insert(at.node, known);
+    pub fn stepped<N: Node>(&mut self, at: &Context<'_, N>, commit_index: u64) {
+        self.commit_index.insert(at.node, commit_index);
         if let Some(Input::Request(caller, _)) = at.input {
             self.log_length_at_call.entry((caller.client, caller.number)).or_insert(self.log.len() as u64);
         }
@@ -121,8 +127,8 @@ impl Executed {
 
     /// Notes a crash after which the node has only its first `survived` records.
     pub fn crashed(&mut self, node: NodeId, survived: u64) {
-        self.known.remove(&node);
-        for committed in self.log.iter_mut().filter(|it| it.by.0 == node && it.by.1 > survived) {
+        self.commit_index.remove(&node);
+        for committed in self.log.iter_mut().filter(|it| it.by.node == node && it.by.records > survived) {
             committed.may_be_undone = true;
         }
     }
@@ -135,7 +141,7 @@ impl Executed {
         reported: Option<&Output>,
     ) -> Result<(), String> {
         match self.state.results.get(&(caller.client, caller.number)) {
-            Some((index, expected)) if *index <= self.known(node) => {
+            Some((index, expected)) if *index <= self.commit_index(node) => {
                 differs(caller, &reported, &expected.as_ref())
             }
             _ => Err(format!("answers {} before it knows that the call is committed", call(caller))),
@@ -151,14 +157,14 @@ impl Executed {
         asked: impl Iterator<Item = &'c Command>,
         reported: &Output,
     ) -> Result<(), String> {
-        let known = self.known(node);
+        let commit_index = self.commit_index(node);
         let min_index = self
             .log_length_at_call
             .get(&(caller.client, caller.number))
-            .map_or(known, |min_index| known.min(*min_index));
+            .map_or(commit_index, |min_index| commit_index.min(*min_index));
         let mut verdict = Err(format!("answers {} with a value, but the call is not a read", call(caller)));
         for read in asked.filter(|command| Store::is_read_only(command)) {
-            let later = self.state.versions_between(read.key(), min_index, known);
+            let later = self.state.versions_between(read.key(), min_index, commit_index);
             if later.iter().any(|(_, value)| value == reported) {
                 return Ok(());
             }
@@ -170,7 +176,7 @@ impl Executed {
     /// Returns the value that a read returns at a server that also applies these updates, which are not committed.
     pub fn read_ahead<'c>(&self, node: NodeId, key: Key, ahead: impl Iterator<Item = &'c Command>) -> Output {
         let mut store = Store::default();
-        if let Output::Value(Some(value)) = self.state.read(key, self.known(node)) {
+        if let Output::Value(Some(value)) = self.state.read(key, self.commit_index(node)) {
             store.apply(&Command::Put { key, value });
         }
         ahead.for_each(|command| drop(store.apply(command)));
@@ -185,8 +191,8 @@ impl Executed {
         }
     }
 
-    fn known(&self, node: NodeId) -> u64 {
-        self.known.get(&node).copied().unwrap_or(0)
+    fn commit_index(&self, node: NodeId) -> u64 {
+        self.commit_index.get(&node).copied().unwrap_or(0)
     }
 }
 

@@ -31,8 +31,15 @@ struct Envelope {
 
 impl Synchrony {
     pub(super) fn new(bound: Duration) -> Self {
-        let (unsent, in_flight, clocks) = Default::default();
-        Synchrony { bound, now: Time::ZERO, unsent, in_flight, has_packets: false, clocks, first: None }
+        Synchrony {
+            bound,
+            now: Time::ZERO,
+            unsent: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
+            has_packets: false,
+            clocks: BTreeMap::new(),
+            first: None,
+        }
     }
 
     pub(super) fn add<N: Node>(&mut self, step: &Step<'_, N>) {

@@ -40,7 +40,7 @@ impl<N: Node> Scheduled<N> {
 }
 
 /// Returns the random choices that these actions record.
-pub(crate) fn chance<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
+pub(crate) fn random_choices<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
     RandomChoices::of(list.iter().map(|it| &it.action))
 }
 

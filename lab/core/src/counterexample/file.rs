@@ -343,7 +343,7 @@ impl Counterexample {
         header.check(subject)?;
         // A file may still name nodes of the larger cluster that it was found in.
         if edited && let Some(config) = &header.timed {
-            are_there(config)?;
+            check_nodes_exist(config)?;
         }
         let Header { seed, nodes, violation, node_config: node, .. } = header;
         Ok(Counterexample { seed, nodes, node, violation, course })
@@ -351,7 +351,7 @@ impl Counterexample {
 }
 
 /// Refuses deviations about nodes that the cluster does not have: they would be listed, and have no effect. (Faults skip such nodes.)
-pub(super) fn are_there(config: &Config) -> Result<(), ReplayFileError> {
+pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> {
     let nodes = config.places();
     for (deviation, line) in config.deviations.iter().flatten().zip(2..) {
         let named = match deviation {

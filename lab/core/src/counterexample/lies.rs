@@ -6,7 +6,7 @@
 use synod_protocol::liars::Liars;
 use synod_simulator::untimed::is_same;
 
-use super::{Counterexample, Schedule, actions::Line, file::are_there, replay::Until, search::Found};
+use super::{Counterexample, Schedule, actions::Line, file::check_nodes_exist, replay::Until, search::Found};
 use crate::{byzantine, subject::Subject};
 
 impl Counterexample {
@@ -53,7 +53,7 @@ pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
             let other = old.with_liars(plan);
             // A replay file must not name the node id of a twin that was removed.
             if let Schedule::Timed(config) = &other.course {
-                are_there(config).ok()?;
+                check_nodes_exist(config).ok()?;
             }
             let replayed = (subject.replay)(&other, Until::default()).ok()?;
             let violation = replayed.violation.filter(|violation| is_same(violation, &old.violation))?;

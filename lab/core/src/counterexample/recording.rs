@@ -64,9 +64,9 @@ impl Recording {
     fn of(subject: &Subject, run: &Counterexample) -> Recording {
         // A list of actions is recorded in full, because no trace hash could stand for its end.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
-        let Marks { steps, hash, left, .. } = Marks::of(subject, run, limit);
+        let TraceHasher { steps, hash, steps_left, .. } = TraceHasher::of(subject, run, limit);
         // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of all steps.
-        let whole = match (&run.course, left) {
+        let whole = match (&run.course, steps_left) {
             (Schedule::Timed(config), 0) => {
                 (subject.run)(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
             }
@@ -143,28 +143,28 @@ impl Counterexample {
 
 /// Hashes a trace as it is written, and refuses more than its limit of steps, which ends the run.
 #[derive(PartialEq, Eq)]
-pub(crate) struct Marks {
+pub(crate) struct TraceHasher {
     steps: String,
     hash: u64,
     /// The header has the settings and the version, and is not hashed.
     is_in_header: bool,
-    /// How many more steps are accepted.
-    left: usize,
+    steps_left: usize,
 }
 
-impl Marks {
-    pub(crate) fn of(subject: &Subject, run: &Counterexample, steps: usize) -> Marks {
+impl TraceHasher {
+    pub(crate) fn of(subject: &Subject, run: &Counterexample, steps: usize) -> TraceHasher {
         let hash = FnvHasher::default().finish();
-        let mut marks = Marks { steps: String::new(), hash, is_in_header: true, left: steps };
-        (subject.stage)(run, &AutoSteps::default(), &mut marks);
-        marks
+        let mut trace_hasher =
+            TraceHasher { steps: String::new(), hash, is_in_header: true, steps_left: steps };
+        (subject.stage)(run, &AutoSteps::default(), &mut trace_hasher);
+        trace_hasher
     }
 }
 
-impl Write for Marks {
+impl Write for TraceHasher {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         for part in bytes.split_inclusive(|byte| *byte == b'\n') {
-            if self.left == 0 {
+            if self.steps_left == 0 {
                 return Err(io::ErrorKind::StorageFull.into());
             }
             let ends_line = part.ends_with(b"\n");
@@ -178,7 +178,7 @@ impl Write for Marks {
             if ends_line {
                 // The high bits of this hash depend on all bytes, and the low ones only on the low bits.
                 let _ = write!(self.steps, "{:02x}", self.hash >> 56);
-                self.left -= 1;
+                self.steps_left -= 1;
             }
         }
         Ok(bytes.len())

@@ -31,12 +31,12 @@ use crate::{
 
 pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
     match &found.course {
-        Schedule::Actions(actions) => Ok(untimed::<A>(found, actions, until)),
-        Schedule::Timed(config) => timed::<A>(found, config, until),
+        Schedule::Actions(actions) => Ok(replay_actions::<A>(found, actions, until)),
+        Schedule::Timed(config) => replay_timed::<A>(found, config, until),
     }
 }
 
-fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
+fn replay_actions<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
     let node = node_config_from_json::<A>(&found.node);
     // To show a lack of progress, the cluster must run on without faults after the last action.
     let has_liveness_phase = is_about_time(&found.violation);
@@ -47,7 +47,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     observers.borrow_mut().0.rows.old_disk_of = found.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let list = actions::from_lines(lines);
-    let mut world = untimed::Judge::world(&checker, found.nodes, &observers, actions::chance(&list));
+    let mut world = untimed::Judge::world(&checker, found.nodes, &observers, actions::random_choices(&list));
     let max = until.row.unwrap_or(usize::MAX);
     let mut stopped = false;
     // This is the first action that cannot be performed, with its number.
@@ -76,14 +76,17 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
             }
         }
     }
-    let state = until.state.map(|id| describe(world.nodes(), id));
+    let state = until.state.map(|id| node_state(world.nodes(), id));
     // The run continues after the last action for the liveness check. The diagram shows only what is still pending at its end.
     let mut rows = diagram().clone();
     let violation =
         if stopped { world.violation().cloned() } else { untimed::Judge::end(&checker, &mut world) };
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max {
-        let waiting = waiting::<A>(&world.open_calls());
-        unfinished::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
+        let waiting = unanswered_call_rows::<A>(&world.open_calls());
+        unfinished_work_rows::<A>(world.nodes())
+            .into_iter()
+            .chain(waiting)
+            .for_each(|row| rows.add_extra(row, false));
     }
     let has_answers = world.calls().iter().any(|call| call.returned.is_some());
     let end = RunEnd { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
@@ -144,12 +147,12 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     }
 }
 
-fn describe<N: Node>(nodes: Nodes<'_, N>, id: NodeId) -> String {
+fn node_state<N: Node>(nodes: Nodes<'_, N>, id: NodeId) -> String {
     nodes.get(id).map_or_else(|| "it is down".to_owned(), |node| format!("{node:#?}"))
 }
 
 /// Replays a timed run from its beginning.
-fn timed<A: Simulated>(
+fn replay_timed<A: Simulated>(
     found: &Counterexample,
     config: &Config,
     until: Until,
@@ -163,7 +166,7 @@ fn timed<A: Simulated>(
     while should_continue && diagram().len() < max {
         should_continue = simulation.step();
     }
-    let state = until.state.map(|id| describe(simulation.nodes(), id));
+    let state = until.state.map(|id| node_state(simulation.nodes(), id));
     let mut rows = diagram().clone();
     // After the last row the run may go on for a while without another one, and is checked at its end.
     while should_continue && diagram().len() == rows.len() {
@@ -171,7 +174,7 @@ fn timed<A: Simulated>(
     }
     let stopped = should_continue || diagram().len() > rows.len();
     let mut verdicts = Verdicts::default();
-    let mut unfinished = unfinished::<A>(simulation.nodes());
+    let mut unfinished = unfinished_work_rows::<A>(simulation.nodes());
     let violation = if stopped {
         None
     } else if found.violation.property == DETERMINISM {
@@ -193,9 +196,10 @@ fn timed<A: Simulated>(
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
         if rows.len() < max {
             if let Some(ViolationKind::Panic(panic)) = kind {
-                rows.panic(panic);
+                rows.add_panic(panic);
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
-                let waiting = waiting::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
+                let waiting =
+                    unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
                 let hint = short_timers.hint(config, &found.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
                 unfinished.into_iter().chain(waiting).chain(hint).for_each(|row| rows.add_extra(row, false));
@@ -207,7 +211,7 @@ fn timed<A: Simulated>(
 }
 
 /// Returns a row for each node that has unfinished work at the end.
-fn unfinished<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
+fn unfinished_work_rows<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
     let unfinished = nodes.correct().iter().filter_map(|(id, node)| Some((id, A::unsettled(node)?)));
     unfinished
         .map(|(id, pending_work)| ExtraRow { at: Some(id), from: None, text: format!("{id} {pending_work}") })
@@ -215,7 +219,7 @@ fn unfinished<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
 }
 
 /// Returns rows for the first few of these unanswered calls.
-fn waiting<A: Simulated>(calls: &[&ClientCall<A::Node>]) -> Vec<ExtraRow> {
+fn unanswered_call_rows<A: Simulated>(calls: &[&ClientCall<A::Node>]) -> Vec<ExtraRow> {
     const MAX_CALLS: usize = 3;
     let row = |call: &&ClientCall<A::Node>| ExtraRow {
         text: format!("{} still waits: {}", call.client, A::format_request(&call.request)),

@@ -44,16 +44,16 @@ pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Fo
             Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
         }
         Shrunk::NeedsTimes(violation) if config.is_mixed() => {
-            Some(with_fewer_lies(subject, timed_and_mixed(subject, config, node, &violation)))
+            Some(with_fewer_lies(subject, shrink_mixed(subject, config, node, &violation)))
         }
         Shrunk::NeedsTimes(violation) => {
-            Some(with_fewer_lies(subject, timed(subject, config, node, &violation)))
+            Some(with_fewer_lies(subject, shrink_timed(subject, config, node, &violation)))
         }
     }
 }
 
 /// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
-pub(crate) fn investigate_moves(subject: &Subject, config: &Config) -> Option<Found> {
+pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<Found> {
     (subject.shrink_moves)(config).map(|found| with_fewer_lies(subject, found))
 }
 
@@ -178,7 +178,7 @@ pub(crate) fn shrink<A: Simulated>(
 
 /// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
 /// the deviations alone do not lead to the violation, simpler configurations are tried instead.
-fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
+fn shrink_timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
     let quickly = shrink_without_overtime(subject, config, node, violation);
     let Some(found) = quickly.or_else(|| shrink_deviations(subject, config, node, violation)) else {
         return shrink_config(subject, config, node, violation);
@@ -194,15 +194,15 @@ fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation)
 }
 
 /// Shrinks the deviations of a mixed run, and the changes of its settings. Removing some of either may make more of the other needless.
-fn timed_and_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let mut found = timed(subject, config, node, violation);
+fn shrink_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
+    let mut found = shrink_timed(subject, config, node, violation);
     while let Counterexample { course: Schedule::Timed(config), node, violation, .. } = &found.counterexample
     {
         let (simpler, violation, _) = simplest(subject, config, node, violation, &simpler_mixes);
         if simpler == **config {
             break;
         }
-        found = Found { before: found.before, ..timed(subject, &simpler, node, &violation) };
+        found = Found { before: found.before, ..shrink_timed(subject, &simpler, node, &violation) };
     }
     found
 }

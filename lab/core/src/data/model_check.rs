@@ -124,7 +124,7 @@ pub struct CheckReport {
 
 impl CheckReport {
     /// Moves a property from the checked ones to the unchecked ones.
-    pub(crate) fn exempt(&mut self, property: &str, reason: &str) {
+    pub(crate) fn mark_unchecked(&mut self, property: &str, reason: &str) {
         self.always.retain(|name| *name != property);
         self.unchecked.push((property.to_owned(), reason.to_owned()));
     }

@@ -17,7 +17,7 @@ const WIDTH: usize = 100;
 /// Room for the number of the row.
 const MARGIN: usize = 4;
 /// The lanes leave this many columns for the text. In a large cluster, the lines get longer than the terminal instead.
-const TEXT: usize = 43;
+const MIN_TEXT_WIDTH: usize = 43;
 
 /// The minimum number of consecutive quiet timers that are folded into one line.
 const FOLDED_FROM: usize = 6;
@@ -85,8 +85,8 @@ impl Rows {
     pub fn telling(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
-        let is_telling = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
-        let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| is_telling(index)).collect();
+        let is_notable = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
+        let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| is_notable(index)).collect();
         if self.is_stalled {
             kept = self.without_repeats(&kept);
         }
@@ -101,7 +101,7 @@ impl Rows {
             let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
             let which = match cut_off {
                 _ if rows.start == 0 => "before",
-                _ if rows.clone().any(is_telling) => "that are left out",
+                _ if rows.clone().any(is_notable) => "that are left out",
                 0 => "of routine traffic",
                 _ if cut_off == rows.len() => "of nodes that are cut off",
                 _ => "of routine traffic, or of nodes that are cut off",
@@ -149,32 +149,34 @@ impl Rows {
         rows
     }
 
-    /// Returns the width of a lane.
-    fn lane(&self) -> usize {
-        ((WIDTH - MARGIN - 1 - TEXT) / self.is_up.len().max(1)).clamp(4, 12)
+    fn lane_width(&self) -> usize {
+        ((WIDTH - MARGIN - 1 - MIN_TEXT_WIDTH) / self.is_up.len().max(1)).clamp(4, 12)
     }
 
     fn header(&self) -> String {
-        let lane = self.lane();
+        let lane_width = self.lane_width();
         let name = |place| match self.old_disk_of {
             Some(id) if place == self.is_up.len() => format!("old {id}"),
             _ => format!("n{place}"),
         };
-        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane$}", name(id))).collect();
+        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane_width$}", name(id))).collect();
         format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
     }
 
     /// Draws one row. If its text needs more lines, the lanes go on beside them.
     fn row_lines(&self, index: usize) -> Vec<String> {
         let row = &self.rows[index];
-        let lane = self.lane();
-        let room = WIDTH.saturating_sub(MARGIN + lane * self.is_up.len() + 1).max(TEXT);
+        let lane_width = self.lane_width();
+        let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
         let style = if row.is_bad { BAD } else { Style::new() };
         let number = format!("{:>3}", index + 1);
-        let first = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane));
+        let first = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
         let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
-        let further =
-            format!("{} {}", " ".repeat(number.len()), String::from_iter(empty_lanes(is_up_after, lane)));
+        let further = format!(
+            "{} {}",
+            " ".repeat(number.len()),
+            String::from_iter(empty_lanes(is_up_after, lane_width))
+        );
         let lanes = std::iter::once(&first).chain(std::iter::repeat(&further));
         let text = format!("{}{}", row.text, self.unsynced.remarks(index));
         lanes
@@ -205,25 +207,27 @@ fn wrapped(mut text: &str, room: usize) -> Vec<&str> {
 }
 
 /// Returns the column of a node's line, given the width of a lane.
-fn middle(id: NodeId, lane: usize) -> usize {
-    (id.0 as usize - 1) * lane + (lane - 1) / 2
+fn middle(id: NodeId, lane_width: usize) -> usize {
+    (id.0 as usize - 1) * lane_width + (lane_width - 1) / 2
 }
 
-fn empty_lanes(is_up: &[bool], lane: usize) -> Vec<char> {
-    let mut cells = vec![' '; lane * is_up.len()];
+fn empty_lanes(is_up: &[bool], lane_width: usize) -> Vec<char> {
+    let mut cells = vec![' '; lane_width * is_up.len()];
     for (id, is_up) in (1..).map(NodeId).zip(is_up) {
-        cells[middle(id, lane)] = if *is_up { '│' } else { '·' };
+        cells[middle(id, lane_width)] = if *is_up { '│' } else { '·' };
     }
     cells
 }
 
 impl Row {
     /// Draws this row across all lanes.
-    fn draw_lanes(&self, lane: usize) -> String {
-        let mut cells = empty_lanes(&self.lanes, lane);
-        let Some(column) = self.at.map(|id| middle(id, lane)) else { return cells.into_iter().collect() };
+    fn draw_lanes(&self, lane_width: usize) -> String {
+        let mut cells = empty_lanes(&self.lanes, lane_width);
+        let Some(column) = self.at.map(|id| middle(id, lane_width)) else {
+            return cells.into_iter().collect();
+        };
         if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
-            let other_column = middle(from, lane);
+            let other_column = middle(from, lane_width);
             let left = column.min(other_column);
             let right = column.max(other_column);
             for cell in &mut cells[left..right] {

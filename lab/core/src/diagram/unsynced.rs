@@ -32,13 +32,20 @@ pub(crate) struct Revealed<'a> {
     pub(crate) arrival_row: usize,
 }
 
+/// An output whose sender lost a record in a crash, whether or not the output arrives.
+#[derive(Clone, Debug)]
+struct Outliving {
+    output: Output,
+    crash_row: usize,
+    records_kept: u64,
+}
+
 /// Follows the outputs of a run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unsynced {
     /// The outputs of each node since its last crash.
     recent: BTreeMap<NodeId, Vec<(OutputId, Output)>>,
-    /// The outputs that have outlived a record, each with the row of the crash and the number of records that survived.
-    outliving: BTreeMap<OutputId, (Output, usize, u64)>,
+    outliving: BTreeMap<OutputId, Outliving>,
     packets: BTreeMap<PacketId, OutputId>,
     /// The row in which each output first arrived.
     arrivals: BTreeMap<OutputId, usize>,
@@ -68,15 +75,15 @@ impl Unsynced {
     pub(super) fn crashed(&mut self, node: NodeId, survived: u64, row: usize) {
         for (id, output) in self.recent.remove(&node).unwrap_or_default() {
             if output.records_after > survived {
-                self.outliving.insert(id, (output, row, survived));
+                self.outliving.insert(id, Outliving { output, crash_row: row, records_kept: survived });
             }
         }
     }
 
     /// Returns the outputs that have outlived a record and arrived, in the order of their steps.
     pub(super) fn revealed(&self) -> impl Iterator<Item = Revealed<'_>> {
-        self.outliving.iter().filter_map(|(id, (output, crash_row, survived))| {
-            let is_early = output.records_before > *survived;
+        self.outliving.iter().filter_map(|(id, Outliving { output, crash_row, records_kept })| {
+            let is_early = output.records_before > *records_kept;
             Some(Revealed { output, is_early, crash_row: *crash_row, arrival_row: *self.arrivals.get(id)? })
         })
     }

@@ -44,22 +44,22 @@ pub(crate) fn mixed_run(
         return None;
     }
     let old = overrides.node(subject, timed).ok()?.unwrap_or_else(|| (subject.drawn_node)(timed));
-    let change = Change { subject, timed, overrides, old: &old };
+    let search = SettingsSearch { subject, timed, overrides, old: &old };
     let isolates = draws.chance(0.4) && isolated::is_allowed(timed, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
     let are_given = timed.new_values().next().is_some();
     let mut config = if are_given {
         timed.clone()
-    } else if let Some(config) = change.of_one_setting() {
+    } else if let Some(config) = search.of_one_setting() {
         config
     } else {
         let config = if draws.chance(if isolates { 0.8 } else { 0.2 }) {
-            change.scaled(factor, Duration::ZERO).or_else(|| change.of_another_seed(draws))
+            search.scaled(factor, Duration::ZERO).or_else(|| search.of_another_seed(draws))
         } else {
-            change.of_another_seed(draws).or_else(|| change.scaled(factor, Duration::ZERO))
+            search.of_another_seed(draws).or_else(|| search.scaled(factor, Duration::ZERO))
         };
-        config.or_else(|| change.partly_scaled(factor))?
+        config.or_else(|| search.partly_scaled(factor))?
     };
     if isolates {
         // Scaled values are the larger ones, so a run that starts with them lowers its timeouts.
@@ -103,19 +103,19 @@ fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
 }
 
 /// The search for new values. Its methods return the timed run with those values.
-struct Change<'a> {
+struct SettingsSearch<'a> {
     subject: &'a Subject,
     timed: &'a Config,
     overrides: &'a Overrides,
     old: &'a Json,
 }
 
-impl Change<'_> {
+impl SettingsSearch<'_> {
     fn of_another_seed(&self, draws: &mut Draws) -> Option<Config> {
         let mut other = self.timed.clone();
         (0..CANDIDATES).find_map(|_| {
             other.seed = draws.bits();
-            self.to(self.overrides.drawn_node(self.subject, &other))
+            self.run_with(self.overrides.drawn_node(self.subject, &other))
         })
     }
 
@@ -132,7 +132,7 @@ impl Change<'_> {
             let mut new = self.old.clone();
             *field(&mut new, setting).ok()? = value;
             (mixing.has_same_model)(self.old, &new, self.timed.nodes).ok()?;
-            self.to((mixing.adapted_to_faults)(self.timed, &new)?)
+            self.run_with((mixing.adapted_to_faults)(self.timed, &new)?)
         };
         let mut settings = leaves(self.old);
         draws.shuffle(&mut settings);
@@ -163,7 +163,7 @@ impl Change<'_> {
         let has_same_model = |new: &Json| (mixing.has_same_model)(self.old, new, self.timed.nodes);
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
         let mut all = self.old.clone();
-        let mut fewer = self.old.clone();
+        let mut valid_alone = self.old.clone();
         for (setting, value) in leaves(self.old).into_iter().filter(|(setting, _)| mixing.may_differ(setting))
         {
             let mut scaled =
@@ -178,29 +178,30 @@ impl Change<'_> {
                 continue;
             }
             if verdict.is_ok() || !value.is_number() {
-                field(&mut fewer, &setting).ok()?.clone_from(&scaled);
+                field(&mut valid_alone, &setting).ok()?.clone_from(&scaled);
             }
             *field(&mut all, &setting).ok()? = scaled;
         }
-        let mut config = [all, fewer].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
-            let new = self.pinned((mixing.adapted_to_faults)(self.timed, new)?)?;
-            // A lease that is scaled must not outgrow a timeout that is not.
-            (order_of_times(&new) == order_of_times(self.old)).then(|| self.to(new))?
-        })?;
+        let mut config =
+            [all, valid_alone].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
+                let new = self.with_overrides((mixing.adapted_to_faults)(self.timed, new)?)?;
+                // A lease that is scaled must not outgrow a timeout that is not.
+                (order_of_times(&new) == order_of_times(self.old)).then(|| self.run_with(new))?
+            })?;
         // The algorithm has not promised to serve in time with these values.
         config.liveness.operations = 0;
         Some(config)
     }
 
     /// Applies the user's node settings.
-    fn pinned(&self, node: Json) -> Option<Json> {
+    fn with_overrides(&self, node: Json) -> Option<Json> {
         node_knobs::turned_from(self.subject, node, self.timed.nodes, &self.overrides.node_overrides()).ok()
     }
 
     /// Returns `None` unless these settings differ from the old ones, and can be in one cluster with them.
-    fn to(&self, new: Json) -> Option<Config> {
+    fn run_with(&self, new: Json) -> Option<Config> {
         let mixing = &self.subject.table().mixing;
-        let new = self.pinned(new)?;
+        let new = self.with_overrides(new)?;
         let changed = differences(self.old, &new);
         // A list may name nodes, and the fault model depends on their roles.
         if changed.iter().any(|it| it.old.is_array() || it.new.is_array() || !mixing.may_differ(&it.setting))

@@ -3,7 +3,7 @@
 //! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore replayed in an [`UntimedCluster`], which does.
 //! Paths share prefixes, so the world is saved at each state of the path, and a state costs only one step.
 //!
-//! The scope is the configuration under check, and its opening is the fixed steps before the search. `event` names a coverage goal to
+//! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal` names the coverage goal to
 //! which a path is wanted, or is empty.
 use std::cell::RefCell;
 
@@ -23,7 +23,7 @@ use crate::simulated::{self, Invariants, Simulated};
 /// Explores a cluster, and checks the algorithm's invariants if it has any. `skipped` gets those that were not checked on every path.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     cluster: Cluster<A::Node, M>,
-    event: &str,
+    goal: &str,
     engine: Engine,
     threads: usize,
     limits: &Limits,
@@ -31,7 +31,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     skipped: &mut Verdicts,
 ) -> Searched<A::Node> {
     let Some(invariants) = simulated::invariants::<A>() else {
-        return cluster.check_showing(event, engine, threads, limits, progress);
+        return cluster.check_showing(goal, engine, threads, limits, progress);
     };
     // A world's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
     if A::Node::clock_bound(&cluster.scope().config).is_some() {
@@ -39,14 +39,14 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     }
     let scope = cluster.scope().clone();
     let opening = cluster.opening().to_vec();
-    // `Correct` hides Byzantine nodes from the invariants.
-    let current = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
+    let current =
+        RefCell::new(Box::new(simulated::CorrectNodesOnly(invariants)) as Box<dyn Invariants<A::Node>>);
     let mut paths = Paths::<A>::new(&scope, &opening, &current);
     let searched =
-        cluster.check_ways(event, engine, threads, limits, progress, &mut |shared_prefix, actions| {
+        cluster.check_ways(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
             paths.check_path(shared_prefix, actions)
         });
-    for Invariant { name, reason, .. } in paths.invariants {
+    for InvariantCoverage { name, reason, .. } in paths.invariants {
         skipped.set(name, Verdict::unless(reason));
     }
     searched
@@ -54,13 +54,13 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
 
 /// Tracks whether the search may report an invariant as checked. Some path must have exercised it, for example with a read, and no path
 /// may have switched it off afterwards (`has_stopped`). `reason` says why it does not count as checked.
-struct Invariant {
+struct InvariantCoverage {
     name: &'static str,
     has_stopped: bool,
     reason: Option<String>,
 }
 
-impl Invariant {
+impl InvariantCoverage {
     /// Takes the reasons for not checking the invariant that the observer gives before and after a step.
     fn step(&mut self, before: &dyn Fn() -> Option<String>, after: Option<String>) {
         match after {
@@ -80,7 +80,7 @@ struct Paths<'a, A: Simulated> {
     /// The invariants before the first boot.
     fresh: Box<dyn Invariants<A::Node>>,
     checkpoints: Vec<Checkpoint<'a, A>>,
-    invariants: Vec<Invariant>,
+    invariants: Vec<InvariantCoverage>,
 }
 
 type WorldOf<'a, A> = UntimedCluster<<A as Algorithm>::Node, DynObserver<'a, <A as Algorithm>::Node>>;
@@ -108,7 +108,8 @@ impl<'a, A: Simulated> Paths<'a, A> {
             world.act(action);
         }
         let memory = current.borrow().clone();
-        let invariant = |name| Invariant { name, has_stopped: false, reason: memory.not_checked(name) };
+        let invariant =
+            |name| InvariantCoverage { name, has_stopped: false, reason: memory.not_checked(name) };
         let invariants = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
         Paths {
             scope,
@@ -122,9 +123,9 @@ impl<'a, A: Simulated> Paths<'a, A> {
     fn world(
         scope: &Scope<A::Node>,
         observer: DynObserver<'a, A::Node>,
-        chance: RandomChoices,
+        random_choices: RandomChoices,
     ) -> WorldOf<'a, A> {
-        UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, chance)
+        UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, random_choices)
     }
 
     /// Resumes after the prefix shared with the previous path. Returns the first violation, with the number of actions up to it.

@@ -41,12 +41,12 @@ pub(crate) fn counterexample_of<A: Simulated>(
 }
 
 /// Returns the path to a coverage goal, as a counterexample without a violation.
-pub(crate) fn shown<A: Simulated>(
+pub(crate) fn run_to_goal<A: Simulated>(
     scope: &Scope<A::Node>,
     path: &[Action<A::Node>],
-    event: &str,
+    goal: &str,
 ) -> Counterexample {
-    unshrunk(scope, &untimed::<A>(scope, path), nothing(format!("until {event}")))
+    unshrunk(scope, &untimed::<A>(scope, path), nothing(format!("until {goal}")))
 }
 
 fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: Violation) -> Counterexample {
@@ -70,8 +70,8 @@ fn untimed<A: Simulated>(scope: &Scope<A::Node>, path: &[Action<A::Node>]) -> Ve
     let mut translator = Translator::default();
     let mut list = Vec::new();
     path.iter().for_each(|action| translator.add(scope, action, &mut list));
-    let chance = untimed::RandomChoices::of(&list);
-    checker::<A>(scope).world(scope.nodes, &RefCell::new(()), chance).name_by_age(&mut list);
+    let random_choices = untimed::RandomChoices::of(&list);
+    checker::<A>(scope).world(scope.nodes, &RefCell::new(()), random_choices).name_by_age(&mut list);
     list
 }
 

@@ -54,9 +54,9 @@ struct Replica<N: Node> {
 /// Accepts every signature, because no trace has the keys of real nodes. If the real node refused a signature, the copy diverges from the
 /// recorded view and shows no rows.
 #[derive(Debug)]
-struct Trusting;
+struct AcceptAllKeys;
 
-impl Keys for Trusting {
+impl Keys for AcceptAllKeys {
     fn sign(&self, _: &[u8]) -> [u8; 64] {
         [0; 64]
     }
@@ -93,7 +93,7 @@ impl<N: Node> Replicas<N> {
             from_json::<Config>(&header.config).map(|it| it.thresholds()).unwrap_or_default(),
         );
         if header.config["real"] == true {
-            effects.set_keys(Arc::new(Trusting));
+            effects.set_keys(Arc::new(AcceptAllKeys));
         }
         Replicas {
             config,

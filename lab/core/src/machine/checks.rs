@@ -61,7 +61,7 @@ impl<M: StateMachine> MachineChecks<M> {
         nodes: Nodes<'_, N>,
     ) -> Result<(), Violation> {
         if let StepKind::Ended { .. } = step.what {
-            return nodes.iter().try_for_each(|(_, node)| self.state(node.machine()));
+            return nodes.iter().try_for_each(|(_, node)| self.check_recoverable(node.machine()));
         }
         let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
             return Ok(());
@@ -70,16 +70,16 @@ impl<M: StateMachine> MachineChecks<M> {
         if let Input::Request(_, request) = &**input
             && let Some(command) = N::command_in(request)
         {
-            self.command(state, command)?;
+            self.check_command(state, command)?;
         }
         let outputs = effects.iter().filter_map(|effect| match effect {
             Effect::Reply(_, Answer::Done(response)) => N::output_in(response),
             _ => None,
         });
-        outputs.into_iter().try_for_each(|output| self.output(state, output))
+        outputs.into_iter().try_for_each(|output| self.check_output(state, output))
     }
 
-    fn command(&mut self, state: &M, command: &M::Command) -> Result<(), Violation> {
+    fn check_command(&mut self, state: &M, command: &M::Command) -> Result<(), Violation> {
         let refused = |why| format!("real nodes would refuse the command {}, because {why}", quoted(command));
         codec::check_json(command).map_err(|why| Violation::new(ENCODING, refused(why)))?;
         if M::is_read_only(command) && is_sampled(&mut self.reads) {
@@ -99,13 +99,13 @@ impl<M: StateMachine> MachineChecks<M> {
         Ok(())
     }
 
-    fn output(&mut self, state: &M, output: &M::Output) -> Result<(), Violation> {
+    fn check_output(&mut self, state: &M, output: &M::Output) -> Result<(), Violation> {
         let lost = |why| format!("real nodes cannot encode the output {}: {why}", quoted(output));
         codec::to_text(output).map_err(|why| Violation::new(ENCODING, lost(why)))?;
-        if is_sampled(&mut self.answers) { self.state(state) } else { Ok(()) }
+        if is_sampled(&mut self.answers) { self.check_recoverable(state) } else { Ok(()) }
     }
 
-    fn state(&self, state: &M) -> Result<(), Violation> {
+    fn check_recoverable(&self, state: &M) -> Result<(), Violation> {
         let restored = check_restore(state)
             .and_then(|()| check_write_snapshot(state))
             .and_then(|()| check_pieces(state));

@@ -6,8 +6,9 @@ use synod_protocol::Violation;
 use synod_simulator::Liveness;
 
 use super::{
-    Plan, count_of, jobs_of,
+    Plan, seed_count,
     table::{aligned, csv, rounded},
+    thread_count,
 };
 use crate::{
     promise::Judged,
@@ -47,7 +48,7 @@ pub fn over_time(
     interrupted: &AtomicBool,
     progress: &mut dyn FnMut(),
 ) -> Result<Timeline, String> {
-    let count = count_of(plan)?;
+    let count = seed_count(plan)?;
     let from = plan.seeds.from;
     let seeds = Seeds { to: from, ..plan.seeds };
     let mut timeline =
@@ -55,7 +56,7 @@ pub fn over_time(
     let mut error = None;
     let sample = |number| run(from + number).map(sample_of);
     // `hunt` makes the runs on several threads, and hands their results to the closure in order.
-    hunt(0..count, jobs_of(plan), interrupted, &sample, &mut |number, sample| {
+    hunt(0..count, thread_count(plan), interrupted, &sample, &mut |number, sample| {
         error = sample.and_then(|sample| timeline.add(from + number, sample, plan.keeps_violated)).err();
         progress();
         if error.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -63,13 +64,17 @@ pub fn over_time(
     error.map_or(Ok(timeline), Err)
 }
 
-/// The counts of a run, the property that it violates, and whether something could not be checked.
-type Sample = (Series, Option<Violation>, bool);
+/// The counts and the verdict of one run.
+struct Sample {
+    series: Series,
+    violation: Option<Violation>,
+    is_undecided: bool,
+}
 
 /// Reduces a run to its sample. A violated invariant takes precedence over a broken consistency guarantee (`promise`), and that over a
 /// lack of progress after the faults.
 fn sample_of(run: Run) -> Sample {
-    let late = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, &run.after_the_heal));
+    let stalled = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, &run.after_the_heal));
     let broken = match &run.promise.1 {
         Judged::Broken(message) => {
             Some(Violation::new(run.property, message.lines().next().unwrap_or_default()))
@@ -79,12 +84,16 @@ fn sample_of(run: Run) -> Sample {
     let is_undecided = matches!(run.promise.1, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
         || run.reached_step_limit();
-    (run.story.series().clone(), run.violation.or(broken).or(late), is_undecided)
+    Sample {
+        series: run.story.series().clone(),
+        violation: run.violation.or(broken).or(stalled),
+        is_undecided,
+    }
 }
 
 impl Timeline {
     fn add(&mut self, seed: u64, sample: Sample, keeps_violated: bool) -> Result<(), String> {
-        let (series, violation, is_undecided) = sample;
+        let Sample { series, violation, is_undecided } = sample;
         // All runs need rows of the same length. The length is 0 until the first run is merged.
         if ![0, series.seconds_per_row()].contains(&self.series.seconds_per_row()) {
             return Err(

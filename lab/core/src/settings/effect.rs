@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
 use crate::{
-    counterexample::{Counterexample, nothing, recording::Marks},
+    counterexample::{Counterexample, nothing, recording::TraceHasher},
     subject::Subject,
 };
 
@@ -73,8 +73,8 @@ pub fn without_effect(
 /// and all their counts. The trace hashes cannot tell, because they cover the settings that nodes keep in their states.
 pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
     // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one without a violation.
-    let marks = |(config, node): &(Config, Json), steps| {
-        Marks::of(subject, &Counterexample::timed(config.clone(), node.clone(), nothing("")), steps)
+    let prefix_hash = |(config, node): &(Config, Json), steps| {
+        TraceHasher::of(subject, &Counterexample::timed(config.clone(), node.clone(), nothing("")), steps)
     };
     let ending = |(config, node): &(Config, Json)| {
         let mut config = config.clone();
@@ -83,6 +83,6 @@ pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)
         Some((ended.violation, ended.counts, ended.end))
     };
     (subject.properties)(&one.1) == (subject.properties)(&other.1)
-        && PREFIXES.into_iter().all(|steps| marks(one, steps) == marks(other, steps))
+        && PREFIXES.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
         && ending(one).is_some_and(|end| Some(end) == ending(other))
 }

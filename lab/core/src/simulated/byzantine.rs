@@ -35,9 +35,9 @@ pub struct Parts<'a, M> {
 
 /// Shows an observer only the steps and the states of correct nodes.
 #[derive(Clone)]
-pub(crate) struct Correct<O>(pub(crate) O);
+pub(crate) struct CorrectNodesOnly<O>(pub(crate) O);
 
-impl<N: Node, O: Observer<N>> Observer<N> for Correct<O> {
+impl<N: Node, O: Observer<N>> Observer<N> for CorrectNodesOnly<O> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if nodes.has_liars() && matches!(step.place, Place::Node(id) if nodes.is_liar(id)) {
             return Ok(());

@@ -4,10 +4,10 @@ use std::any::TypeId;
 use synod_protocol::{ConfigOf, Input, Node, Nodes, Observer, Step, StepKind, Violation};
 use synod_simulator::Fault;
 
-use super::{Correct, Simulated};
+use super::{CorrectNodesOnly, Simulated};
 use crate::{
-    confirmed_reads::{CONFIRMED_READS, ReadWatch},
-    endless::Endless,
+    confirmed_reads::{CONFIRMED_READS, ReadQuorumCheck},
+    endless::MessageLoopCheck,
     step_log::StepLog,
 };
 
@@ -78,11 +78,14 @@ pub fn invariant<N: Node>(
     name: &'static str,
     check: fn(Nodes<'_, N>) -> Result<(), String>,
 ) -> Box<dyn Invariants<N>> {
-    Box::new(Stateless(name, check))
+    Box::new(Stateless { name, check })
 }
 
 #[derive(Clone)]
-struct Stateless<N>(&'static str, fn(Nodes<'_, N>) -> Result<(), String>);
+struct Stateless<N> {
+    name: &'static str,
+    check: fn(Nodes<'_, N>) -> Result<(), String>,
+}
 
 impl<N: Node> Observer<N> for Stateless<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
@@ -91,7 +94,7 @@ impl<N: Node> Observer<N> for Stateless<N> {
             | StepKind::Handled { .. }
             | StepKind::Crashed { .. }
             | StepKind::Ended { .. } => {
-                self.1(nodes.without_old_disk()).map_err(|message| Violation::new(self.0, message))
+                (self.check)(nodes.without_old_disk()).map_err(|message| Violation::new(self.name, message))
             }
             _ => Ok(()),
         }
@@ -137,16 +140,19 @@ fn until_old_disk<A: Simulated>(
 
 /// Wraps checks, and describes inputs by the algorithm's labels.
 #[derive(Clone)]
-struct Labelled<N: Node, O>(O, fn(&Input<N>) -> String);
+struct Labelled<N: Node, O> {
+    checks: O,
+    label: fn(&Input<N>) -> String,
+}
 
 impl<N: Node, O: Observer<N>> Observer<N> for Labelled<N, O> {
     #[inline]
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        self.0.observe(step, nodes)
+        self.checks.observe(step, nodes)
     }
 
     fn describe(&self, input: &Input<N>) -> Option<String> {
-        Some(self.1(input))
+        Some((self.label)(input))
     }
 }
 
@@ -158,13 +164,12 @@ fn label<A: Simulated>(input: &Input<A::Node>) -> String {
     }
 }
 
-/// Returns all checks that run after each step: `Endless` detects message loops, and `Correct` hides Byzantine nodes from the algorithm's
-/// own invariants.
+/// Returns all checks that run after each step.
 #[inline(never)]
 pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
-    let endless = Labelled(Endless::default(), label::<A>);
+    let endless = Labelled { checks: MessageLoopCheck::default(), label: label::<A> };
     let checks: Box<dyn Invariants<A::Node>> = match invariants::<A>() {
-        Some(invariants) => Box::new((endless, Correct(invariants))),
+        Some(invariants) => Box::new((endless, CorrectNodesOnly(invariants))),
         None => Box::new(endless),
     };
     // The log comes first, so that it has the step that violates an invariant.
@@ -174,7 +179,7 @@ pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     }
 }
 
-/// Returns the algorithm's own invariants, if it has any. `ReadWatch` adds the check that a quorum confirms each read.
+/// Returns the algorithm's own invariants and the check of its reads, if it has either.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
     let is_own = |name: &str| {
         ![CONFIRMED_READS, Violation::LIVENESS, synod_simulator::CONVERGENCE, A::promise().property()]
@@ -183,7 +188,8 @@ pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>>
     let invariants = until_old_disk::<A>(A::invariants(), is_own);
     match A::confirmed_reads() {
         Some(reads) => {
-            let reads = until_old_disk::<A>(Box::new(ReadWatch::new(reads)), |name| name == CONFIRMED_READS);
+            let reads =
+                until_old_disk::<A>(Box::new(ReadQuorumCheck::new(reads)), |name| name == CONFIRMED_READS);
             Some(Box::new((invariants, reads)))
         }
         None => Some(invariants).filter(|invariants| !(**invariants).is_nobody()),

@@ -11,7 +11,10 @@ use synod_simulator::{
 };
 
 use super::{RequestOf, Simulated, new_config, safety_checks};
-use crate::{load::Load, monitor::LinearizabilityMonitor};
+use crate::{
+    load::{Load, compat::invalid_call},
+    monitor::LinearizabilityMonitor,
+};
 
 /// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
 ///
@@ -55,10 +58,7 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
 fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
-        // `Liars` serves here only as a variant that carries free text.
-        let wrong = |examples| {
-            ConfigError::Liars(format!("the call \"{request}\" is not a request; examples: {examples}"))
-        };
+        let wrong = |examples: String| invalid_call(&request, &examples);
         requests.push((client, A::typed(client, &request).map_err(wrong)?));
     }
     Ok(requests)

@@ -48,11 +48,11 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
         timers: Vec::new(),
         invariants: Some(safety_checks::<A>()),
     })));
-    let chance = actions::chance(&actions::from_lines::<A::Node>(run.actions()));
+    let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
     let history = HistoryVerdict::Consistent;
     Box::new(Live::<A> {
-        world: checker.world(run.nodes, recorder, chance),
+        world: checker.world(run.nodes, recorder, random_choices),
         recorder,
         properties,
         history,

@@ -1,4 +1,4 @@
-//! The messages that never arrived before a violation. To deliver one of them instead shows whether its loss was part of the cause.
+//! Finds the messages that never arrived before a violation. Delivering one of them shows whether its loss was part of the cause.
 //!
 //! An `Address` selects a message in flight, either by a digest of its content (`saying`) or, as replay files do, by the number of
 //! newer messages of its kind on the link (`older`).
@@ -41,8 +41,8 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
     let list = actions::from_lines::<A::Node>(played.actions());
-    let chance = actions::chance(&list);
-    let new = || checker.world(played.nodes, observer, chance.clone());
+    let random_choices = actions::random_choices(&list);
+    let new = || checker.world(played.nodes, observer, random_choices.clone());
     let mut world = new();
     for scheduled in &list {
         scheduled.execute(&mut world);

@@ -1,4 +1,4 @@
-//! The settings in which a session differs from the usual algorithm. The debugger shows them, so that nobody takes the one for the other.
+//! Lists the settings in which a debugger session differs from the algorithm's defaults, so that the debugger can show them.
 use std::collections::BTreeSet;
 
 use serde::Serialize;

@@ -22,24 +22,24 @@ use crate::{
 /// Returns the actions of the first `steps` steps of a run.
 pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u64) -> ConvertedSteps {
     let node = node_config_from_json::<A>(node);
-    let beginning = RefCell::new(Beginning {
+    let recorder = RefCell::new(PrefixRecorder {
         steps,
         extract: Extract::default(),
         losses: Losses::default(),
         views: vec![None; config.places() as usize],
     });
-    if let Ok(run) = simulation::<A>(config, node.clone(), &beginning) {
+    if let Ok(run) = simulation::<A>(config, node.clone(), &recorder) {
         run.run();
     }
-    let Beginning { extract, losses, views, .. } = beginning.into_inner();
+    let PrefixRecorder { extract, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
-    let chance = RandomChoices::of(extract.actions());
+    let random_choices = RandomChoices::of(extract.actions());
     let mut world = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
         config.nodes,
         node,
         &config.liars.plan.untimed(),
         &no_observer,
-        chance,
+        random_choices,
     );
     let mut done = Vec::new();
     let mut lost = losses.lost.into_iter().peekable();
@@ -69,7 +69,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u
 }
 
 /// Records the first steps of a run, and then ends it.
-struct Beginning<N: Node> {
+struct PrefixRecorder<N: Node> {
     steps: u64,
     extract: Extract<N>,
     losses: Losses,
@@ -87,7 +87,7 @@ struct Losses {
     lost: Vec<(usize, Address)>,
 }
 
-impl<N: Node> Observer<N> for Beginning<N> {
+impl<N: Node> Observer<N> for PrefixRecorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if step.number >= self.steps {
             // An observer can end a run by a violation only.

@@ -1,4 +1,4 @@
-//! One run of a measurement.
+//! Simulates one run for `synod measure`, and collects its latencies, message counts and verdict.
 use std::cell::RefCell;
 
 use serde_json::Value as Json;

@@ -11,17 +11,17 @@ use synod_protocol::{
 use super::{Line, Story, Storyteller};
 
 /// A summary with this many major events of the algorithm needs no others.
-const ENOUGH: usize = 3;
+const ENOUGH_MAJOR_EVENTS: usize = 3;
 
 /// Between two faults, each kind of event is listed for at most this many nodes.
-const NODES: usize = 2;
+const MAX_NODES_PER_KIND: usize = 2;
 
 /// A lecture gets at most this many further lines.
 const MAX_LINES: usize = 36;
 
 /// The first events of each kind after each fault.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Firsts {
+pub(super) struct FirstEvents {
     /// The number of major events that the summary has.
     pub(super) major: usize,
     /// The kinds of events that were listed since the last fault, with their nodes.
@@ -30,28 +30,31 @@ pub(super) struct Firsts {
     lines: Vec<(usize, Time, Line)>,
 }
 
-impl Firsts {
+impl FirstEvents {
     pub(super) fn begin_again(&mut self) {
         self.listed.clear();
     }
 
     fn is_new(&self, kind: &'static str, node: NodeId) -> bool {
         !self.listed.contains(&(kind, node))
-            && self.listed.iter().filter(|(other, _)| *other == kind).count() < NODES
+            && self.listed.iter().filter(|(other, _)| *other == kind).count() < MAX_NODES_PER_KIND
     }
 }
 
 /// Collects the summary of a run, and also the first events of each kind if the summary keeps everything.
-pub(crate) struct WithFirsts<N: Node>(pub(crate) Storyteller<N>, pub(crate) fn(&N::Event) -> Note);
+pub(crate) struct WithFirstEvents<N: Node> {
+    pub(crate) collector: Storyteller<N>,
+    pub(crate) describe: fn(&N::Event) -> Note,
+}
 
-impl<N: Node> Observer<N> for WithFirsts<N> {
+impl<N: Node> Observer<N> for WithFirstEvents<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        self.0.observe(step, nodes)?;
-        let (Place::Node(node), summary) = (step.place, &mut self.0.lines) else { return Ok(()) };
-        if summary.everything && summary.firsts.major < ENOUGH {
+        self.collector.observe(step, nodes)?;
+        let (Place::Node(node), summary) = (step.place, &mut self.collector.lines) else { return Ok(()) };
+        if summary.everything && summary.firsts.major < ENOUGH_MAJOR_EVENTS {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
-                    summary.add_if_first(step.at, node, event.name(), &|| self.1(event));
+                    summary.add_if_first(step.at, node, event.name(), &|| (self.describe)(event));
                 }
             }
         }
@@ -77,7 +80,7 @@ impl Story {
     /// Returns the text for a lecture. If the algorithm has fewer than three major events in it, the text also has the first events of each
     /// kind after each fault. The summary must have been collected with `everything`.
     pub fn text_of_lecture(&self) -> Vec<String> {
-        if self.firsts.major >= ENOUGH {
+        if self.firsts.major >= ENOUGH_MAJOR_EVENTS {
             return self.text(false);
         }
         let mut text = Vec::new();

@@ -194,10 +194,10 @@ impl Tally {
         }));
     }
 
-    fn reached_first(&mut self, situation: &str, seed: u64) {
-        match self.first_seeds.get_mut(situation) {
+    fn reached_first(&mut self, goal: &str, seed: u64) {
+        match self.first_seeds.get_mut(goal) {
             Some(first) => *first = seed.min(*first),
-            None => drop(self.first_seeds.insert(situation.to_owned(), seed)),
+            None => drop(self.first_seeds.insert(goal.to_owned(), seed)),
         }
     }
 
@@ -269,20 +269,20 @@ impl Tally {
             whole.add_hash(u64::from_str_radix(&part.hashes, 16).unwrap_or(0));
         }
         let of = whole.shards.first().map_or(1, |shard| shard.of);
-        let mut there = BTreeSet::new();
+        let mut present = BTreeSet::new();
         for shard in &whole.shards {
-            if shard.of != of || !there.insert(shard.index) {
+            if shard.of != of || !present.insert(shard.index) {
                 return Err(format!("part {shard} does not fit: give each of the {of} parts once"));
             }
         }
         if whole.shards.len() < count && count > 1 {
             return Err("one of these is a whole sweep already, and has no other parts".into());
         }
-        if !whole.shards.is_empty() && (there.len() as u64) < of {
-            let missing = (0..of).filter(|index| !there.contains(index));
+        if !whole.shards.is_empty() && (present.len() as u64) < of {
+            let missing = (0..of).filter(|index| !present.contains(index));
             let missing: Vec<String> =
                 missing.take(MAX_MISSING).map(|index| format!("{index}/{of}")).collect();
-            let count = of - there.len() as u64;
+            let count = of - present.len() as u64;
             return Err(format!("{count} of {of} parts are missing: {}", missing.join(" ")));
         }
         whole.shards.clear();

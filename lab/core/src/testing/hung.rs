@@ -20,7 +20,7 @@ use tracing::dispatcher::with_default;
 use super::{
     kept::Test,
     print_uncaptured,
-    steps::{CollectSteps, Line},
+    steps::{CollectSteps, StepText},
 };
 use crate::{
     Subject, context, step_log,
@@ -30,22 +30,27 @@ use crate::{
 };
 
 /// The interval between two polls for progress. Counting polls means that a suspended process misses only one.
-pub(super) const A_LOOK: Duration = Duration::from_secs(1);
+pub(super) const DEFAULT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The sweep counts as hung after this many polls without progress. A seed takes a few milliseconds.
 const MAX_IDLE_POLLS: u32 = 60;
 
-/// Says that the sweep is alive, and whether another seed has ended.
-struct Beat(Sender<bool>);
+enum Heartbeat {
+    SeedEnded,
+    Searching,
+}
 
-impl Progress for Beat {
+/// Tells the waiting test that the sweep is alive.
+struct HeartbeatSender(Sender<Heartbeat>);
+
+impl Progress for HeartbeatSender {
     fn done(&mut self, _: u64, _: Option<&Violated>) {
-        let _ = self.0.send(true);
+        let _ = self.0.send(Heartbeat::SeedEnded);
     }
 
     fn search_monitor(&self) -> SearchMonitor {
         let beat = self.0.clone();
-        Arc::new(move |_, _| beat.send(false).is_ok())
+        Arc::new(move |_, _| beat.send(Heartbeat::Searching).is_ok())
     }
 }
 
@@ -66,7 +71,7 @@ pub(super) fn sweep(
     let context = context::current();
     let prefix = format!("progress: {name}");
     let sweep = move || {
-        let mut beat = Beat(beat);
+        let mut beat = HeartbeatSender(beat);
         let print = move |line: &str| print_uncaptured(&format!("{prefix}: {line}"));
         let mut progress = ProgressLog::new(&mut beat, options.seeds.count(options.shard), print);
         sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut progress)
@@ -79,7 +84,11 @@ pub(super) fn sweep(
     while idle_polls < MAX_IDLE_POLLS {
         match beats.recv_timeout(poll_interval) {
             // Seeds end in their order.
-            Ok(has_ended) => (seed, idle_polls) = (seed + u64::from(has_ended), 0),
+            Ok(Heartbeat::SeedEnded) => {
+                seed += 1;
+                idle_polls = 0;
+            }
+            Ok(Heartbeat::Searching) => idle_polls = 0,
             // A run that is blocked on writing its log, as to a pager, does not hang.
             Err(RecvTimeoutError::Timeout) => idle_polls += u32::from(!step_log::is_writing()),
             Err(RecvTimeoutError::Disconnected) => {
@@ -96,10 +105,10 @@ pub(super) fn last_step(
     config: Config,
     poll_interval: Duration,
 ) -> Option<String> {
-    let lines: Arc<Mutex<Vec<Line>>> = Arc::default();
-    let theirs = lines.clone();
+    let lines: Arc<Mutex<Vec<StepText>>> = Arc::default();
+    let shared_lines = lines.clone();
     let context = context::current();
-    thread::spawn(move || context::with(context, || collect_steps(&config, &theirs)));
+    thread::spawn(move || context::with(context, || collect_steps(&config, &shared_lines)));
     let mut known = 0;
     let mut idle_polls = 0;
     // The run has reached the handler that hangs once its list of steps stops growing.
@@ -108,13 +117,13 @@ pub(super) fn last_step(
         let now = lines.lock().ok()?.len();
         (known, idle_polls) = (now, if now == known { idle_polls + 1 } else { 0 });
     }
-    let (last, _) = lines.lock().ok()?.pop()?;
-    Some(last)
+    let last = lines.lock().ok()?.pop()?;
+    Some(last.input)
 }
 
 /// Returns the report for a seed that hangs. `last` is the last step that finished.
 pub(super) fn report(seed: u64, test: &Test, poll_interval: Duration, last: Option<String>) -> String {
-    let waited = if poll_interval == A_LOOK {
+    let waited = if poll_interval == DEFAULT_POLL_INTERVAL {
         "a minute".to_owned()
     } else {
         format!("{:?}", poll_interval * MAX_IDLE_POLLS)

@@ -21,8 +21,8 @@ pub struct Test {
     folder: PathBuf,
 }
 
-/// A failure that was kept.
-pub(super) struct Kept {
+/// The replay file of an earlier failure.
+pub(super) struct SavedFailure {
     pub(super) path: PathBuf,
     /// The seed that it was found with.
     pub(super) seed: Option<u64>,
@@ -57,7 +57,7 @@ impl Test {
     }
 
     /// Lists this test's saved failures, sorted by name.
-    pub(super) fn kept(&self) -> Vec<Kept> {
+    pub(super) fn saved_failures(&self) -> Vec<SavedFailure> {
         let Ok(files) = fs::read_dir(&self.folder) else { return Vec::new() };
         let mut paths: Vec<PathBuf> = files.filter_map(|file| Some(file.ok()?.path())).collect();
         paths.sort();
@@ -65,13 +65,13 @@ impl Test {
             let name = path.file_name()?.to_str()?;
             let seed = name.strip_prefix(&self.name)?.strip_prefix("-seed-")?.strip_suffix(".jsonl")?;
             let seed = seed.strip_suffix(".replay").unwrap_or(seed).parse().ok();
-            Some(Kept { path, seed })
+            Some(SavedFailure { path, seed })
         });
         kept.collect()
     }
 }
 
-impl Kept {
+impl SavedFailure {
     /// Reads the file. A user may have renamed something in it, so an edit that changes only names is accepted.
     pub(super) fn read(&self, subject: &Subject) -> Result<Counterexample, String> {
         let text = fs::read(&self.path).map_err(|error| error.to_string())?;
@@ -99,7 +99,7 @@ impl Kept {
 
     /// Reports an unreadable file whose seed now passes, with the remedy.
     pub(super) fn unreadable(&self, why: &str) -> String {
-        let path = shown(&self.path);
+        let path = relative_path(&self.path);
         let seed = match self.seed {
             Some(seed) => format!(
                 "Seed {seed}, with which it was found, passes now, but may no longer give the same run. "
@@ -115,19 +115,19 @@ impl Kept {
 }
 
 /// Writes a failure's replay file and its HTML timeline.
-pub(super) fn keep(subject: &Subject, found: &Counterexample, path: &Path) -> io::Result<()> {
+pub(super) fn save_failure(subject: &Subject, found: &Counterexample, path: &Path) -> io::Result<()> {
     fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
-    fs::write(film_beside(path), found.film(subject))?;
+    fs::write(timeline_path(path), found.film(subject))?;
     fs::write(path, found.recording(subject))
 }
 
-pub(super) fn film_beside(path: &Path) -> PathBuf {
+pub(super) fn timeline_path(path: &Path) -> PathBuf {
     // The name ends with `.replay.jsonl`, and both parts of that are replaced.
     path.with_extension("").with_extension("html")
 }
 
 /// Makes a path relative to the package's folder, where Cargo runs tests.
-pub(super) fn shown(path: &Path) -> String {
+pub(super) fn relative_path(path: &Path) -> String {
     let root = env::current_dir().unwrap_or_default();
     path.strip_prefix(&root).unwrap_or(path).display().to_string()
 }

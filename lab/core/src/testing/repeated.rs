@@ -1,11 +1,9 @@
 //! Says where two runs of one seed differ, for an algorithm that is not deterministic.
-//!
-//! A `Line` is one step as text: its input, and the list of its effects.
 use std::sync::{Mutex, PoisonError};
 
 use synod_simulator::Config;
 
-use super::steps::{CollectSteps, Line};
+use super::steps::{CollectSteps, StepText};
 use crate::differing::around_first_difference;
 
 /// Runs a configuration twice, and describes the first difference, if there is one.
@@ -18,21 +16,22 @@ pub(super) fn difference(collect_steps: CollectSteps, config: &Config) -> Option
     first_difference(&run(), &run())
 }
 
-fn first_difference(once: &[Line], then: &[Line]) -> Option<String> {
+fn first_difference(once: &[StepText], then: &[StepText]) -> Option<String> {
     let differs = once.iter().zip(then).find(|(one, other)| one != other);
-    let Some(((what, effects), (other_what, others))) = differs else {
+    let Some((first, second)) = differs else {
         return (once.len() != then.len()).then(|| "one of them is longer".to_owned());
     };
-    if what != other_what {
-        return Some(both("The first step that differs:", what, other_what));
+    if first.input != second.input {
+        return Some(format_difference("The first step that differs:", &first.input, &second.input));
     }
     let nothing = "nothing more".to_owned();
-    let index = effects.iter().zip(others).take_while(|(one, other)| one == other).count();
+    let index = first.effects.iter().zip(&second.effects).take_while(|(one, other)| one == other).count();
     let at = |effects: &[String]| effects.get(index).unwrap_or(&nothing).clone();
-    Some(both(&format!("{what}, and does not do the same each time:"), &at(effects), &at(others)))
+    let heading = format!("{}, and does not do the same each time:", first.input);
+    Some(format_difference(&heading, &at(&first.effects), &at(&second.effects)))
 }
 
-fn both(what: &str, one: &str, other: &str) -> String {
+fn format_difference(what: &str, one: &str, other: &str) -> String {
     let (one, other) = around_first_difference(one, other);
     format!("{what}\n  once: {one}\n  then: {other}")
 }
@@ -56,15 +55,15 @@ pub(super) fn report(seed: u64, difference: Option<String>) -> String {
 mod tests {
     use super::*;
 
-    fn step(what: &str, effects: &[&str]) -> Line {
-        (what.to_owned(), effects.iter().map(ToString::to_string).collect())
+    fn step(what: &str, effects: &[&str]) -> StepText {
+        StepText { input: what.to_owned(), effects: effects.iter().map(ToString::to_string).collect() }
     }
 
     #[test]
     fn the_first_difference_is_told() {
         let boot = step("n1 boots", &["SetTimer"]);
         let one = [boot.clone(), step("n1 is asked", &["Persist", "Send(n2)", "Send(n3)"])];
-        let difference_from = |other: &[Line]| first_difference(&one, other);
+        let difference_from = |other: &[StepText]| first_difference(&one, other);
         assert_eq!(difference_from(&one), None);
         let order = [boot.clone(), step("n1 is asked", &["Persist", "Send(n3)", "Send(n2)"])];
         assert_eq!(

@@ -1,10 +1,10 @@
 //! Formats the report of a failed test.
 //!
-//! A failure is kept as a replay file, with an HTML timeline (the film) beside it. `file` is the path of that replay file with the result
+//! A failure is kept as a replay file, with an HTML timeline beside it. `file` is the path of that replay file with the result
 //! of writing it, or `None` if the caller saves none.
 use std::{io, path::Path};
 
-use super::kept::{film_beside, shown};
+use super::kept::{relative_path, timeline_path};
 use crate::{
     Subject,
     counterexample::{Counterexample, MOST_ROWS},
@@ -29,10 +29,10 @@ pub(super) fn report(
     lines.extend(again.map(|command| format!("  again: {command}")));
     match file {
         Some((path, Ok(()))) => {
-            let film = film_beside(path);
-            lines.push(format!("  kept:  {}, which is tried first from now on", shown(path)));
-            if film.exists() {
-                lines.push(format!("  view:  {}, a timeline for the browser", shown(&film)));
+            let timeline = timeline_path(path);
+            lines.push(format!("  kept:  {}, which is tried first from now on", relative_path(path)));
+            if timeline.exists() {
+                lines.push(format!("  view:  {}, a timeline for the browser", relative_path(&timeline)));
             }
         }
         Some((path, Err(error))) => lines.push(format!("  not kept: {}: {error}", path.display())),

@@ -1,4 +1,4 @@
-//! Formats the steps of a run.
+//! Records the steps of a run as text, for the reports of hangs and of nondeterminism.
 use std::{cell::RefCell, marker::PhantomData, sync::Mutex};
 
 use synod_protocol::{Effect, Input, Nodes, Observer, Place, Step, StepKind, Violation};
@@ -9,22 +9,25 @@ use crate::{
     subject::drawn_node_config,
 };
 
-/// The input of a step, and its effects.
-pub(super) type Line = (String, Vec<String>);
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct StepText {
+    pub(super) input: String,
+    pub(super) effects: Vec<String>,
+}
 
 /// Runs a configuration, and appends each step when it has finished.
-pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<Line>>);
+pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<StepText>>);
 
-/// Simulates a seed with its random node settings (`drawn`), and appends each step to `lines`. The mutex lets another thread read them
+/// Simulates a seed with its random node settings, and appends each step to `lines`. The mutex lets another thread read them
 /// while a handler hangs.
-pub(super) fn collect<A: Simulated>(config: &Config, lines: &Mutex<Vec<Line>>) {
+pub(super) fn collect<A: Simulated>(config: &Config, lines: &Mutex<Vec<StepText>>) {
     let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
     if let Ok(run) = simulation::<A>(config, drawn_node_config::<A>(config), &collector) {
         run.run();
     }
 }
 
-struct StepCollector<'a, A>(&'a Mutex<Vec<Line>>, PhantomData<fn() -> A>);
+struct StepCollector<'a, A>(&'a Mutex<Vec<StepText>>, PhantomData<fn() -> A>);
 
 impl<A: Simulated> Observer<A::Node> for StepCollector<'_, A> {
     fn observe(&mut self, step: &Step<'_, A::Node>, _: Nodes<'_, A::Node>) -> Result<(), Violation> {
@@ -50,7 +53,7 @@ impl<A: Simulated> Observer<A::Node> for StepCollector<'_, A> {
             _ => return Ok(()),
         };
         let words = |effect: &Effect<A::Node>| crate::readable(effect);
-        let line = (what, step.what.effects().iter().map(words).collect());
+        let line = StepText { input: what, effects: step.what.effects().iter().map(words).collect() };
         // No thread panics while it holds the lock.
         if let Ok(mut lines) = self.0.lock() {
             lines.push(line);

@@ -1,14 +1,12 @@
-//! Runs a sweep as a test: first the saved failures, then the seeds. It passes only if it could have failed.
-//!
-//! A kept failure is a replay file that an earlier run of the test saved.
+//! Runs a sweep as a test: first the replay files that earlier failures saved, then the seeds. The test passes only if it could have failed.
 use std::{env, ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
 use synod_simulator::{Config, Fault};
 
 use super::{
-    hung::{self, A_LOOK},
-    kept::{Kept, Test, keep},
+    hung::{self, DEFAULT_POLL_INTERVAL},
+    kept::{SavedFailure, Test, save_failure},
     print_uncaptured, repeated,
     report::report,
     steps::{self, CollectSteps},
@@ -90,7 +88,7 @@ const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes
 pub struct Sweep {
     subject: &'static Subject,
     /// Lists the steps of a run as text, for the reports of hangs and of nondeterminism.
-    tell: CollectSteps,
+    collect_steps: CollectSteps,
     test: Test,
     poll_interval: Duration,
     shrinks_for: Duration,
@@ -151,9 +149,9 @@ impl Sweep {
     pub fn of<A: Simulated>(test: Test) -> Sweep {
         Sweep {
             subject: subject::<A>(),
-            tell: steps::collect::<A>,
+            collect_steps: steps::collect::<A>,
             test,
-            poll_interval: A_LOOK,
+            poll_interval: DEFAULT_POLL_INTERVAL,
             shrinks_for: limit::USUAL,
             keep_going: false,
             shows_settings: false,
@@ -224,7 +222,7 @@ impl Sweep {
     pub fn run(&self, seeds: Range<u64>) -> Result<(), String> {
         // An algorithm that is not deterministic fails in another way each time, so this comes first.
         self.check_determinism(seeds.start)?;
-        let kept = self.test.kept().iter().try_for_each(|kept| self.replay_saved_failure(kept));
+        let kept = self.test.saved_failures().iter().try_for_each(|kept| self.replay_saved_failure(kept));
         match self.keep_going {
             // A failure that was kept must not hide the others.
             true => self.seeds(seeds).and(kept),
@@ -366,14 +364,14 @@ impl Sweep {
         let node = options.overrides.node(subject, &config).ok().flatten();
         let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
         let found = search::investigate(subject, &config, &node)
-            .or_else(|| search::investigate_moves(subject, &options.untimed_config(subject, &config)?))
+            .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
             .or_else(|| search::investigate(subject, &options.mixed_config(subject, &config)?, &node));
         let Some(search::Found { counterexample, before, effort }) = found else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
             return repeated::report(seed, None);
         };
         let path = self.test.file(seed);
-        let kept = keep(subject, &counterexample, &path);
+        let kept = save_failure(subject, &counterexample, &path);
         let note = limit.note(SHRINK_SECONDS).or_else(|| effort.note());
         report(
             subject,
@@ -408,7 +406,7 @@ impl Sweep {
             seed,
             &self.test,
             self.poll_interval,
-            hung::last_step(self.tell, config, self.poll_interval),
+            hung::last_step(self.collect_steps, config, self.poll_interval),
         )
     }
 
@@ -424,12 +422,12 @@ impl Sweep {
             return Ok(());
         }
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        Err(repeated::report(seed, repeated::difference(self.tell, &config)))
+        Err(repeated::report(seed, repeated::difference(self.collect_steps, &config)))
     }
 
     /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay proves nothing, and its seed runs
     /// again.
-    fn replay_saved_failure(&self, kept: &Kept) -> Result<(), String> {
+    fn replay_saved_failure(&self, kept: &SavedFailure) -> Result<(), String> {
         let run_again = || kept.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
         let found = match kept.read(self.subject) {
             Ok(found) => found,

@@ -84,9 +84,9 @@ fn explore<A: Simulated>(
 }
 
 /// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones that share state.
-fn walk_from_boot<A: Simulated>(setup: &Setup<A>, legs: &[WalkSegment]) -> Option<Failing<A>> {
+fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<Failing<A>> {
     let invariants = RefCell::new(setup.checker.watch());
     let mut world = setup.world(&invariants);
-    let actions = setup.walk(&mut world, &mut Walker::default(), legs);
+    let actions = setup.walk(&mut world, &mut Walker::default(), segments);
     setup.check(&mut world, actions, Checks::SafetyAndLiveness)
 }

@@ -19,7 +19,7 @@ use crate::{
 
 pub(super) type ObservedCluster<'a, N> = untimed::UntimedCluster<N, DynObserver<'a, N>>;
 
-/// What is checked at the end of an untimed run.
+/// The properties that are checked at the end of an untimed run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Checks {
     Safety,
@@ -34,7 +34,7 @@ pub(super) struct Setup<A: Simulated> {
     loses_disks: bool,
     checks_liveness: bool,
     /// The seed of the nodes' random choices.
-    choices: u64,
+    choice_seed: u64,
 }
 
 impl<A: Simulated> Setup<A> {
@@ -85,7 +85,7 @@ impl<A: Simulated> Setup<A> {
     }
 
     /// Byzantine nodes are planned for one cluster, so a seed that has them keeps its size. So does one whose size the user has set.
-    fn new(run: &Config, nodes: u32, loses_disks: bool, choices: u64, draws: &mut Draws) -> Self {
+    fn new(run: &Config, nodes: u32, loses_disks: bool, choice_seed: u64, draws: &mut Draws) -> Self {
         let liars = run.liars.plan.untimed();
         let has_fixed_size = UntimedLimits::of(run).keeps_size || !liars.is_empty();
         let nodes = if has_fixed_size { run.nodes } else { nodes.max(A::LEAST_NODES) };
@@ -100,14 +100,21 @@ impl<A: Simulated> Setup<A> {
         // `Some(0)` configures the nodes for clocks that do not drift.
         let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
-        Setup { checker, tolerance, load, loses_disks, checks_liveness: run.liveness.operations > 0, choices }
+        Setup {
+            checker,
+            tolerance,
+            load,
+            loses_disks,
+            checks_liveness: run.liveness.operations > 0,
+            choice_seed,
+        }
     }
 
     pub(super) fn world<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
         let mut world =
-            self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choices));
+            self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
         // Some bugs need timeouts that have only partly passed, so one run in four fires single ticks.
-        world.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choices % 4 != 2);
+        world.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
         world.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
         world
     }
@@ -116,9 +123,11 @@ impl<A: Simulated> Setup<A> {
         &self,
         world: &mut ObservedCluster<'_, A::Node>,
         walker: &mut Walker,
-        legs: &[WalkSegment],
+        segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |moves, lost_disks| walker.walk(world, legs, moves, A::repeats(), lost_disks))
+        self.with_faults(&mut |options, lost_disks| {
+            walker.walk(world, segments, options, A::repeats(), lost_disks)
+        })
     }
 
     pub(super) fn with_late_replies(
@@ -126,8 +135,8 @@ impl<A: Simulated> Setup<A> {
         world: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |moves, lost_disks| {
-            with_late_replies(world, seed, moves, A::repeats(), lost_disks)
+        self.with_faults(&mut |options, lost_disks| {
+            with_late_replies(world, seed, options, A::repeats(), lost_disks)
         })
     }
 
@@ -136,7 +145,9 @@ impl<A: Simulated> Setup<A> {
         world: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |moves, lost_disks| with_old_disk(world, seed, moves, A::repeats(), lost_disks))
+        self.with_faults(&mut |options, lost_disks| {
+            with_old_disk(world, seed, options, A::repeats(), lost_disks)
+        })
     }
 
     pub(super) fn with_race(
@@ -144,7 +155,7 @@ impl<A: Simulated> Setup<A> {
         world: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |moves, _| with_race(world, seed, moves, A::repeats()))
+        self.with_faults(&mut |options, _| with_race(world, seed, options, A::repeats()))
     }
 
     /// Runs a schedule with the workload, and with the faults that the algorithm tolerates.
@@ -155,13 +166,13 @@ impl<A: Simulated> Setup<A> {
         };
         let lost_disks = LostDisks { may_wipe: &may_wipe, has_joined: A::has_rejoined };
         let spared = &self.tolerance.spared;
-        let moves = WalkOptions {
+        let options = WalkOptions {
             clients: CLIENTS,
             spared,
             request: self.load.generator(),
             is_favourite: &A::is_favourite,
         };
-        schedule(&moves, self.loses_disks.then_some(&lost_disks))
+        schedule(&options, self.loses_disks.then_some(&lost_disks))
     }
 
     /// Checks a run that has taken these actions.

@@ -54,7 +54,7 @@ impl<'a> RunEnd<'a> {
     }
 
     /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing short.
-    fn early(&self) -> Option<String> {
+    fn why_ended_early(&self) -> Option<String> {
         let violation = self.violation.filter(|violation| violation.property != CONVERGENCE);
         violation.map(|violation| ended_at(&violation.property)).or_else(|| self.stopped.clone())
     }
@@ -82,9 +82,9 @@ impl Properties {
         why_not_checked: WhyNotChecked<'_>,
     ) -> Verdicts {
         let mut verdicts = Verdicts::default();
-        let early = end.early();
+        let why_ended_early = end.why_ended_early();
         for name in &self.invariants {
-            verdicts.set(name, Verdict::unless(why_not_checked(name).or_else(|| early.clone())));
+            verdicts.set(name, Verdict::unless(why_not_checked(name).or_else(|| why_ended_early.clone())));
         }
         if let Some(name) = self.promise {
             let verdict = match history {
@@ -103,10 +103,10 @@ impl Properties {
             verdicts.set(name, verdict);
         }
         for (name, verdict) in end.requirements.into_iter().flat_map(Verdicts::iter) {
-            verdicts.set(name, early.clone().map_or_else(|| verdict.clone(), Verdict::NotChecked));
+            verdicts.set(name, why_ended_early.clone().map_or_else(|| verdict.clone(), Verdict::NotChecked));
         }
         if let Some(liveness) = end.liveness {
-            self.add_liveness(&mut verdicts, liveness, early, why_not_checked);
+            self.add_liveness(&mut verdicts, liveness, why_ended_early, why_not_checked);
         }
         end.violation.into_iter().for_each(|violation| verdicts.violate(violation));
         verdicts
@@ -116,14 +116,16 @@ impl Properties {
         &self,
         verdicts: &mut Verdicts,
         liveness: &Liveness,
-        early: Option<String>,
+        why_ended_early: Option<String>,
         why_not_checked: WhyNotChecked<'_>,
     ) {
         let (unchecked, violated) = match liveness {
-            Liveness::NotJudged => (early.or_else(|| Some("liveness.operations is 0".to_owned())), None),
+            Liveness::NotJudged => {
+                (why_ended_early.or_else(|| Some("liveness.operations is 0".to_owned())), None)
+            }
             Liveness::TooFewLeft { ended } => (Some(too_few_left(*ended)), None),
             // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
-            Liveness::Live { .. } => (early, None),
+            Liveness::Live { .. } => (why_ended_early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
             Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
         };
