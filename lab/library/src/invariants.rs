@@ -1,6 +1,6 @@
 //! The checks that look into the adapters: a test's own invariants, and the voters that a node names.
 //!
-//! An adapter is the user's type that wraps the library under test; each simulated node (`Hosted`) holds one as its `guest`.
+//! An adapter is the user's type that wraps the library under test; each simulated node (`Hosted`) holds one.
 //! `inside_node` turns a panic into an error.
 use std::{
     any::{Any, TypeId, type_name},
@@ -47,7 +47,7 @@ impl Observer<Hosted> for OwnInvariants {
         }
         let running: Vec<_> =
             nodes.iter().filter_map(|(id, it)| Some((id, lock(it.running.as_ref()?)))).collect();
-        let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.guest.adapter())).collect();
+        let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.adapter.as_any())).collect();
         self.0.iter_mut().try_for_each(|(name, check)| {
             inside_node(|| check.check(&adapters)).flatten().map_err(|message| Violation::new(name, message))
         })
@@ -70,7 +70,7 @@ impl Cluster {
         name: &'static str,
         mut check: impl FnMut(&[(u64, &L)]) -> Result<(), String> + Clone + Send + Sync + 'static,
     ) -> Cluster {
-        self.must_boot::<L>();
+        self.assert_adapter_type::<L>();
         let erased = move |nodes: &[(u64, &dyn Any)]| {
             check(&nodes.iter().filter_map(|(id, it)| Some((*id, it.downcast_ref()?))).collect::<Vec<_>>())
         };
@@ -89,13 +89,13 @@ impl Cluster {
     /// Panics if `L` is not the type that the cluster boots.
     #[track_caller]
     pub fn voters<L: Library>(mut self, voters: impl Fn(&L) -> Vec<u64> + Send + Sync + 'static) -> Cluster {
-        self.must_boot::<L>();
+        self.assert_adapter_type::<L>();
         self.voters = Some(Arc::new(move |it: &dyn Any| it.downcast_ref().map(&voters).unwrap_or_default()));
         self
     }
 
     #[track_caller]
-    fn must_boot<L: Any>(&self) {
+    fn assert_adapter_type<L: Any>(&self) {
         let (id, name) = self.adapter;
         assert!(
             id == TypeId::of::<L>(),

@@ -35,16 +35,16 @@ pub struct Io {
     pub(crate) waiting: BTreeMap<ClientId, Caller>,
     pub(crate) latest_call: Call,
     /// The syncs under way, oldest first, and how many are complete.
-    syncs: VecDeque<Sync>,
+    syncs: VecDeque<SyncPurpose>,
     synced: u64,
-    /// The number of the clone for which the latest [`Sync::Clone`] began.
+    /// The number of the clone for which the latest [`SyncPurpose::Clone`] began.
     cloned: u64,
-    /// The messages and bytes that were sent since the latest tick.
-    sent: (u64, usize),
+    messages_since_tick: u64,
+    bytes_since_tick: usize,
 }
 
 /// Why the node wants to learn that a sync is complete.
-enum Sync {
+enum SyncPurpose {
     /// The library called `sync_in_background` with this number.
     Library(u64),
     /// Once the clone with this number is durable, the earlier ones can be freed.
@@ -83,7 +83,7 @@ impl Io {
     pub fn sync_in_background(&mut self, number: u64) {
         self.disk.sync();
         self.persist();
-        self.await_disk(Sync::Library(number));
+        self.await_disk(SyncPurpose::Library(number));
     }
 
     /// Returns the time since the boot, in whole ticks.
@@ -121,7 +121,8 @@ impl Io {
             synced: 0,
             // The disk has no pending records yet, so this only reads the number of the clone that survived.
             cloned: boot.disk.take_syncing(drop),
-            sent: (0, 0),
+            messages_since_tick: 0,
+            bytes_since_tick: 0,
         };
         // The count of these records gives the next boot its `life`.
         io.out.persist(Record::Boot);
@@ -132,8 +133,10 @@ impl Io {
     #[track_caller]
     fn message(&mut self, to: u64, kind: &'static str, bytes: &[u8]) -> (NodeId, Message) {
         let to = self.node(to, kind);
-        self.sent = (self.sent.0 + 1, self.sent.1 + bytes.len());
-        let (messages, size) = self.sent;
+        self.messages_since_tick += 1;
+        self.bytes_since_tick += bytes.len();
+        let messages = self.messages_since_tick;
+        let size = self.bytes_since_tick;
         assert!(
             messages <= MAX_MESSAGES && size <= MAX_BYTES,
             "the library floods the network: {messages} messages with {size} bytes between two ticks, the last one {kind}"
@@ -144,7 +147,8 @@ impl Io {
 
     pub(crate) fn count_tick(&mut self) {
         self.ticks += 1;
-        self.sent = (0, 0);
+        self.messages_since_tick = 0;
+        self.bytes_since_tick = 0;
     }
 
     /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then waits for them.
@@ -152,11 +156,11 @@ impl Io {
         let cloned = self.disk.take_syncing(|record| self.out.persist(record));
         if cloned >= self.cloned + MAX_CLONES {
             self.cloned = cloned;
-            self.await_disk(Sync::Clone(cloned));
+            self.await_disk(SyncPurpose::Clone(cloned));
         }
     }
 
-    fn await_disk(&mut self, sync: Sync) {
+    fn await_disk(&mut self, sync: SyncPurpose) {
         self.syncs.push_back(sync);
         let nth = self.synced + self.syncs.len() as u64;
         self.out.send(NodeId(self.id as u32), Message::Synced { life: self.life, nth });
@@ -169,8 +173,8 @@ impl Io {
             let sync = self.syncs.pop_front()?;
             self.synced += 1;
             match sync {
-                Sync::Library(number) => return Some(number),
-                Sync::Clone(number) => self.disk.forget_clones_before(number),
+                SyncPurpose::Library(number) => return Some(number),
+                SyncPurpose::Clone(number) => self.disk.forget_clones_before(number),
             }
         }
         None

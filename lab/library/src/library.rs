@@ -122,7 +122,7 @@ impl AnyAdapter {
         }
     }
 
-    pub(crate) fn adapter(&self) -> &dyn Any {
+    pub(crate) fn as_any(&self) -> &dyn Any {
         match self {
             AnyAdapter::Log(log) => &**log,
             AnyAdapter::Service(service) => &**service,

@@ -60,7 +60,7 @@ pub(crate) struct Observed {
 }
 
 pub(crate) struct Running {
-    pub(crate) guest: AnyAdapter,
+    pub(crate) adapter: AnyAdapter,
     io: Io,
     cluster: Arc<Cluster>,
     batches_inputs: bool,
@@ -96,17 +96,17 @@ impl Node for Hosted {
         let seed = digest(&(settings.get(SEED), id, incarnation));
         let boot = Boot { id, nodes, life: incarnation, seed, disk, values: settings.values.clone() };
         let mut io = Io::new(&boot, cluster.tick, mem::take(out));
-        let mut guest = (cluster.boot)(&boot);
+        let mut adapter = (cluster.boot)(&boot);
         arm_tick(&mut io);
         for (index, name) in cluster.chores.iter().enumerate() {
             if settings.get(name) != 0 {
                 io.out.set_timer(Timer::Chore(index), until_chore(&cluster));
             }
         }
-        guest.library().flush(&mut io);
+        adapter.library().flush(&mut io);
         io.persist();
-        let view = view(&guest, &io);
-        let led_term = note_led_term(None, &guest, &mut io);
+        let view = view(&adapter, &io);
+        let led_term = note_led_term(None, &adapter, &mut io);
         *out = mem::take(&mut io.out);
         let batches_inputs = settings.get(BATCH_INPUTS) != 0;
         Hosted {
@@ -115,10 +115,10 @@ impl Node for Hosted {
                 voters: cluster
                     .voters
                     .as_ref()
-                    .map_or_else(|| (1..=nodes).collect(), |of| of(guest.adapter())),
+                    .map_or_else(|| (1..=nodes).collect(), |of| of(adapter.as_any())),
                 led_term,
                 view,
-                version: version(&guest),
+                version: version(&adapter),
                 decided: 0,
                 answered_as_leader: false,
                 idle: Duration::ZERO,
@@ -126,7 +126,7 @@ impl Node for Hosted {
             awaits_check: AtomicBool::new(false),
             acknowledged: Mutex::default(),
             running: Some(Mutex::new(Running {
-                guest,
+                adapter,
                 io,
                 cluster,
                 batches_inputs,
@@ -137,13 +137,13 @@ impl Node for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, message: &Message, out: &mut Effects<Self>) {
-        self.step(out, &mut |Running { guest, io, .. }, _| {
+        self.step(out, &mut |Running { adapter, io, .. }, _| {
             match message {
-                Message::Library { bytes, .. } => guest.library().receive(from.0.into(), &bytes.0, io),
-                Message::Reconnected => guest.library().reconnected(from.0.into(), io),
+                Message::Library { bytes, .. } => adapter.library().receive(from.0.into(), &bytes.0, io),
+                Message::Reconnected => adapter.library().reconnected(from.0.into(), io),
                 Message::Synced { life: incarnation, nth } => {
                     while let Some(number) = io.next_synced(*incarnation, *nth) {
-                        guest.library().synced(number, io);
+                        adapter.library().synced(number, io);
                     }
                 }
             }
@@ -152,7 +152,7 @@ impl Node for Hosted {
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Effects<Self>) {
-        self.step(out, &mut |Running { guest, io, cluster, is_flush_due, .. }, observed| {
+        self.step(out, &mut |Running { adapter, io, cluster, is_flush_due, .. }, observed| {
             match timer {
                 Timer::Flush => {
                     *is_flush_due = false;
@@ -162,11 +162,11 @@ impl Node for Hosted {
                     observed.idle += io.tick;
                     io.count_tick();
                     arm_tick(io);
-                    guest.library().tick(io);
+                    adapter.library().tick(io);
                 }
                 Timer::Chore(index) => {
                     io.out.set_timer(timer, until_chore(cluster));
-                    guest.library().chore(cluster.chores[index], io);
+                    adapter.library().chore(cluster.chores[index], io);
                 }
             }
             Flush::Soon
@@ -174,12 +174,13 @@ impl Node for Hosted {
     }
 
     fn on_request(&mut self, from: Caller, request: &Request, out: &mut Effects<Self>) {
-        self.step(out, &mut |Running { guest, io, cluster, idle_edits, .. }, observed| {
+        self.step(out, &mut |Running { adapter, io, cluster, idle_edits, .. }, observed| {
             observed.idle = Duration::ZERO;
             io.note_call(from);
-            match (guest, request, &observed.view) {
-                // `ask` begins a read, or else proposes the command to the log.
-                (AnyAdapter::Log(log), Request::Store(command), _) => io.ask(&mut **log, from, command),
+            match (adapter, request, &observed.view) {
+                (AnyAdapter::Log(log), Request::Store(command), _) => {
+                    io.read_or_propose(&mut **log, from, command)
+                }
                 (AnyAdapter::Service(service), Request::Own(json), _) => service.call_with(json, io),
                 (_, Request::Members, View::Membership { members }) => {
                     io.answer(from, Response::Shows(names(members)));
@@ -239,21 +240,21 @@ impl Hosted {
         // The library emits its effects through `Io`, so `Io` holds the step's list until the swap at the end.
         mem::swap(out, &mut running.io.out);
         let flush = input(running, &mut self.observed);
-        let Running { guest, io, cluster, batches_inputs, is_flush_due, .. } = running;
+        let Running { adapter, io, cluster, batches_inputs, is_flush_due, .. } = running;
         if flush == Flush::Now || !*batches_inputs {
-            guest.library().flush(io);
+            adapter.library().flush(io);
         } else if !mem::replace(is_flush_due, true) {
             io.out.set_timer(Timer::Flush, FLUSH);
         }
         io.persist();
-        if let Some(voters) = cluster.voters.as_ref().map(|of| of(guest.adapter()))
+        if let Some(voters) = cluster.voters.as_ref().map(|of| of(adapter.as_any()))
             && voters != self.observed.voters
         {
             // It is unknown which set of voters confirms the pending reads, so they are exempted from that check.
             io.note_new_voters();
             self.observed.voters = voters;
         }
-        self.observed.update(guest, io);
+        self.observed.update(adapter, io);
         mem::swap(out, &mut io.out);
     }
 }
@@ -264,11 +265,11 @@ impl Observed {
     }
 
     /// Reads the library's state after a step, emits events for what changed, and checks that the decided index has not fallen.
-    fn update(&mut self, guest: &AnyAdapter, io: &mut Io) {
+    fn update(&mut self, adapter: &AnyAdapter, io: &mut Io) {
         let was_leader = self.leads();
-        let before = mem::replace(&mut self.view, view(guest, io));
-        self.version = version(guest);
-        self.led_term = note_led_term(self.led_term, guest, io);
+        let before = mem::replace(&mut self.view, view(adapter, io));
+        self.version = version(adapter);
+        self.led_term = note_led_term(self.led_term, adapter, io);
         match &self.view {
             View::Log { .. } if was_leader != self.leads() && self.led_term.is_none() => {
                 io.note(if was_leader { Event::Resigns } else { Event::Leads })
@@ -277,7 +278,7 @@ impl Observed {
             View::DataType { value } if before != self.view => io.note(Event::Shows(value.to_string())),
             _ => {}
         }
-        if let AnyAdapter::Log(log) = guest {
+        if let AnyAdapter::Log(log) = adapter {
             // `answer_reads` answers the reads that are due, and says whether there were any and all began while the node led.
             self.answered_as_leader = io.answer_reads() && self.leads() && was_leader;
             let before = self.decided;
@@ -291,18 +292,18 @@ impl Observed {
 }
 
 /// Returns the term that the node leads, and reports it if it is new.
-fn note_led_term(before: Option<u64>, guest: &AnyAdapter, io: &mut Io) -> Option<u64> {
-    let (true, Some(term)) = guest.leadership() else { return None };
+fn note_led_term(before: Option<u64>, adapter: &AnyAdapter, io: &mut Io) -> Option<u64> {
+    let (true, Some(term)) = adapter.leadership() else { return None };
     if before != Some(term) {
         io.note(Event::LeadsTerm(term));
     }
     Some(term)
 }
 
-fn view(guest: &AnyAdapter, io: &Io) -> View {
-    match guest {
+fn view(adapter: &AnyAdapter, io: &Io) -> View {
+    match adapter {
         AnyAdapter::Log(_) | AnyAdapter::Service(_) => View::Log {
-            role: if guest.leadership().0 { Role::Leader } else { Role::Follower },
+            role: if adapter.leadership().0 { Role::Leader } else { Role::Follower },
             applied: io.applied(),
         },
         AnyAdapter::Membership(membership) => {
@@ -316,8 +317,8 @@ fn view(guest: &AnyAdapter, io: &Io) -> View {
     }
 }
 
-fn version(guest: &AnyAdapter) -> BTreeMap<u64, u64> {
-    match guest {
+fn version(adapter: &AnyAdapter) -> BTreeMap<u64, u64> {
+    match adapter {
         AnyAdapter::DataType(replica) => replica.version(),
         _ => BTreeMap::new(),
     }

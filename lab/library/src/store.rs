@@ -129,7 +129,7 @@ impl Io {
     }
 
     /// Passes a client's call to the library.
-    pub(crate) fn ask(&mut self, log: &mut dyn Log, caller: Caller, command: &Command) {
+    pub(crate) fn read_or_propose(&mut self, log: &mut dyn Log, caller: Caller, command: &Command) {
         let Caller { client, number, .. } = caller;
         if synod_kv::Store::is_read_only(command) {
             // The ticket names the call, so that a confirmation from before a restart cannot release another read.

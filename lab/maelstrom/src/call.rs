@@ -3,7 +3,10 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use serde_json::Value;
 
-use crate::message::brief;
+use crate::{
+    error_code::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED},
+    message::brief,
+};
 
 /// One request of a client, with its reply. Times are strictly increasing over a run, so they also give the order of events.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -66,8 +69,8 @@ impl Call {
     /// Says whether the node served the call. In a key–value store, a missing key (code 20) and a failed comparison (22) count too.
     pub fn is_served(&self) -> bool {
         match (self.outcome, self.kind()) {
-            (Outcome::Failed(20), "read") => self.request.get("key").is_some(),
-            (Outcome::Ok, _) | (Outcome::Failed(20 | 22), "cas") => true,
+            (Outcome::Failed(KEY_DOES_NOT_EXIST), "read") => self.request.get("key").is_some(),
+            (Outcome::Ok, _) | (Outcome::Failed(KEY_DOES_NOT_EXIST | PRECONDITION_FAILED), "cas") => true,
             _ => false,
         }
     }

@@ -148,7 +148,7 @@ impl Test {
         let Check { mut steps, clients, .. } = CHECK.take().expect("the search leaves its context in place");
         let found = found.map_err(|error| (Verdict::Unknown, error.to_string()))?;
 
-        let mut checked = Checked { counts: found.counts, steps: steps.asked.len(), ..Checked::default() };
+        let mut checked = Checked { counts: found.counts, steps: steps.executed.len(), ..Checked::default() };
         // A second process repeats the steps. If any differs, the program has hidden state, and no result of the search counts.
         if let Some(difference) = steps.repeat(start(false)?) {
             let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \

@@ -100,8 +100,11 @@ enum Event<'a> {
     Retries(Duration),
     /// A node has started up.
     Starts(usize),
-    /// A node takes the messages of its peers from now on, if it is still in this life.
-    Listens(usize, u64),
+    /// A node takes the messages of its peers from now on, if it is still in this incarnation.
+    Listens {
+        node: usize,
+        incarnation: u64,
+    },
     Arrives(Box<Packet>),
     /// A timer of this node is due, unless the node has asked for another time since.
     Wake(usize, Duration),
@@ -257,7 +260,7 @@ impl<'a> Engine<'a> {
             }
             self.now = self.now.max(now);
             match printed {
-                Some((node, Ok(line))) => self.printed(node, None, &[line])?,
+                Some((node, Ok(line))) => self.on_output(node, None, &[line])?,
                 Some((node, Err(why))) => return Err(self.broken(node, why)),
                 None => self.handle_next()?,
             }
@@ -287,13 +290,13 @@ impl<'a> Engine<'a> {
             Event::Retries(until) => self.retry_final_reads(until),
             // A node's start-up delay is modelled as a pause, which ends here.
             Event::Starts(node) => self.end_pause(node)?,
-            Event::Listens(node, incarnation) if self.processes[node].boot_count == incarnation => {
+            Event::Listens { node, incarnation } if self.processes[node].boot_count == incarnation => {
                 self.release_held_messages(node)?
             }
-            Event::Listens(..) => {}
-            Event::Arrives(packet) => self.arrives(*packet)?,
+            Event::Listens { .. } => {}
+            Event::Arrives(packet) => self.on_arrival(*packet)?,
             Event::Wake(node, wake) => self.wake(node, wake)?,
-            Event::Timeout(client, id) => self.times_out(client, id)?,
+            Event::Timeout(client, id) => self.on_timeout(client, id)?,
         }
         Ok(())
     }

@@ -21,7 +21,7 @@ use synod_telemetry::{
 use crate::{
     CheckedRun, Outcome, Test, Verdict, chart,
     message::brief,
-    trace::{InBrief, Names, Trace},
+    trace::{CallLabels, SpanNames, Trace},
 };
 
 pub(crate) const SHRUNK: &str = "shrunk";
@@ -141,7 +141,7 @@ pub(crate) fn write(
     // follow.
     let cut = violation.map(|step| lines(&header, trace, window.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
-    let film = Film::interpreted(&lines[..], |_| Some(Box::new(InBrief)));
+    let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     if let Some(finding) = findings.violations.first() {
         let violated = if violation.is_some() { Film::violated } else { Film::violated_somewhere };
@@ -150,7 +150,7 @@ pub(crate) fn write(
     }
     let film = film.with_chart(String::from_utf8_lossy(&svg).into(), false);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
-    let mut builder = SpanBuilder::new(&header, Names(&trace.names));
+    let mut builder = SpanBuilder::new(&header, SpanNames(&trace.names));
     for step in &trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)] {
         builder.step_with_fault(step, trace.fault_events.get(&step.number)).map_err(io::Error::other)?;
     }

@@ -161,11 +161,11 @@ impl Test {
         let running = |second| progress(&format!("running: {second} s"));
         let run =
             self.engine(plan, start, logs.as_deref(), Trace::new(folder.is_some())).run_to_end(&running);
-        self.conclude(plan, run, start.is_none(), folder, progress)
+        self.check_and_write_files(plan, run, start.is_none(), folder, progress)
     }
 
     /// Checks a run, and writes its files if there is a folder.
-    pub(crate) fn conclude(
+    pub(crate) fn check_and_write_files(
         &self,
         plan: &Plan,
         run: Run,

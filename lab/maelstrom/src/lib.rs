@@ -15,6 +15,7 @@ mod test;
 
 // These modules run it.
 mod message;
+mod error_code;
 mod call;
 mod services;
 mod network;

@@ -11,7 +11,7 @@ use synod_protocol::fault::FaultEvent;
 use crate::{
     Broken, CheckedRun, Finding, Mode, Repeated, Report, Test, Verdict, files,
     message::brief,
-    verdict::{outcomes, quantiles},
+    verdict::{OutcomeCounts, outcomes, quantiles},
 };
 
 /// A shrunk run is listed in full if it has at most this many calls and faults.
@@ -50,7 +50,7 @@ impl CheckedRun {
             text += &format!(
                 "{} {}\n",
                 if self.verdict == Verdict::Broken { "✗" } else { "?" },
-                sentence(broken, test)
+                describe_failure(broken, test)
             );
             if let Some(input) = &broken.input {
                 text += &format!("  its last input: {}\n", brief(input));
@@ -102,7 +102,7 @@ impl CheckedRun {
                 .collect()
         };
         let mut operations = Map::new();
-        for (kind, [ok, failed, unknown]) in outcomes(&self.run.calls) {
+        for (kind, OutcomeCounts { ok, failed, unknown }) in outcomes(&self.run.calls) {
             operations.insert(kind.into(), json!({"ok": ok, "fail": failed, "unknown": unknown}));
         }
         let traffic = &self.run.traffic;
@@ -114,7 +114,7 @@ impl CheckedRun {
             "unknown": self.findings.unknown,
             "properties": self.verdicts(test),
             "notes": self.findings.notes,
-            "broken": broken.map(|it| json!({"text": sentence(it, test), "input": it.input, "stderr": self.stderr})),
+            "broken": broken.map(|it| json!({"text": describe_failure(it, test), "input": it.input, "stderr": self.stderr})),
             "operations": operations,
             "messages": {"servers": traffic.servers, "services": traffic.services, "clients": traffic.clients},
             "messages_per_operation": self.messages_per_operation(),
@@ -127,7 +127,7 @@ impl CheckedRun {
 }
 
 /// Says what is wrong with a node, and what to do.
-fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
+fn describe_failure(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     let node = &test.nodes[*node];
     let program = Path::new(&test.command[0]);
     let name = program.display();
@@ -156,7 +156,7 @@ fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     format!("{node} {why}{remedy}").replace(char::is_control, " ")
 }
 
-fn describe(quantiles: &Value) -> String {
+fn format_quantiles(quantiles: &Value) -> String {
     let part = |(name, key): (&str, &str)| format!("{name} {} ms", quantiles[key].as_f64().unwrap_or(0.0));
     [("median", "median"), ("95 %", "p95"), ("99 %", "p99"), ("max", "max")].map(part).join(", ")
 }
@@ -184,7 +184,9 @@ impl Report {
             let length = first.run.length.as_secs_f64();
             let took = self.took.as_secs_f64();
             line("time", &format!("{length:.1} s, which took {took:.1} s"));
-            for (index, (kind, [ok, failed, unknown])) in outcomes(&first.run.calls).into_iter().enumerate() {
+            for (index, (kind, OutcomeCounts { ok, failed, unknown })) in
+                outcomes(&first.run.calls).into_iter().enumerate()
+            {
                 line(
                     if index == 0 { "operations" } else { "" },
                     &format!("{kind}: {ok} ok, {failed} failed, {unknown} unknown"),
@@ -198,10 +200,10 @@ impl Report {
             let messages = first.run.traffic.servers;
             let each = first.messages_per_operation();
             line("messages", &format!("{messages} between servers, {each:.2} per operation"));
-            line("latency", &describe(&first.latencies()));
+            line("latency", &format_quantiles(&first.latencies()));
             // The set workloads measure how long a value takes until every read has it.
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
-                line("stable", &describe(stable));
+                line("stable", &format_quantiles(stable));
             }
         }
         let verdicts = first.verdicts(test);

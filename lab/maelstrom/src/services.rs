@@ -1,13 +1,16 @@
 //! The stores and the timestamp oracle that nodes can use.
 //!
 //! These are Maelstrom's services: `lin-kv` is linearizable, `seq-kv` is sequentially consistent, `lww-kv` has two last-write-wins
-//! replicas, and `lin-tso` hands out increasing timestamps. The error codes are Maelstrom's too: 10 is "not supported", 12 "malformed
-//! request", 20 "key does not exist" and 22 "precondition failed".
+//! replicas, and `lin-tso` hands out increasing timestamps.
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use crate::{Random, random::purpose};
+use crate::{
+    Random,
+    error_code::{KEY_DOES_NOT_EXIST, MALFORMED_REQUEST, NOT_SUPPORTED, PRECONDITION_FAILED},
+    random::purpose,
+};
 
 /// `seq-kv` may answer from this many of its latest states.
 const STATES_KEPT: usize = 32;
@@ -54,15 +57,15 @@ impl Services {
                 *changes += 1;
                 return json!({"type": "ts_ok", "ts": *changes - 1});
             }
-            ("lin-tso", _) => return error(10, "lin-tso supports only ts"),
+            ("lin-tso", _) => return error(NOT_SUPPORTED, "lin-tso supports only ts"),
             (_, "read") => &["key"],
             (_, "write") => &["key", "value"],
             (_, "cas") => &["key", "from", "to"],
-            _ => return error(10, &format!("{name} supports only read, write and cas")),
+            _ => return error(NOT_SUPPORTED, &format!("{name} supports only read, write and cas")),
         };
         // Libraries for Go leave out a `from` that is nil, as one is with `create_if_not_exists`.
         if let Some(missing) = needs.iter().find(|it| **it != "from" && request.get(**it).is_none()) {
-            return error(12, &format!("the request has no `{missing}`"));
+            return error(MALFORMED_REQUEST, &format!("the request has no `{missing}`"));
         }
         let replicas = if name == "lww-kv" { 2 } else { 1 };
         let versions = self.keys.entry((service, request["key"].to_string()));
@@ -110,13 +113,14 @@ fn apply<'a>(request: &'a Value, current: Option<&Value>) -> (Value, Option<&'a 
     match (request["type"].as_str(), current) {
         (Some("read"), Some(value)) => (json!({"type": "read_ok", "value": value}), None),
         (Some("write"), _) => (json!({"type": "write_ok"}), changed(&request["value"])),
-        (Some("cas"), Some(value)) if *value != request["from"] => {
-            (error(22, &format!("expected {}, but the key holds {value}", request["from"])), None)
-        }
+        (Some("cas"), Some(value)) if *value != request["from"] => (
+            error(PRECONDITION_FAILED, &format!("expected {}, but the key holds {value}", request["from"])),
+            None,
+        ),
         (Some("cas"), _) if current.is_some() || request["create_if_not_exists"] == true => {
             (json!({"type": "cas_ok"}), changed(&request["to"]))
         }
-        _ => (error(20, "key does not exist"), None),
+        _ => (error(KEY_DOES_NOT_EXIST, "key does not exist"), None),
     }
 }
 

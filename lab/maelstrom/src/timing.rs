@@ -20,24 +20,24 @@ pub enum Timing {
 /// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual clock.
 const FIXED_HOP: Duration = Duration::from_micros(200);
 const MIN_HOP: Duration = Duration::from_micros(120);
-/// These are the means of a node's start-up time, its clock offset, the gap between its messages, and an occasional long gap.
+const MEAN_STARTUP: Duration = Duration::from_millis(50);
 /// Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
-const START: Duration = Duration::from_millis(50);
-const OFFSET: Duration = Duration::from_micros(50);
-const GAP: Duration = Duration::from_micros(50);
-const STALL: Duration = Duration::from_millis(1);
+const MEAN_CLOCK_OFFSET: Duration = Duration::from_micros(50);
+/// A gap separates two messages of one sender, and a stall is an occasional long gap.
+const MEAN_GAP: Duration = Duration::from_micros(50);
+const MEAN_STALL: Duration = Duration::from_millis(1);
 
 impl Timing {
     /// Returns how long a node takes to start, or `None` if it starts at once.
     pub(crate) fn start(self, seed: u64, node: usize, incarnation: u64) -> Option<Duration> {
         (self == Timing::Seeded)
-            .then(|| Random::new(seed, &[purpose::STARTS, node as u64, incarnation]).around(START))
+            .then(|| Random::new(seed, &[purpose::STARTS, node as u64, incarnation]).around(MEAN_STARTUP))
     }
 
     /// Returns how far a node's clock is ahead of the test's.
     pub(crate) fn offset(self, seed: u64, node: usize) -> Duration {
         match self {
-            Timing::Seeded => Random::new(seed, &[purpose::CLOCKS, node as u64]).around(OFFSET),
+            Timing::Seeded => Random::new(seed, &[purpose::CLOCKS, node as u64]).around(MEAN_CLOCK_OFFSET),
             Timing::Fixed => Duration::ZERO,
         }
     }
@@ -59,9 +59,9 @@ impl Timing {
         let mut random = Random::new(seed, &[purpose::GAPS, sender as u64, ready.as_nanos() as u64]);
         let mean = match random.below(32) {
             // A sender that has fallen behind hurries, so that the gaps put no limit on its rate.
-            _ if ready - now > 2 * STALL => GAP / 50,
-            0 => STALL,
-            _ => GAP,
+            _ if ready - now > 2 * MEAN_STALL => MEAN_GAP / 50,
+            0 => MEAN_STALL,
+            _ => MEAN_GAP,
         };
         *last_departure = ready + Duration::from_nanos(1) + random.around(mean);
         *last_departure + MIN_HOP

@@ -198,9 +198,9 @@ fn fitting(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
 
 /// Labels the calls in a timeline.
 #[derive(Debug)]
-pub(crate) struct InBrief;
+pub(crate) struct CallLabels;
 
-impl Interpreter for InBrief {
+impl Interpreter for CallLabels {
     fn step(&mut self, _: &[u8]) -> Interpretation {
         Interpretation::default()
     }
@@ -215,9 +215,9 @@ impl Interpreter for InBrief {
 }
 
 /// Names the spans.
-pub(crate) struct Names<'a>(pub(crate) &'a [String]);
+pub(crate) struct SpanNames<'a>(pub(crate) &'a [String]);
 
-impl Narrator<Foreign> for Names<'_> {
+impl Narrator<Foreign> for SpanNames<'_> {
     fn service(&self, node: NodeId) -> String {
         self.0[node.0 as usize - 1].clone()
     }

@@ -144,7 +144,7 @@ impl Test {
                 if let Some(missing) = fields.iter().find(|field| body.get(**field).is_none()) {
                     findings.malformed(index, &format!("the field `{missing}`"));
                 }
-                if let Some((kind, what)) = refusal(&body, fields) {
+                if let Some((kind, what)) = schema_violation(&body, fields) {
                     findings
                         .doubt(kind, &[index], &|| format!("Maelstrom would refuse {what} in this reply"));
                 }
@@ -174,7 +174,7 @@ impl Test {
             findings.violate(finding_kind::UNAVAILABLE, &first, &text);
         }
         // A node that refuses everything breaks no safety property.
-        for (kind, [ok, ..]) in outcomes(calls) {
+        for (kind, OutcomeCounts { ok, .. }) in outcomes(calls) {
             if ok == 0 {
                 findings.unknown.push(format!("no `{kind}` request succeeded"));
             }
@@ -184,7 +184,7 @@ impl Test {
 
 /// Checks a reply against Maelstrom's schema, which allows only `fields` and the standard ones. Returns the kind of the finding and the
 /// offending part.
-pub(crate) fn refusal(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
+pub(crate) fn schema_violation(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
     let is_known = |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
     if let Some(extra) = body.as_object()?.keys().find(|name| !is_known(name)) {
         return Some((finding_kind::EXTRA_FIELD, format!("the field `{extra}`")));
@@ -208,19 +208,27 @@ fn check_timeouts(run: &Run, findings: &mut Findings) {
     }
 }
 
+#[derive(Default)]
+pub(crate) struct OutcomeCounts {
+    pub(crate) ok: u64,
+    pub(crate) failed: u64,
+    pub(crate) unknown: u64,
+}
+
 /// Counts the calls of each type that succeeded, failed, and have an unknown outcome.
-pub(crate) fn outcomes(calls: &[Call]) -> Vec<(&str, [u64; 3])> {
-    let mut counts: Vec<(&str, [u64; 3])> = Vec::new();
+pub(crate) fn outcomes(calls: &[Call]) -> Vec<(&str, OutcomeCounts)> {
+    let mut counts: Vec<(&str, OutcomeCounts)> = Vec::new();
     for call in calls {
         let index = counts.iter().position(|(kind, _)| *kind == call.kind()).unwrap_or_else(|| {
-            counts.push((call.kind(), [0; 3]));
+            counts.push((call.kind(), OutcomeCounts::default()));
             counts.len() - 1
         });
-        counts[index].1[match call.outcome {
-            Outcome::Ok => 0,
-            Outcome::Failed(_) => 1,
-            Outcome::Unknown => 2,
-        }] += 1;
+        let (_, of_kind) = &mut counts[index];
+        match call.outcome {
+            Outcome::Ok => of_kind.ok += 1,
+            Outcome::Failed(_) => of_kind.failed += 1,
+            Outcome::Unknown => of_kind.unknown += 1,
+        }
     }
     counts
 }

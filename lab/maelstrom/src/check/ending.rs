@@ -29,25 +29,30 @@ pub(super) fn judge(
     let Check { steps, clients, .. } = check;
     let mut explanation = String::new();
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
-        let mut ending =
-            Ending { steps, nodes, in_flight: VecDeque::new(), replies: Vec::new(), has_failed_step: false };
-        ending.recover();
+        let mut recovery = Recovery {
+            steps,
+            nodes,
+            in_flight: VecDeque::new(),
+            replies: Vec::new(),
+            has_failed_step: false,
+        };
+        recovery.recover();
         explanation +=
             "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
         let mut are_all_read = true;
-        for node in 0..ending.nodes.len() {
+        for node in 0..recovery.nodes.len() {
             let call = node as u64 + 1;
             // Times are positions among all calls and returns, so this is after every earlier one.
             let called = 2 * history.len() as u64;
-            let message = request(ending.steps, READER, call, read.clone());
-            let reply = ending.call(node, call, message);
-            are_all_read &= reply.is_some_and(|body| Outcome::of(ending.steps.text(body)) == Outcome::Ok);
-            let name = &ending.steps.names[node];
+            let message = request(recovery.steps, READER, call, read.clone());
+            let reply = recovery.call(node, call, message);
+            are_all_read &= reply.is_some_and(|body| Outcome::of(recovery.steps.text(body)) == Outcome::Ok);
+            let name = &recovery.steps.names[node];
             explanation += &match reply {
-                Some(body) => format!("{name} answers the last read with {}.\n", ending.steps.brief(body)),
+                Some(body) => format!("{name} answers the last read with {}.\n", recovery.steps.brief(body)),
                 None => format!("{name} does not answer the last read.\n"),
             };
-            let request = ending.steps.id(read.clone());
+            let request = recovery.steps.id(read.clone());
             let returned = reply.map(|body| (called + 1, body));
             history.push(Operation {
                 client: READER + node as u32,
@@ -57,9 +62,9 @@ pub(super) fn judge(
                 last_read_of: Some(node),
             });
         }
-        if ending.has_failed_step {
+        if recovery.has_failed_step {
             // The failure is reported where it first happened, which may be in another state.
-            let verdict = ending.nodes.iter().try_for_each(NodeState::verdict);
+            let verdict = recovery.nodes.iter().try_for_each(NodeState::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
             return verdict.map_err(|violation| Violation { story: explanation, ..violation });
         }
@@ -73,7 +78,7 @@ pub(super) fn judge(
         .map_err(|finding| Violation { property: finding.into(), story: explanation })
 }
 
-struct Ending<'a> {
+struct Recovery<'a> {
     steps: &'a mut StepCache,
     nodes: Vec<NodeState>,
     /// The undelivered messages, each with the index of its receiver.
@@ -84,7 +89,7 @@ struct Ending<'a> {
     has_failed_step: bool,
 }
 
-impl Ending<'_> {
+impl Recovery<'_> {
     fn recover(&mut self) {
         for _ in 0..ROUNDS {
             let before = self.nodes.clone();

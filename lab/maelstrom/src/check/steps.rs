@@ -69,7 +69,7 @@ pub(super) struct StepCache {
     ids: HashMap<Rc<str>, TextId>,
     outcomes: HashMap<Input, Rc<Outcome>>,
     /// The inputs that the program has handled, in order.
-    pub(super) asked: Vec<Input>,
+    pub(super) executed: Vec<Input>,
     /// The program takes no step after its first failure.
     pub(super) failure: Option<Failure>,
 }
@@ -82,7 +82,7 @@ impl StepCache {
             texts: Vec::new(),
             ids: HashMap::new(),
             outcomes: HashMap::new(),
-            asked: Vec::new(),
+            executed: Vec::new(),
             failure: None,
         }
     }
@@ -132,7 +132,7 @@ impl StepCache {
             Ok(outcome) => {
                 let outcome = Rc::new(outcome);
                 self.outcomes.insert(input, outcome.clone());
-                self.asked.push(input);
+                self.executed.push(input);
                 Some(outcome)
             }
             Err((verdict, predicate)) => {
@@ -147,8 +147,8 @@ impl StepCache {
     /// outside `state` would develop in the same way in the same order.
     pub(super) fn repeat(&mut self, fresh: Exchange) -> Option<String> {
         self.program = fresh;
-        for index in (0..self.asked.len().min(MAX_REPEATED)).rev() {
-            let input = self.asked[index];
+        for index in (0..self.executed.len().min(MAX_REPEATED)).rev() {
+            let input = self.executed[index];
             let first = self.outcomes[&input].clone();
             let difference = match self.execute(input) {
                 Ok(second) if second == *first => continue,

@@ -1,8 +1,7 @@
 //! The clients. Each has one request at a time, and never sends it again.
 //!
 //! With n nodes, the first n clients only set up the node of the same index, and the others run the workload. As in Jepsen, a client
-//! takes a new `process` number after a call with an unknown outcome. Final reads follow when all faults are healed. `logs_network` says
-//! whether sends and receipts are printed.
+//! takes a new `process` number after a call with an unknown outcome. Final reads follow when all faults are healed.
 use std::{borrow::Cow, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
@@ -11,13 +10,13 @@ use synod_protocol::{Answer, Caller, ClientId, Loss, Place, StepKind};
 
 use super::{
     Broken, Engine, Event, Senders, node_id,
-    routing::{End, Packet},
+    routing::{Endpoint, Packet},
 };
 use crate::{
     Action, Call, Outcome, Planned, Test, Timing,
     message::{Head, Message, brief},
     trace::Body,
-    verdict::refusal,
+    verdict::schema_violation,
     workloads::Session,
 };
 
@@ -73,7 +72,7 @@ impl Engine<'_> {
         let names = &self.test.nodes;
         let packet = self.set_up(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
         self.run.traffic.clients += 1;
-        self.log(self.test.logs_network.0, "send", &packet);
+        self.log_send(&packet);
         self.deliver_or_hold(node, packet)
     }
 
@@ -179,16 +178,16 @@ impl Engine<'_> {
         let src = client.name.clone();
         let dest = self.test.nodes[client.node].clone();
         let message = Message { src, dest, body: body.to_string().into() };
-        let to = End::Server(client.node);
+        let to = Endpoint::Server(client.node);
         let caller = self.caller(index);
         let request = Cow::Owned(Body(message.body.clone()));
         self.trace(Place::Client(caller.client), StepKind::Called { packet: id, caller, request });
-        Packet { id, from: End::Client(index), to, message, caller: Some(caller) }
+        Packet { id, from: Endpoint::Client(index), to, message, caller: Some(caller) }
     }
 
     /// Handles a reply that reaches a client. It completes a call of the workload, or advances the setup of a node.
-    pub(super) fn replied(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
-        self.log(self.test.logs_network.1, "recv", packet);
+    pub(super) fn on_reply(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
+        self.log_receive(packet);
         let caller = self.caller(index);
         let body = &packet.message.body;
         let Some(waited) = self.clients[index].waits.take_if(|_| packet.caller == Some(caller)) else {
@@ -230,7 +229,8 @@ impl Engine<'_> {
                     // Maelstrom's schema for the reply to `topology` allows no fields besides the standard ones, hence the empty list. A
                     // breach becomes a warning. The reply to `init` has no schema.
                     if kind != "init"
-                        && let Some((_, why)) = refusal(&serde_json::from_str(body).unwrap_or_default(), &[])
+                        && let Some((_, why)) =
+                            schema_violation(&serde_json::from_str(body).unwrap_or_default(), &[])
                     {
                         self.run.refused.get_or_insert(format!("{why} in a reply to `{kind}`"));
                     }
@@ -249,7 +249,7 @@ impl Engine<'_> {
 
     /// Handles the timeout of request `id`, if the client still waits for it. A call's outcome stays unknown, and an unanswered setup
     /// ends the run.
-    pub(super) fn times_out(&mut self, index: usize, id: u64) -> Result<(), Broken> {
+    pub(super) fn on_timeout(&mut self, index: usize, id: u64) -> Result<(), Broken> {
         let client = &mut self.clients[index];
         match client.waits.as_ref().filter(|_| client.sent == id) {
             Some(&Waiting::Call(call)) => {

@@ -28,7 +28,7 @@ const MAX_WAKES: u64 = 200_000;
 
 /// A sender or a receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum Endpoint {
     /// Services are numbered after the nodes.
     Server(usize),
     Client(usize),
@@ -38,8 +38,8 @@ pub(super) enum End {
 #[derive(Clone, Debug)]
 pub(super) struct Packet {
     pub(super) id: PacketId,
-    pub(super) from: End,
-    pub(super) to: End,
+    pub(super) from: Endpoint,
+    pub(super) to: Endpoint,
     pub(super) message: Message,
     /// The call that a request or reply belongs to.
     pub(super) caller: Option<Caller>,
@@ -67,21 +67,23 @@ impl Engine<'_> {
         PacketId(self.packets)
     }
 
-    pub(super) fn arrives(&mut self, packet: Packet) -> Result<(), Broken> {
+    pub(super) fn on_arrival(&mut self, packet: Packet) -> Result<(), Broken> {
         self.stored_message_bytes -= packet.size();
         let to = match packet.to {
-            End::Client(client) => return self.replied(client, &packet),
-            End::Server(to) => to,
+            Endpoint::Client(client) => return self.on_reply(client, &packet),
+            Endpoint::Server(to) => to,
         };
         // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
             _ if process.kills > 0 => self.drop_packet(&packet, Loss::Down),
-            End::Server(from) if self.network.is_cut(from, to) => {
+            Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
             }
             // A node that starts again gets no request of the workload before its topology.
-            End::Client(client) if client != to && !process.is_ready => self.drop_packet(&packet, Loss::Down),
+            Endpoint::Client(client) if client != to && !process.is_ready => {
+                self.drop_packet(&packet, Loss::Down)
+            }
             _ => self.deliver_or_hold(to, packet)?,
         }
         Ok(())
@@ -94,9 +96,9 @@ impl Engine<'_> {
     /// Delivers a packet to a node, or holds it while the node is paused or still handling `init`.
     pub(super) fn deliver_or_hold(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
         let waits = match (packet.from, self.processes[node].waiting) {
-            (End::Client(_), _) | (_, Senders::None) => false,
-            (End::Server(from), Senders::Peers) => from < self.processes.len(),
-            (End::Server(_), Senders::PeersAndServices) => true,
+            (Endpoint::Client(_), _) | (_, Senders::None) => false,
+            (Endpoint::Server(from), Senders::Peers) => from < self.processes.len(),
+            (Endpoint::Server(_), Senders::PeersAndServices) => true,
         };
         if waits || self.processes[node].pauses > 0 {
             self.stored_message_bytes += packet.size();
@@ -104,7 +106,7 @@ impl Engine<'_> {
             return Ok(());
         }
         let line = packet.message.line(packet.id.0);
-        self.log(self.test.logs_network.1, "recv", &packet);
+        self.log_receive(&packet);
         let input = self.input(&packet);
         self.step(node, Some((line, input)))
     }
@@ -155,11 +157,11 @@ impl Engine<'_> {
             process.wake = output.wake;
             self.schedule_wake(node);
         }
-        self.printed(node, input, &output.lines)
+        self.on_output(node, input, &output.lines)
     }
 
     /// Sends what a node printed.
-    pub(super) fn printed(
+    pub(super) fn on_output(
         &mut self,
         node: usize,
         input: Option<(PacketId, Input<Foreign>)>,
@@ -179,7 +181,7 @@ impl Engine<'_> {
     }
 
     /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line or a hello.
-    fn read(&mut self, node: usize, line: &str) -> Result<Option<(End, Message)>, Stopped> {
+    fn read(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let load = self.load();
         (load.messages, load.bytes) = (load.messages + 1, load.bytes + line.len());
@@ -206,9 +208,12 @@ impl Engine<'_> {
         }
         let unknown =
             |field| bad(format!("has a `{field}` that is not a node, client or service of this test"));
-        self.end(&message.src).ok_or_else(|| unknown("src"))?;
-        let to = self.end(&message.dest).ok_or_else(|| unknown("dest"))?;
-        if matches!(to, End::Client(_)) && self.run.refused.is_none() && !Message::has_plain_envelope(line) {
+        self.endpoint(&message.src).ok_or_else(|| unknown("src"))?;
+        let to = self.endpoint(&message.dest).ok_or_else(|| unknown("dest"))?;
+        if matches!(to, Endpoint::Client(_))
+            && self.run.refused.is_none()
+            && !Message::has_plain_envelope(line)
+        {
             self.run.refused =
                 Some(format!("more than `src`, `dest`, `body` and an integer `id`: {}", brief(line)));
         }
@@ -216,23 +221,24 @@ impl Engine<'_> {
     }
 
     /// Finds the node, service or client with this name.
-    fn end(&self, name: &str) -> Option<End> {
+    fn endpoint(&self, name: &str) -> Option<Endpoint> {
         let nodes = self.test.nodes.iter().map(String::as_str);
-        let server = nodes.chain(Services::NAMES).position(|known| known == name).map(End::Server);
-        server.or_else(|| self.clients.iter().position(|client| client.name == name).map(End::Client))
+        let server = nodes.chain(Services::NAMES).position(|known| known == name).map(Endpoint::Server);
+        server.or_else(|| self.clients.iter().position(|client| client.name == name).map(Endpoint::Client))
     }
 
     /// Lets a built-in service answer a node's request.
     fn serve(&mut self, service: usize, packet: &Packet) -> Result<(), Broken> {
-        let End::Server(node) = packet.from else { return Ok(()) };
-        self.log(self.test.logs_network.1, "recv", packet);
+        let Endpoint::Server(node) = packet.from else { return Ok(()) };
+        self.log_receive(packet);
         let Message { src, dest, body } = &packet.message;
         let request = serde_json::from_str(body).unwrap_or_default();
         let reply = self.services.serve(service - self.test.nodes.len(), node, &request);
         let reply = Message { src: dest.clone(), dest: src.clone(), body: reply.to_string().into() };
         // A service does not answer a service, so a request in the name of one goes unanswered.
-        let is_service = |end: &End| matches!(end, End::Server(to) if *to >= self.test.nodes.len());
-        let replies = self.end(src).filter(|to| !is_service(to)).map(|to| (to, reply)).into_iter().collect();
+        let is_service = |end: &Endpoint| matches!(end, Endpoint::Server(to) if *to >= self.test.nodes.len());
+        let replies =
+            self.endpoint(src).filter(|to| !is_service(to)).map(|to| (to, reply)).into_iter().collect();
         let id = self.run.trace.id(self.now, dest);
         let input = self.input(packet);
         self.send(service, id, Some(input), replies);
@@ -245,13 +251,13 @@ impl Engine<'_> {
         from: usize,
         id: NodeId,
         input: Option<(PacketId, Input<Foreign>)>,
-        messages: Vec<(End, Message)>,
+        messages: Vec<(Endpoint, Message)>,
     ) {
         let mut effects = Vec::new();
         let mut packets = Vec::new();
         for (to, message) in messages {
             let body = Body(message.body.clone());
-            let (place, caller) = if let End::Client(client) = to {
+            let (place, caller) = if let Endpoint::Client(client) = to {
                 let id = Head::of(&message.body).in_reply_to;
                 let why = match id.as_u64() {
                     // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
@@ -279,7 +285,7 @@ impl Engine<'_> {
             };
             packets.push((
                 place,
-                Packet { id: self.next_packet(), from: End::Server(from), to, message, caller },
+                Packet { id: self.next_packet(), from: Endpoint::Server(from), to, message, caller },
             ));
         }
         let cause = self.run.trace.handled(self.now, id, input, effects);
@@ -291,9 +297,9 @@ impl Engine<'_> {
 
     /// Puts a packet on the network, which may delay, lose or duplicate it unless a client is at one end.
     pub(super) fn post(&mut self, packet: Packet) {
-        self.log(self.test.logs_network.0, "send", &packet);
+        self.log_send(&packet);
         let traffic = &mut self.run.traffic;
-        let (End::Server(from), End::Server(to)) = (packet.from, packet.to) else {
+        let (Endpoint::Server(from), Endpoint::Server(to)) = (packet.from, packet.to) else {
             traffic.clients += 1;
             return self.deliver_after(Duration::ZERO, packet);
         };
@@ -321,7 +327,7 @@ impl Engine<'_> {
             return;
         };
         if is_peer {
-            let event = Event::Listens(node, process.boot_count);
+            let event = Event::Listens { node, incarnation: process.boot_count };
             self.schedule(self.now, event);
         } else {
             process.waiting = Senders::Peers;
@@ -337,8 +343,8 @@ impl Engine<'_> {
     fn deliver_after(&mut self, delay: Duration, packet: Packet) {
         self.stored_message_bytes += packet.size();
         let sender = match packet.from {
-            End::Server(server) => server,
-            End::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
+            Endpoint::Server(server) => server,
+            Endpoint::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
         };
         let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.last_departure[sender]);
         self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
@@ -349,7 +355,9 @@ impl Engine<'_> {
         let body = Body(packet.message.body.clone());
         let input = match (packet.caller, packet.from) {
             (Some(caller), _) => Input::Request(caller, body),
-            (None, End::Server(node)) if node < self.test.nodes.len() => Input::Message(node_id(node), body),
+            (None, Endpoint::Server(node)) if node < self.test.nodes.len() => {
+                Input::Message(node_id(node), body)
+            }
             (None, _) => Input::Message(self.run.trace.id(self.now, &packet.message.src), body),
         };
         (packet.id, input)
@@ -362,7 +370,17 @@ impl Engine<'_> {
         &mut self.load
     }
 
-    pub(super) fn log(&self, is_wanted: bool, what: &str, packet: &Packet) {
+    pub(super) fn log_send(&self, packet: &Packet) {
+        let (logs_sends, _) = self.test.logs_network;
+        self.log(logs_sends, "send", packet);
+    }
+
+    pub(super) fn log_receive(&self, packet: &Packet) {
+        let (_, logs_receives) = self.test.logs_network;
+        self.log(logs_receives, "recv", packet);
+    }
+
+    fn log(&self, is_wanted: bool, what: &str, packet: &Packet) {
         if is_wanted {
             let _ = writeln!(
                 stderr(),

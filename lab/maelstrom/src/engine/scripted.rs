@@ -8,7 +8,7 @@ use synod_protocol::Loss;
 
 use super::{
     Broken, Engine, Event,
-    routing::{End, Packet},
+    routing::{Endpoint, Packet},
 };
 use crate::{Call, CheckedRun, Plan, Start, Test, files, trace::Trace};
 
@@ -51,8 +51,14 @@ impl Test {
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
         script(&mut scripted);
-        // `conclude` checks the run and writes its files. `false` says that it did not run in real time.
-        let result = self.conclude(&plan, scripted.engine.finish(scripted.broken), false, folder, &|_| {})?;
+        let is_real_time = false;
+        let result = self.check_and_write_files(
+            &plan,
+            scripted.engine.finish(scripted.broken),
+            is_real_time,
+            folder,
+            &|_| {},
+        )?;
         // The empty plan would not repeat this run.
         folder.map(|folder| fs::remove_file(folder.join(files::PLAN))).transpose()?;
         Ok(result)
@@ -99,7 +105,7 @@ impl<'a> Scripted<'a> {
 
     /// Has the receiver handle a message now.
     pub fn deliver(&mut self, held: Held) {
-        self.attempt(|engine| engine.arrives(held.packet));
+        self.attempt(|engine| engine.on_arrival(held.packet));
     }
 
     /// Drops a message, so that the timeline shows it as lost.
@@ -144,7 +150,7 @@ impl<'a> Scripted<'a> {
 /// Returns the sender and the receiver, if they are two different nodes.
 fn link(packet: &Packet, test: &Test) -> Option<(usize, usize)> {
     match (packet.from, packet.to) {
-        (End::Server(from), End::Server(to)) if from != to && from.max(to) < test.nodes.len() => {
+        (Endpoint::Server(from), Endpoint::Server(to)) if from != to && from.max(to) < test.nodes.len() => {
             Some((from, to))
         }
         _ => None,

@@ -2,32 +2,41 @@
 use crate::Random;
 
 pub(super) struct Keys {
-    /// Each key with the number of its uses.
-    active: Vec<(u64, u64)>,
+    active: Vec<ActiveKey>,
     next: u64,
     max_uses: u64,
 }
 
+#[derive(Debug)]
+struct ActiveKey {
+    key: u64,
+    uses: u64,
+}
+
 impl Keys {
     pub(super) fn new(count: usize, max_uses: u64) -> Keys {
-        Keys { active: (0..count as u64).map(|key| (key, 0)).collect(), next: count as u64, max_uses }
+        Keys {
+            active: (0..count as u64).map(|key| ActiveKey { key, uses: 0 }).collect(),
+            next: count as u64,
+            max_uses,
+        }
     }
 
     /// Draws a key, and leaves its count alone.
     pub(super) fn any(&self, random: &mut Random) -> u64 {
-        self.active[self.draw_index(random)].0
+        self.active[self.draw_index(random)].key
     }
 
     /// Draws a key, and returns it with the number of this use, from 1.
     pub(super) fn take(&mut self, random: &mut Random) -> (u64, u64) {
         let index = self.draw_index(random);
         let slot = &mut self.active[index];
-        if slot.1 >= self.max_uses {
-            *slot = (self.next, 0);
+        if slot.uses >= self.max_uses {
+            *slot = ActiveKey { key: self.next, uses: 0 };
             self.next += 1;
         }
-        slot.1 += 1;
-        *slot
+        slot.uses += 1;
+        (slot.key, slot.uses)
     }
 
     /// Low indexes are drawn more often, because conflicts need hot keys.

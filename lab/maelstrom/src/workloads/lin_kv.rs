@@ -1,13 +1,14 @@
 //! `lin-kv`: reads, writes and compare-and-sets are linearizable.
-//!
-//! Maelstrom's error 20 means that the key does not exist, and 22 that a comparison failed.
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use synod_linearizability::{History, Op, Operation, Output, Verdict, check};
 
 use super::{Options, Requests, Workload, integer, keys::Keys, search_limits};
-use crate::{Call, Findings, Outcome, Test};
+use crate::{
+    Call, Findings, Outcome, Test,
+    error_code::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED},
+};
 
 const CALLS_PER_KEY: u64 = 100;
 
@@ -87,12 +88,14 @@ fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
             Value::Null => (Op::Get, Some(Output::Null)),
             value => (Op::Get, Some(Output::Value(datum(value)))),
         },
-        ("read", Outcome::Failed(20)) => (Op::Get, Some(Output::Null)),
+        ("read", Outcome::Failed(KEY_DOES_NOT_EXIST)) => (Op::Get, Some(Output::Null)),
         ("write", Outcome::Ok) => (Op::Put(datum(&request["value"])), Some(Output::Null)),
         ("write", Outcome::Unknown) => (Op::Put(datum(&request["value"])), None),
         ("cas", Outcome::Ok) => (cas(), Some(Output::Bool(true))),
-        ("cas", Outcome::Failed(20)) if with_failed_cas => (Op::Get, Some(Output::Null)),
-        ("cas", Outcome::Failed(22)) if with_failed_cas => (cas(), Some(Output::Bool(false))),
+        ("cas", Outcome::Failed(KEY_DOES_NOT_EXIST)) if with_failed_cas => (Op::Get, Some(Output::Null)),
+        ("cas", Outcome::Failed(PRECONDITION_FAILED)) if with_failed_cas => {
+            (cas(), Some(Output::Bool(false)))
+        }
         ("cas", Outcome::Unknown) => (cas(), None),
         _ => return None,
     };

@@ -43,7 +43,7 @@ struct Traced {
     /// New threads whose first stop arrived before the news of their creation.
     newborn: Vec<Pid>,
     /// The id that `getpid` gives to the next process.
-    next_alias: i32,
+    next_virtual_pid: i32,
     /// Each live thread is running, in `ready` or in `parked`.
     ready: VecDeque<Pid>,
     parked: Vec<scheduler::Parked>,
@@ -60,37 +60,39 @@ struct Traced {
 }
 
 /// The reason why the driver could not finish what it was doing for a thread.
-enum Trouble {
+enum TraceError {
     /// `EFAULT` means that the program passed a bad pointer, and `ESRCH` that the thread was killed.
     Os(Errno),
     Stop(Stopped),
 }
 
-impl From<Errno> for Trouble {
-    fn from(errno: Errno) -> Trouble {
-        Trouble::Os(errno)
+impl From<Errno> for TraceError {
+    fn from(errno: Errno) -> TraceError {
+        TraceError::Os(errno)
     }
 }
 
-impl From<io::Error> for Trouble {
-    fn from(error: io::Error) -> Trouble {
-        Trouble::Os(error.raw_os_error().map_or(Errno::EIO, Errno::from_raw))
+impl From<io::Error> for TraceError {
+    fn from(error: io::Error) -> TraceError {
+        TraceError::Os(error.raw_os_error().map_or(Errno::EIO, Errno::from_raw))
     }
 }
 
-impl From<Trouble> for Stopped {
-    fn from(trouble: Trouble) -> Stopped {
-        match trouble {
-            Trouble::Os(errno) => Stopped::Unsupported(format!("something that tracing fails on ({errno})")),
-            Trouble::Stop(stopped) => stopped,
+impl From<TraceError> for Stopped {
+    fn from(error: TraceError) -> Stopped {
+        match error {
+            TraceError::Os(errno) => {
+                Stopped::Unsupported(format!("something that tracing fails on ({errno})"))
+            }
+            TraceError::Stop(stopped) => stopped,
         }
     }
 }
 
-type Tracing<T> = Result<T, Trouble>;
+type Tracing<T> = Result<T, TraceError>;
 
 fn unsupported<T>(what: &str) -> Tracing<T> {
-    Err(Trouble::Stop(Stopped::Unsupported(what.into())))
+    Err(TraceError::Stop(Stopped::Unsupported(what.into())))
 }
 
 /// Traces a probe that prints its clock, and checks that it sees the virtual time.
@@ -122,7 +124,7 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
         processes: Vec::new(),
         threads: BTreeMap::new(),
         newborn: Vec::new(),
-        next_alias: processes::first_alias(&mut random),
+        next_virtual_pid: processes::first_virtual_pid(&mut random),
         ready: VecDeque::new(),
         parked: Vec::new(),
         signals_sent: false,

@@ -65,7 +65,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     let mut latest_sends = HashMap::new();
     for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.outcome == Outcome::Ok) {
         let body = call.body();
-        if let Some(what) = refusal(&body) {
+        if let Some(what) = schema_violation(&body) {
             findings.refused(index, what);
         }
         if let Some(key) = call.request["key"].as_str() {
@@ -132,7 +132,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
 }
 
 /// Names what the checker understands in a reply, and Maelstrom's schemas do not allow.
-fn refusal(body: &Value) -> Option<&'static str> {
+fn schema_violation(body: &Value) -> Option<&'static str> {
     let values = |name| body[name].as_object().into_iter().flat_map(Map::values);
     let pairs = || values("msgs").filter_map(Value::as_array).flatten();
     if ["msgs", "offsets"].iter().any(|name| body.get(name).is_some_and(Value::is_null)) {

@@ -36,7 +36,7 @@ pub(super) struct Progress {
     /// Whether the call's file was ready, and no other thread has run since.
     pub(super) is_ready: bool,
     /// Whether this polling call has already been delayed in virtual time.
-    pub(super) has_rested: bool,
+    pub(super) has_backed_off: bool,
 }
 
 /// The decision about a call.

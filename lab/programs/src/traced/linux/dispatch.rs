@@ -2,7 +2,6 @@
 //!
 //! The driver intercepts these with seccomp and ptrace, to run the program deterministically in virtual time. A handler returns `Pass` to
 //! let the kernel execute the call, `Poll` to do so but delay a thread that busy-waits, or `Answer` to return a value itself.
-//! `alias` is a process id that is the same in every run.
 use nix::{errno::Errno, libc};
 
 use super::{
@@ -27,7 +26,7 @@ fn handler(number: i64) -> Option<Handler> {
     use libc::*;
     Some(match number {
         // Time.
-        SYS_clock_gettime | SYS_gettimeofday | SYS_time => Traced::tell_time,
+        SYS_clock_gettime | SYS_gettimeofday | SYS_time => Traced::get_time,
         SYS_nanosleep | SYS_clock_nanosleep => Traced::sleep,
         SYS_futex => Traced::futex,
         SYS_sched_yield => |_, _| Ok(Next::Poll),
@@ -53,8 +52,8 @@ fn handler(number: i64) -> Option<Handler> {
             Traced::send_signal
         }
         SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => Traced::wait_for_signal,
-        SYS_getpid => |traced, call| Ok(Next::Answer(traced.process(call.process)?.alias.into())),
-        SYS_getppid => Traced::tell_parent,
+        SYS_getpid => |traced, call| Ok(Next::Answer(traced.process(call.process)?.virtual_pid.into())),
+        SYS_getppid => Traced::getppid,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => Traced::call_with_real_id,
         // These only pretend to succeed: the driver needs all processes in one group, and chooses their core itself.
         SYS_setpgid | SYS_setsid | SYS_sched_setaffinity => |_, _| Ok(Next::Answer(0)),

@@ -27,7 +27,7 @@ pub(super) struct Process {
     /// The real id, which is also the id of the first thread.
     pub(super) id: Pid,
     /// The id that `getpid` returns. Programs seed random numbers with it, so it must be the same in every run.
-    pub(super) alias: i32,
+    pub(super) virtual_pid: i32,
     pub(super) memory: Rc<Memory>,
 }
 
@@ -43,12 +43,12 @@ pub(super) struct Thread {
     pub(super) core: Option<usize>,
 }
 
-/// Real ids are below this one, so an alias never names another process of the machine.
-const ALIAS_OF_TRACER: i32 = 1 << 22;
+/// Real ids are below this one, so a virtual pid never names another process of the machine.
+const TRACER_VIRTUAL_PID: i32 = 1 << 22;
 
-/// Draws an alias from 29 random bits, which leaves room in an `i32` for later processes.
-pub(super) fn first_alias(random: &mut Random) -> i32 {
-    ALIAS_OF_TRACER + 1 + (random.draw() >> 35) as i32
+/// Draws a virtual pid from 29 random bits, which leaves room in an `i32` for later processes.
+pub(super) fn first_virtual_pid(random: &mut Random) -> i32 {
+    TRACER_VIRTUAL_PID + 1 + (random.draw() >> 35) as i32
 }
 
 impl Traced {
@@ -61,8 +61,8 @@ impl Traced {
     }
 
     pub(super) fn add_process(&mut self, id: Pid, memory: Memory) {
-        self.processes.push(Process { id, alias: self.next_alias, memory: Rc::new(memory) });
-        self.next_alias += 1;
+        self.processes.push(Process { id, virtual_pid: self.next_virtual_pid, memory: Rc::new(memory) });
+        self.next_virtual_pid += 1;
     }
 
     pub(super) fn add_thread(&mut self, thread: Pid, process: Pid) {
@@ -200,10 +200,10 @@ impl Traced {
         Ok(())
     }
 
-    /// Handles `getppid`, which returns the parent's alias.
-    pub(super) fn tell_parent(&mut self, call: &mut Call) -> Tracing<Next> {
+    /// Handles `getppid`, which returns the parent's virtual pid.
+    pub(super) fn getppid(&mut self, call: &mut Call) -> Tracing<Next> {
         let parent = Pid::from_raw(self.execute(call, call.number, call.arguments)? as i32);
-        Ok(Next::Answer(self.process(parent).map_or(ALIAS_OF_TRACER, |parent| parent.alias).into()))
+        Ok(Next::Answer(self.process(parent).map_or(TRACER_VIRTUAL_PID, |parent| parent.virtual_pid).into()))
     }
 
     /// Handles `wait4` and `waitid`: asks with `WNOHANG`, and parks the thread if no child has ended.

@@ -12,7 +12,7 @@ use nix::{
 };
 
 use super::{
-    Traced, Tracing, Trouble,
+    TraceError, Traced, Tracing,
     call::{Call, Next, error},
     pin::{self, Pin},
 };
@@ -21,7 +21,7 @@ use super::{
 const CALLS_IN_A_TURN: u32 = 100;
 /// After this many polls in a row, each further poll takes virtual time. Otherwise no timer could fire while a thread polls.
 const FREE_POLLS: u64 = 100;
-const LONGEST_REST: u64 = 1_000_000;
+const MAX_POLL_BACKOFF_NS: u64 = 1_000_000;
 
 pub(super) struct Parked {
     pub(super) call: Call,
@@ -34,7 +34,7 @@ pub(super) enum Wait {
     /// The deadline of a sleep.
     Sleep,
     /// The end of a pause between two polls.
-    Rest,
+    PollBackoff,
     /// A wake on the futex in the call's first argument.
     Futex,
     /// Bytes on stdin.
@@ -63,7 +63,7 @@ impl Traced {
             // A parked thread with a pending signal goes first, before another thread can take that signal.
             let Some(thread) = self.interrupt_one().or_else(|| self.ready.pop_front()) else { break };
             match self.run(thread) {
-                Err(Trouble::Os(Errno::ESRCH)) => self.await_death(thread)?,
+                Err(TraceError::Os(Errno::ESRCH)) => self.await_death(thread)?,
                 result => result?,
             }
         }
@@ -149,21 +149,22 @@ impl Traced {
             return self.exit_thread(&call).map(|()| false);
         }
         let next = match self.dispatch(&mut call) {
-            Err(Trouble::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Next::Answer(error(errno)),
+            Err(TraceError::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Next::Answer(error(errno)),
             next => next?,
         };
         match next {
             Next::Pass => {}
             // This poll was already delayed once, so it now goes to the kernel.
-            Next::Poll if call.progress.has_rested => {}
+            Next::Poll if call.progress.has_backed_off => {}
             Next::Poll => {
                 let state = self.thread(thread)?;
                 state.polls += 1;
                 let polls = state.polls;
                 if polls > FREE_POLLS || call.number == libc::SYS_sched_yield {
-                    call.progress.deadline = Some(self.now.saturating_add(LONGEST_REST.min(polls * 1000)));
-                    call.progress.has_rested = true;
-                    self.parked.push(Parked { call, wait: Wait::Rest });
+                    call.progress.deadline =
+                        Some(self.now.saturating_add(MAX_POLL_BACKOFF_NS.min(polls * 1000)));
+                    call.progress.has_backed_off = true;
+                    self.parked.push(Parked { call, wait: Wait::PollBackoff });
                     return Ok(false);
                 }
             }
@@ -193,7 +194,7 @@ impl Traced {
                 Wait::Futex if timed_out => _ = call.answer(error(Errno::ETIMEDOUT)),
                 Wait::Futex | Wait::Sleep => _ = call.answer(0),
                 Wait::Signal { .. } => _ = call.answer(error(Errno::EAGAIN)),
-                Wait::Rest | Wait::Input | Wait::Files | Wait::Child => _ = self.repeat(&call),
+                Wait::PollBackoff | Wait::Input | Wait::Files | Wait::Child => _ = self.repeat(&call),
                 Wait::Vfork(_) => {}
             }
             self.ready.push_back(call.thread);

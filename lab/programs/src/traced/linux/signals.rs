@@ -3,8 +3,7 @@
 //! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver does that: after each `kill`
 //! and each end of a process, it looks in `/proc` for a parked thread that has a signal to handle.
 //!
-//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. `alias` is the deterministic id that
-//! `getpid` returns. Sets of signals are bit masks.
+//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. Sets of signals are bit masks.
 use std::fs;
 
 use nix::{errno::Errno, libc, unistd::Pid};
@@ -32,7 +31,7 @@ const IGNORED_BY_DEFAULT: u64 =
 impl Traced {
     /// Carries out a call whose first argument is a process id, which may have come from `getpid`.
     pub(super) fn call_with_real_id(&mut self, call: &mut Call) -> Tracing<Next> {
-        let named = self.processes.iter().find(|process| process.alias == call.arguments[0] as i32);
+        let named = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
         let id = named.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
         Ok(Next::Answer(self.execute(call, call.number, call.with(0, id))?))
     }
@@ -103,7 +102,7 @@ impl Traced {
 /// status is unreadable.
 fn has_signal(parked: &Parked) -> Option<bool> {
     let (blocked, accepted) = match parked.wait {
-        Wait::Rest | Wait::Vfork(_) => return None,
+        Wait::PollBackoff | Wait::Vfork(_) => return None,
         Wait::Signal { blocked, accepted } => (blocked, accepted),
         _ => (None, 0),
     };

@@ -18,7 +18,7 @@ use nix::{
     poll::{PollFd, PollFlags, poll},
 };
 
-use super::{Tracing, Trouble};
+use super::{TraceError, Tracing};
 use crate::{MOST_BYTES, MOST_LINES, Stopped};
 
 /// A log grows to this size. Of the rest of stderr, only the last [`END_OF_LOG`] bytes are kept.
@@ -123,7 +123,7 @@ impl Streams {
         // Strings find a character faster than a loop over bytes does.
         self.lines += String::from_utf8_lossy(bytes).matches('\n').count();
         let floods = self.lines > MOST_LINES || self.printed.len() > MOST_BYTES;
-        if floods { Err(Trouble::Stop(Stopped::Floods)) } else { Ok(()) }
+        if floods { Err(TraceError::Stop(Stopped::Floods)) } else { Ok(()) }
     }
 
     pub(super) fn take_lines(&mut self) -> Vec<String> {

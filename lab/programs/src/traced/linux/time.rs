@@ -71,7 +71,7 @@ impl Traced {
     }
 
     /// Answers `clock_gettime`, `gettimeofday` and `time`.
-    pub(super) fn tell_time(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn get_time(&mut self, call: &mut Call) -> Tracing<Next> {
         self.now = self.now.saturating_add(READING);
         self.write_clock(&call.memory);
         let [first, second, ..] = call.arguments;
@@ -86,7 +86,7 @@ impl Traced {
     }
 
     pub(super) fn sleep(&mut self, call: &mut Call) -> Tracing<Next> {
-        let (request, is_absolute, _) = sleep_arguments(call);
+        let SleepArguments { request, is_absolute, .. } = sleep_arguments(call);
         let timeout = call.memory.time(request, NANOS)?.ok_or(Errno::EFAULT)?;
         call.progress.deadline = self.deadline(Some(timeout), is_absolute);
         Ok(Next::Park(Wait::Sleep))
@@ -94,9 +94,9 @@ impl Traced {
 
     /// Tells a sleep that a signal interrupts how much of it is left.
     pub(super) fn write_rest_of_sleep(&self, call: &Call) -> nix::Result<()> {
-        let (_, is_absolute, rest) = sleep_arguments(call);
+        let SleepArguments { is_absolute, remaining, .. } = sleep_arguments(call);
         let left = call.progress.deadline.unwrap_or(u64::MAX).saturating_sub(self.now);
-        if is_absolute { Ok(()) } else { call.memory.write_time(rest, NANOS, left) }
+        if is_absolute { Ok(()) } else { call.memory.write_time(remaining, NANOS, left) }
     }
 
     /// Every lock, condition variable and channel waits on a futex: "sleep if this word still has this value, until someone wakes it".
@@ -128,10 +128,20 @@ impl Traced {
     }
 }
 
-/// Returns the address of the requested time, whether that time is absolute, and the address for the remaining time.
-fn sleep_arguments(call: &Call) -> (u64, bool, u64) {
+/// The arguments of `nanosleep` or `clock_nanosleep`. `request` and `remaining` are the addresses of two times.
+struct SleepArguments {
+    request: u64,
+    is_absolute: bool,
+    remaining: u64,
+}
+
+fn sleep_arguments(call: &Call) -> SleepArguments {
     match (call.number, call.arguments) {
-        (libc::SYS_nanosleep, [request, rest, ..]) => (request, false, rest),
-        (_, [_, flags, request, rest, ..]) => (request, flags as i32 & libc::TIMER_ABSTIME != 0, rest),
+        (libc::SYS_nanosleep, [request, remaining, ..]) => {
+            SleepArguments { request, is_absolute: false, remaining }
+        }
+        (_, [_, flags, request, remaining, ..]) => {
+            SleepArguments { request, is_absolute: flags as i32 & libc::TIMER_ABSTIME != 0, remaining }
+        }
     }
 }
