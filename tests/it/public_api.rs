@@ -44,6 +44,7 @@ fn only_exhaustive_types_are_refused() {
     for exhaustive in [
         "pub enum New {\n    A,\n}",
         "pub struct New;",
+        "pub struct New {\n    pub a: u8,\n    #[cfg(test)]\n    b: u8,\n}",
         "pub struct New<T: Fn(u8)>(pub Map<u8, T>, pub fn(u8, u8) -> u8);",
         "pub struct New<T>\nwhere\n    T: Ord,\n{\n    /// One, two.\n    #[serde(a, b)]\n    pub a: T,\n}",
         "#[non_exhaustive]\npub struct Other;\npub enum New {}",
@@ -67,6 +68,7 @@ fn only_exhaustive_types_are_refused() {
     assert_eq!(refused("#[doc(hidden)]\npub mod b;", "pub struct New;"), 0);
     assert_eq!(refused("#[doc(hidden)]\npub use b::{\n    c::New,\n};", "pub struct New;"), 0);
     assert_eq!(refused("#[doc(hidden)]\npub use b::c::New as Old;", "pub struct New;"), 1);
+    assert_eq!(refused("#[doc(hidden)]\npub mod b;\npub use b::c::New;", "pub struct New;"), 1);
 }
 
 #[test]
@@ -112,9 +114,15 @@ fn new_exhaustive_types(files: &[File], released: &str) -> Vec<String> {
         let lists = released.lines().filter_map(|line| line.strip_prefix(&prefix));
         let excused: Vec<&str> = lists.flat_map(str::split_whitespace).collect();
         let hidden: Vec<&Item<'_>> = items.iter().filter(|item| item.is_hidden).collect();
+        // A visible `use` shows a type of a hidden module, unless that `use` is itself in a hidden module.
+        let is_covered = |item: &Item<'_>| hidden.iter().any(|it| it.exports(item));
+        let is_shown = |item: &Item<'_>| {
+            items.iter().any(|it| it.kind == "use" && !it.is_hidden && it.exports(item) && !is_covered(it))
+        };
+        let is_hidden_above = |item: &Item<'_>| is_covered(item) && !is_shown(item);
         let mut paths_by_name = BTreeMap::<&str, Vec<&str>>::new();
         for item in &items {
-            if item.is_exhaustive() && !item.is_hidden && !hidden.iter().any(|it| it.exports(item)) {
+            if item.is_exhaustive() && !item.is_hidden && !is_hidden_above(item) {
                 paths_by_name.entry(item.name).or_default().push(item.path);
             }
         }
@@ -207,7 +215,9 @@ impl Item<'_> {
     fn fields(&self) -> Vec<String> {
         let mut open_brackets = Vec::new();
         let mut body = String::new();
-        for character in self.lines.concat().replace("->", "").replace("pub(", "private(").chars() {
+        // Users never see a field that only tests have, so it counts as public.
+        let text = self.lines.concat().replace("#[cfg(test)]", "pub ");
+        for character in text.replace("->", "").replace("pub(", "private(").chars() {
             match character {
                 '(' | '{' | '[' | '<' => open_brackets.push(character),
                 ')' | '}' | ']' | '>' => _ = open_brackets.pop(),
