@@ -32,6 +32,39 @@ fn all_that_a_lab_names_is_in_the_reference() {
     }
 }
 
+/// A judge borrows files from its algorithm's harness, where they have other neighbours. Most judges are compiled only by the weekly CI.
+#[test]
+fn a_judge_has_the_modules_that_its_borrowed_files_import() {
+    let checkout = checkout();
+    let read = |path: &std::path::Path| std::fs::read_to_string(path).unwrap();
+    let mut imports = 0;
+    for folder in checkout.root().join("teaching/courses").read_dir().unwrap() {
+        let description = folder.unwrap().path().join("lab.toml");
+        if !description.is_file() {
+            continue;
+        }
+        let lab: toml::Table = read(&description).parse().unwrap();
+        let paths = lab.get("borrows").and_then(toml::Value::as_array).into_iter().flatten();
+        let borrowed: Vec<_> = paths.map(|path| checkout.root().join(path.as_str().unwrap())).collect();
+        for file in &borrowed {
+            let text = read(file);
+            let lists = text.split("use super::").skip(1).filter_map(|rest| rest.split(';').next());
+            let names = lists.flat_map(|list| list.split(|it: char| !it.is_alphanumeric() && it != '_'));
+            let modules = names.filter(|name| name.starts_with(char::is_lowercase));
+            for module in
+                modules.map(|name| file.with_file_name(format!("{name}.rs"))).filter(|it| it.is_file())
+            {
+                assert!(
+                    borrowed.contains(&module),
+                    "{description:?} borrows {file:?}, which needs {module:?}"
+                );
+                imports += 1;
+            }
+        }
+    }
+    assert!(imports > 0, "no import was found, so this test checks nothing");
+}
+
 #[test]
 fn no_part_needs_another() {
     for Lab { name, parts, .. } in checkout().labs().expect("they can be read") {

@@ -1,8 +1,8 @@
 //! Says in plain words what a server does, where an event's own caption is too terse for a student.
 use synod_protocol::Step;
-use synod_transactions::spanner::{SpannerEvent, Timestamp};
+use synod_transactions::spanner::SpannerEvent;
 
-use super::{Event, SpannerNode};
+use super::{Event, SpannerNode, state_view::ms};
 use crate::{key_value::short::name, raft_phrases};
 
 pub(super) fn phrase(_: &Step<'_, SpannerNode>, event: &Event) -> Option<String> {
@@ -42,9 +42,4 @@ pub(super) fn phrase(_: &Step<'_, SpannerNode>, event: &Event) -> Option<String>
         }
         _ => return None,
     })
-}
-
-/// Returns a timestamp in milliseconds.
-pub(super) fn ms(at: Timestamp) -> f64 {
-    at.0 as f64 / 1e3
 }

@@ -1,9 +1,9 @@
 //! The rows of a server, for the timeline and the debugger: its versions, its locks, and the reads that wait.
 //!
 //! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
-use synod_transactions::spanner::{Locks, Mode, TxnId};
+use synod_transactions::spanner::{Locks, Mode, Timestamp, TxnId};
 
-use super::{SpannerNode, phrases::ms};
+use super::SpannerNode;
 use crate::{
     film::{Cell, MOST_CELLS, Row, Status},
     key_value::short,
@@ -50,4 +50,9 @@ fn locked(txn: TxnId, locks: &Locks) -> String {
         Mode::Exclusive => short::name(*key).to_uppercase(),
     };
     format!("{txn}: {}", locks.iter().map(name).collect::<Vec<_>>().join(" "))
+}
+
+/// Returns a timestamp in milliseconds.
+pub(super) fn ms(at: Timestamp) -> f64 {
+    at.0 as f64 / 1e3
 }
