@@ -119,15 +119,15 @@ impl Words for ChainFormat {
         parse_command(words)
     }
 
-    fn ask(command: &Command) -> String {
+    fn format_request(command: &Command) -> String {
         command.to_string()
     }
 
-    fn say(output: &Output) -> String {
+    fn format_response(output: &Output) -> String {
         compact(output)
     }
 
-    fn tell(message: &Wire) -> String {
+    fn format_message(message: &Wire) -> String {
         let text = match &message.body {
             Body::Update { first, entries } => {
                 let commands: Vec<String> = entries.iter().map(|entry| entry.command.to_string()).collect();

@@ -112,19 +112,19 @@ impl<R: Letters> Words for Typing<R> {
         panic!("people type: {words:?}")
     }
 
-    fn ask(request: &Request<Type>) -> String {
+    fn format_request(request: &Request<Type>) -> String {
         match request {
             Request::Change(Type { letter, index }) => format!("types {letter} at {index}"),
             Request::Read => "reads".to_owned(),
         }
     }
 
-    fn say(response: &Response<String>) -> String {
+    fn format_response(response: &Response<String>) -> String {
         format!("{response:?}")
     }
 
     /// Each letter with its name, and the name of its parent.
-    fn tell(message: &CrdtMessage<Text<R>>) -> String {
+    fn format_message(message: &CrdtMessage<Text<R>>) -> String {
         let CrdtMessage::Updates(updates) = message else { return format!("{message:?}") };
         let name = |id: &Json| format!("{}@n{}", id["time"], id["process"]);
         let letter = |(id, element): &(Json, Json)| {

@@ -1,8 +1,7 @@
 //! MapReduce in dialogues: its commands, and the descriptions of its steps.
 //!
 //! A dialogue is a golden file of commands, each followed by its expected transcript. `Stage` runs the commands: `work` completes a
-//! worker's task, `beat` delivers its heartbeat, and `expire` ends its lease. `Words` formats the transcript: `ask` a request, `say` a
-//! response, `tell` a message, and `fields` an event.
+//! worker's task, `beat` delivers its heartbeat, and `expire` ends its lease.
 use synod_mapreduce::{Config, MapReduceEvent, Message, Phase, Record, Response, Timer, text::TextJob};
 use synod_protocol::{
     Input,
@@ -61,12 +60,12 @@ impl Words for Vocabulary {
         count(partitions.parse().expect("a number of partitions"), &text.join(" "))
     }
 
-    fn ask(job: &TextJob) -> String {
+    fn format_request(job: &TextJob) -> String {
         let splits: Vec<String> = job.splits.iter().map(|lines| lines.join(" / ")).collect();
         format!("count {} {}", job.partitions, splits.join(" | "))
     }
 
-    fn say(response: &Response<Output>) -> String {
+    fn format_response(response: &Response<Output>) -> String {
         let Response::Finished(finished) = response else { return format!("{response:?}") };
         let lines = finished.outputs.iter().map(|output| {
             output.iter().map(|(key, value)| format!("{key} {value}")).collect::<Vec<_>>().join(", ")
@@ -78,7 +77,7 @@ impl Words for Vocabulary {
         lines.collect::<Vec<_>>().join(" | ") + &skipped.collect::<String>()
     }
 
-    fn tell(message: &Wire) -> String {
+    fn format_message(message: &Wire) -> String {
         message.to_string()
     }
 

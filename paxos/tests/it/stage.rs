@@ -83,15 +83,15 @@ impl Words for OneValue {
         number(words[1])
     }
 
-    fn ask(value: &u32) -> String {
+    fn format_request(value: &u32) -> String {
         format!("propose {value}")
     }
 
-    fn say(chosen: &<Paxos<u32> as Node>::Response) -> String {
+    fn format_response(chosen: &<Paxos<u32> as Node>::Response) -> String {
         plain(chosen)
     }
 
-    fn tell(message: &PaxosMessage<u32>) -> String {
+    fn format_message(message: &PaxosMessage<u32>) -> String {
         match message {
             PaxosMessage::Prepare { ballot } => format!("Prepare {ballot}"),
             PaxosMessage::Promise { ballot, vote: None } => format!("Promise {ballot}: never voted"),
@@ -129,11 +129,11 @@ impl Words for ManySlots {
         }
     }
 
-    fn ask(request: &Request) -> String {
+    fn format_request(request: &Request) -> String {
         request.to_string()
     }
 
-    fn say(response: &Response) -> String {
+    fn format_response(response: &Response) -> String {
         match response {
             Response::Output(output) => plain(output),
             Response::Reconfigured { epoch, from } => format!("epoch {epoch} begins at slot {from}"),
@@ -141,7 +141,7 @@ impl Words for ManySlots {
         }
     }
 
-    fn tell(message: &MultiPaxosMessage<Store>) -> String {
+    fn format_message(message: &MultiPaxosMessage<Store>) -> String {
         match message {
             MultiPaxosMessage::Prepare { ballot, chosen } => {
                 format!("Prepare {ballot}, for slots after {chosen}")

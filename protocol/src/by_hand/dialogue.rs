@@ -87,12 +87,42 @@ pub trait Words {
 
     /// Parses a request, such as `put 0 5`.
     fn request(words: &[&str]) -> <Self::Node as Node>::Request;
-    /// Formats a request.
-    fn ask(request: &<Self::Node as Node>::Request) -> String;
-    /// Formats a response.
-    fn say(response: &<Self::Node as Node>::Response) -> String;
-    /// Formats a message.
-    fn tell(message: &<Self::Node as Node>::Message) -> String;
+
+    /// Formats a request. The default uses `Debug`.
+    fn format_request(request: &<Self::Node as Node>::Request) -> String {
+        #[allow(deprecated, reason = "an implementation may override the old name")]
+        Self::ask(request)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `format_request`")]
+    fn ask(request: &<Self::Node as Node>::Request) -> String {
+        format!("{request:?}")
+    }
+
+    /// Formats a response. The default uses `Debug`.
+    fn format_response(response: &<Self::Node as Node>::Response) -> String {
+        #[allow(deprecated, reason = "an implementation may override the old name")]
+        Self::say(response)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `format_response`")]
+    fn say(response: &<Self::Node as Node>::Response) -> String {
+        format!("{response:?}")
+    }
+
+    /// Formats a message. The default uses `Debug`.
+    fn format_message(message: &<Self::Node as Node>::Message) -> String {
+        #[allow(deprecated, reason = "an implementation may override the old name")]
+        Self::tell(message)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `format_message`")]
+    fn tell(message: &<Self::Node as Node>::Message) -> String {
+        format!("{message:?}")
+    }
 
     /// Formats a record, or returns `None` to omit it.
     fn disk(record: &<Self::Node as Node>::Record) -> Option<String>;
@@ -181,9 +211,9 @@ pub fn tell_step<W: Words>(done: &Done<W::Node>) -> String {
         None => format!("{node} boots\n"),
         Some(Input::Timer(timer)) => format!("{node}: {timer:?} fires\n"),
         Some(Input::Request(caller, request)) => {
-            format!("{}#{} → {node}: {}\n", caller.client, caller.number, W::ask(request))
+            format!("{}#{} → {node}: {}\n", caller.client, caller.number, W::format_request(request))
         }
-        Some(Input::Message(from, message)) => format!("{from} → {node}: {}\n", W::tell(message)),
+        Some(Input::Message(from, message)) => format!("{from} → {node}: {}\n", W::format_message(message)),
     };
     for effect in &done.effects {
         let line = match effect {
@@ -199,7 +229,7 @@ pub fn tell_step<W: Words>(done: &Done<W::Node>) -> String {
 /// Formats a response to a client.
 pub fn said<W: Words>(answer: &Answer<<W::Node as Node>::Response>) -> String {
     match answer {
-        Answer::Done(response) => W::say(response),
+        Answer::Done(response) => W::format_response(response),
         Answer::Elsewhere(Some(other)) => format!("ask {other}"),
         Answer::Elsewhere(None) => "ask another node".into(),
     }

@@ -42,15 +42,15 @@ impl Words for Raft {
         parse_command(words)
     }
 
-    fn ask(command: &Command) -> String {
+    fn format_request(command: &Command) -> String {
         command.to_string()
     }
 
-    fn say(output: &Output) -> String {
+    fn format_response(output: &Output) -> String {
         compact(output)
     }
 
-    fn tell(message: &Wire) -> String {
+    fn format_message(message: &Wire) -> String {
         let text = match &message.body {
             Body::PreVote(last) | Body::PreVoteAgain { last_log: last, .. } | Body::RequestVote(last) => {
                 format!("log ends at {} of term {}", last.last_log_index, last.last_log_term)

@@ -90,16 +90,20 @@ impl Words for Stage {
         }
     }
 
-    fn ask(request: &Request<Command>) -> String {
+    fn format_request(request: &Request<Command>) -> String {
         request.to_string()
     }
 
-    fn say(response: &Response<Output>) -> String {
-        if let Response::Output(output) = response { Raft::say(output) } else { response.to_string() }
+    fn format_response(response: &Response<Output>) -> String {
+        if let Response::Output(output) = response {
+            Raft::format_response(output)
+        } else {
+            response.to_string()
+        }
     }
 
-    fn tell(message: &Wire) -> String {
-        Raft::tell(message)
+    fn format_message(message: &Wire) -> String {
+        Raft::format_message(message)
     }
 
     fn disk(record: &Record<Command>) -> Option<String> {
