@@ -1,7 +1,7 @@
 //! Maps the types that the algorithm works with to the released messages and records. No other module knows these encodings.
 //!
 //! The released types cannot gain a variant or a field. So the terms of a lease travel in a message's `round`
-//! ([`synod_protocol::round`]), and its length is stored under slot 0, which never has a value. The record is a short snapshot of that
+//! ([`Round::encode`]), and its length is stored under slot 0, which never has a value. The record is a short snapshot of that
 //! slot, and the acceptor keeps the length in the place of a vote for it.
 use alloc::{borrow::Cow, collections::BTreeMap, sync::Arc};
 use core::{mem, time::Duration};

@@ -4,7 +4,7 @@ use synod_simulator::Config;
 
 use super::{Counterexample, Schedule};
 use crate::{
-    load::MIXED,
+    load::compat::clear_mixing,
     node_fields::{field, format_value},
 };
 
@@ -59,7 +59,7 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
         edit(&mut candidate);
         candidates.push(candidate);
     };
-    with(&|it| it.load.retain(|name, _| !name.starts_with(MIXED)));
+    with(&clear_mixing);
     for (setting, _) in config.new_values() {
         with(&|it| it.set_new_value(setting, None));
     }

@@ -43,6 +43,11 @@ pub(crate) fn asks_for_mixing(config: &Config) -> bool {
     config.load.keys().any(|name| name.starts_with(MIXED))
 }
 
+/// Removes all settings `mixed.*`.
+pub(crate) fn clear_mixing(config: &mut Config) {
+    config.load.retain(|name, _| !name.starts_with(MIXED));
+}
+
 /// Overrides one of the algorithm's size thresholds.
 pub(crate) fn set_threshold(params: &mut WorkloadParams, name: &str, value: usize) {
     params.insert(format!("threshold.{name}"), value.to_string());

@@ -6,8 +6,6 @@
 //! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
 //! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
 //! * `arranged` post-processes all actions of a run, each paired with its step number.
-//!
-//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Effect, Event, Input, NodeId, StateMachine};
@@ -17,10 +15,10 @@ use synod_raft::{
 
 use crate::conform::{Conforms, Done, Judge, are_all, read_id, tell_reads, with_first_calls};
 use crate::raft::{FullRaft, Raft, RaftNode};
+use compat::message_of;
 use judge::RaftJudge;
-use messages::message_of;
 
-mod messages;
+mod compat;
 mod judge;
 mod full;
 

@@ -2,8 +2,6 @@
 //!
 //! `Sometimes` is the simulator's hook for such goals, and `tally.reach` marks one as reached. `RaftNode` is Raft with fixed members and
 //! no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
-//!
-//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::collections::BTreeMap;
 
 use synod_kv::Store;

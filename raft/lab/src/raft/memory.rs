@@ -2,8 +2,6 @@
 //!
 //! A `Moment` is one step: the server before and after it, and the other servers. `ALWAYS` names the invariants, and `SOMETIMES` the
 //! goals, which `seen.see` marks as reached. `Renamed` permutes server ids, for the model checker's symmetry reduction.
-//!
-//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{hash::Hash, marker::PhantomData};
 
 use synod_kv::Command;

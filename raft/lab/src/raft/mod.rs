@@ -26,7 +26,7 @@ use std::{fmt::Display, time::Duration};
 
 use synod_kv::Store;
 use synod_protocol::{Algorithm, Input, NodeId, StateMachine, StepKind, has_place};
-use synod_raft::{AsServer, Body, Config, RaftEvent, RaftMessage, Watch};
+use synod_raft::{AsServer, Config, RaftEvent, RaftMessage, Watch};
 use synod_simulator::Draws;
 
 use crate::{
@@ -48,6 +48,7 @@ pub use state_view as rows;
 mod spans;
 mod scopes;
 mod memory;
+mod compat;
 mod conform;
 
 pub use full::report;
@@ -189,10 +190,7 @@ fn renamed_in(what: &StepKind<'_, impl EitherNode>) -> &'static [(&'static str, 
 
 /// A server emits the same event for the response to a pre-vote as to a vote. Only the message distinguishes them.
 pub fn renamed<C>(message: &RaftMessage<C>) -> &'static [(&'static str, &'static str)] {
-    match message.body {
-        Body::PreVoteReply { .. } | Body::PreVoteAgainReply { .. } => &[("GotVote", "GotPreVote")],
-        _ => &[],
-    }
+    if compat::is_pre_vote_reply(&message.body) { &[("GotVote", "GotPreVote")] } else { &[] }
 }
 
 impl Replicates for Raft {

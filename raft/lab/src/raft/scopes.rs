@@ -7,8 +7,6 @@
 //! In an opening, `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers the messages of that kind
 //! to the node, and `Settle` delivers everything. `RaftNode` is Raft with fixed members and no snapshots, `FullNode` has all extensions,
 //! and `EitherNode` covers both.
-//!
-//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Opening, Scope, Symmetry};
 use synod_protocol::{Algorithm as _, NodeId};

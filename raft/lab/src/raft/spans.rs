@@ -9,7 +9,7 @@ use synod_protocol::{Effect, Input, NodeId, Place, Step, StepKind};
 use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Term, Timer};
 use synod_telemetry::{Milestone, Narrator, Story, first_word};
 
-use super::EitherNode;
+use super::{EitherNode, compat};
 use crate::spans::Attempts;
 
 /// Remembers the elections that are in progress.
@@ -94,10 +94,10 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             Body::ReadIndexReply { caller, .. } => vec![Story::call(caller.client, caller.number)],
             Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
             Body::InstallPiece(piece) => vec![snapshot(from, to, piece.index())],
-            Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { is_successor: true, .. } => {
+            body if compat::is_from_successor(body) => {
                 self.elections.of(from, &message.term).into_iter().collect()
             }
-            Body::Join { disk } => vec![admission(from, synod_raft::unpack_disk(*disk).number)],
+            body if let Some(disk) = compat::joining_disk(body) => vec![admission(from, disk)],
             _ => Vec::new(),
         }
     }
@@ -118,10 +118,8 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
 
     fn question(&self, message: &RaftMessage<Command>) -> Option<&'static str> {
         match &message.body {
-            Body::PreVote(_) | Body::PreVoteAgain { .. } => Some("pre-vote"),
-            Body::RequestVote(_) | Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { .. } => {
-                Some("vote")
-            }
+            body if compat::is_pre_vote(body) => Some("pre-vote"),
+            body if compat::is_vote_request(body) => Some("vote"),
             Body::AppendEntries(append) if !append.entries.is_empty() => Some("append"),
             _ => None,
         }

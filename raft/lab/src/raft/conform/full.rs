@@ -14,14 +14,14 @@ use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input, NodeId, StateMachine};
 use synod_raft::{
-    AsServer, Body, Entry, Payload, Persistent, RaftEvent, RaftMessage, Record, Refusal, Request, Response,
-    RoleName, Settings, Status,
+    AsServer, Body, Entry, Payload, Persistent, RaftEvent, Record, Refusal, Request, Response, RoleName,
+    Settings, Status,
 };
 
 use super::{
     Command,
+    compat::{candidate_disk, id_of, members_of, message_of, part_of, part_of_piece},
     judge::RaftJudge,
-    messages::{id_of, members_of, message_of, part_of, part_of_piece},
 };
 use crate::{
     conform::{Conforms, Done, Judge, names, tell_reads, with_first_calls},
@@ -224,9 +224,7 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
             let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
             // A candidate with a replaced disk puts the disk's number in its requests, and the spec needs that number.
             let named = done.effects.iter().find_map(|effect| match effect {
-                Effect::Send(_, RaftMessage { body: Body::RequestVoteWithDisk { disk, .. }, .. }) => {
-                    Some(disk)
-                }
+                Effect::Send(_, message) => candidate_disk(message),
                 _ => None,
             });
             named

@@ -9,8 +9,6 @@
 //! * `fires` selects the timers that may fire.
 //! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
 //! * `Settle` delivers messages until none is in flight.
-//!
-//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_kv::Command;
 use synod_model_check::{Budget, Opening, Scope};
 use synod_raft::{Request, Timer};

@@ -1,4 +1,4 @@
-//! Raft's messages and their parts, as the specs have them in `msgs`.
+//! Maps the released forms of Raft's messages to the records that the specs have in `msgs`.
 //!
 //! Trace validation compares this JSON with the messages of `Raft.tla` and `FullRaft.tla`. An object with the key `$set` becomes a TLA+
 //! set.
@@ -80,6 +80,14 @@ pub(super) fn message_of(
     json["term"] = json!(message.term.0);
     json["from"] = json!(from.to_string());
     json
+}
+
+/// Returns the number of the candidate's disk, if this is a vote request from a disk that has replaced another.
+pub(super) fn candidate_disk(message: &RaftMessage<Command>) -> Option<u64> {
+    match message.body {
+        Body::RequestVoteWithDisk { disk, .. } => Some(disk),
+        _ => None,
+    }
 }
 
 pub(super) fn members_of(members: &Members) -> Json {
