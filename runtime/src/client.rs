@@ -18,8 +18,8 @@ use tonic::{
 use tonic_types::StatusExt;
 
 use crate::{
-    Config, Error, certs,
-    error::{printable, reason},
+    Config, Error, certs, compat,
+    error::reason,
     proto::{self, Session, admin_client::AdminClient, calls_client::CallsClient},
     store::Reason,
     tls::{self, Tls},
@@ -63,14 +63,6 @@ pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
 pub(crate) const EXPECTED_WAIT: &str = "expected_wait_ms";
 /// An overload error names the refusing node in this metadata.
 pub(crate) const REFUSED_BY: &str = "node_id";
-/// Begins the text of a refusal for overload. `CallError::Refused` has room only for a text.
-const OVERLOADED: &str = "the cluster is overloaded, and the call has not taken effect; try again later";
-/// Begins the text of a refusal by a node of another cluster. Nodes of earlier releases send the same text, and nothing else to tell by.
-pub(crate) const OTHER_CLUSTER: &str = "this node is of another cluster";
-
-pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
-    printable(&format!("{OTHER_CLUSTER}: {its}, and not {meant}; check the client's config"))
-}
 
 /// Adds the name of the cluster to each call. Another cluster may listen at the addresses of the config.
 #[derive(Clone)]
@@ -121,7 +113,7 @@ pub enum CallError {
 impl CallError {
     /// Says whether the cluster refused the call only because it has too many. The same call may succeed later.
     pub fn is_overload(&self) -> bool {
-        matches!(self, CallError::Refused(why) if why.starts_with(OVERLOADED))
+        compat::is_overload(self)
     }
 }
 
@@ -146,6 +138,8 @@ pub(crate) struct Connections {
     is_pinned: bool,
     /// The backoff and the retry budget, which decide the pause between two attempts.
     pacing: Pacing,
+    /// The indices of the nodes whose reported failure in the last `retry` was a timeout.
+    silent_nodes: BTreeSet<usize>,
 }
 
 impl Connections {
@@ -180,6 +174,7 @@ impl Connections {
             next: config.nodes.iter().position(|node| Some(node.id) == only).unwrap_or(0),
             is_pinned: only.is_some(),
             pacing: Pacing::new(),
+            silent_nodes: BTreeSet::new(),
         };
         config.nodes.iter().try_for_each(|node| connections.add(node.id, &node.address))?;
         Ok(connections)
@@ -241,7 +236,7 @@ impl Connections {
             statuses.push(match asked.await {
                 // A node of the first release does not compare the names.
                 Ok(Ok(Ok(status))) if status.get_ref().cluster != self.config.name => {
-                    Err(other_cluster(&status.get_ref().cluster, &self.config.name))
+                    Err(compat::other_cluster(&status.get_ref().cluster, &self.config.name))
                 }
                 // A replacement may have taken over the address.
                 Ok(Ok(Ok(status))) if status.get_ref().id != node.id.0 => {
@@ -303,7 +298,7 @@ impl Connections {
         let attempt = |channel, _| open(channel);
         let soon = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
         let mut opened = self.retry(soon, ATTEMPT_TIMEOUT, false, attempt).await;
-        if soon < deadline && matches!(&opened, Err(CallError::Unknown(why)) if why.contains(NO_ANSWER)) {
+        if soon < deadline && matches!(&opened, Err(CallError::Unknown(_))) && !self.silent_nodes.is_empty() {
             opened = self.retry(deadline, 2 * ATTEMPT_TIMEOUT, false, attempt).await;
         }
         opened.map_err(|error| match error {
@@ -330,24 +325,25 @@ impl Connections {
         let mut may_have_written = false;
         let mut may_start_over = false;
         self.pacing.begin_call();
+        self.silent_nodes.clear();
         while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
         {
             let Target { id, address, .. } = &self.channels[self.next];
             let time = left.min(*timeouts.get(&self.next).unwrap_or(&first_timeout));
             let channel = self.channel(self.next, Some(time + GRACE));
-            let status = match timeout(time, attempt(channel, may_start_over)).await {
+            let (status, has_timed_out) = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),
-                Ok(Err(status)) => status,
+                Ok(Err(status)) => (status, false),
                 Err(_) => {
                     timeouts.insert(self.next, 2 * time);
-                    Status::deadline_exceeded(NO_ANSWER)
+                    (Status::deadline_exceeded(NO_ANSWER), true)
                 }
             };
             if let Some(error) = final_error(address, &status, may_have_written) {
                 return Err(error);
             }
             // A single node of another cluster counts as down. An earlier attempt may have reached the right node at its address.
-            if !failures.contains_key(&self.next) && status.message().starts_with(OTHER_CLUSTER) {
+            if !failures.contains_key(&self.next) && compat::is_other_cluster(status.message()) {
                 of_other_cluster.insert(self.next);
             }
             if of_other_cluster.len() == if self.is_pinned { 1 } else { self.channels.len() } {
@@ -357,6 +353,11 @@ impl Connections {
             let was_cut_short = time < ATTEMPT_TIMEOUT && status.code() == Code::DeadlineExceeded;
             if !was_cut_short || !failures.contains_key(&self.next) {
                 failures.insert(self.next, format!("{address}: {}", reason(&status)));
+                if has_timed_out {
+                    self.silent_nodes.insert(self.next);
+                } else {
+                    self.silent_nodes.remove(&self.next);
+                }
             }
 
             let cause = Reason::of(&status);
@@ -393,11 +394,7 @@ impl Connections {
             was_redirected = leader.is_some();
         }
         let failures: String = failures.values().map(|line| format!("\n  {line}")).collect();
-        Err(if may_start_over {
-            CallError::Refused(format!("{OVERLOADED}{failures}"))
-        } else {
-            CallError::Unknown(failures)
-        })
+        Err(if may_start_over { compat::overload_error(&failures) } else { CallError::Unknown(failures) })
     }
 }
 

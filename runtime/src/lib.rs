@@ -28,6 +28,7 @@ pub mod backup;
 mod client;
 pub use client::{CallError, Client, CommandError, Discovery, Operation, Outcome, TypedClient};
 mod block_on;
+mod compat;
 
 mod ports;
 pub use ports::free_ports;

@@ -332,8 +332,11 @@ fn run(
         calls: Arc::default(),
     });
     let peers = outbound::Peers::start(&info, &control)?;
-    let mut outputs =
-        Outputs { calls: calls::Calls::new(id, disk, session_numbers), peers, burst: gate::Burst::new() };
+    let mut outputs = Outputs {
+        calls: calls::Calls::new(id, disk, session_numbers),
+        peers,
+        long_answers: gate::LongAnswerBudget::new(),
+    };
     let seed = RandomState::new().hash_one(life);
     let machine =
         booting.boot(Boot { id, life, disk, records, seed, recorder: recorder.transpose()? }, &mut outputs);

@@ -131,7 +131,7 @@ struct Recording {
     path: PathBuf,
     head: Json,
     /// The records at the boot, and those that were durable at the end.
-    booted_with: u64,
+    records_at_boot: u64,
     synced: u64,
     /// The time of the last step, in nanoseconds since 1970.
     ends: u64,
@@ -139,7 +139,7 @@ struct Recording {
 
 impl Recording {
     /// Returns a numeric field of the header line.
-    fn number(&self, name: &str) -> u64 {
+    fn header_number(&self, name: &str) -> u64 {
         self.head[name].as_u64().unwrap_or(0)
     }
 }
@@ -157,7 +157,7 @@ fn consumed_packet(step: &Json) -> Option<u64> {
 }
 
 /// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first step.
-fn survey(
+fn scan(
     path: &Path,
     consumed: &mut HashSet<u64>,
     calls: &mut Calls,
@@ -169,22 +169,23 @@ fn survey(
             lines.refused(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\""))
         );
     }
-    let mut incarnation = Recording { path: path.to_owned(), head, booted_with: 0, synced: 0, ends: 0 };
+    let mut incarnation = Recording { path: path.to_owned(), head, records_at_boot: 0, synced: 0, ends: 0 };
     while let Some(step) = lines.step()? {
         let (name, fields) = kind_and_fields(&step);
         let records = fields["records"].as_u64().unwrap_or(incarnation.synced);
-        incarnation.booted_with = if name == "booted" { records } else { incarnation.booted_with };
+        incarnation.records_at_boot = if name == "booted" { records } else { incarnation.records_at_boot };
         incarnation.synced = records;
-        incarnation.ends = incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
+        incarnation.ends =
+            incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         consumed.extend(consumed_packet(&step));
-        calls.survey(&step);
+        calls.scan(&step);
     }
     Ok((incarnation.ends > 0).then_some(incarnation))
 }
 
 /// The steps of one node through all its incarnations, with times since 1970.
 #[derive(Default)]
-struct Lane {
+struct StepQueue {
     incarnations: VecDeque<Recording>,
     reading: Option<(Recording, Lines)>,
     ready: VecDeque<(u64, Json)>,
@@ -194,8 +195,8 @@ struct Lane {
     causes: HashMap<u64, (u64, usize)>,
 }
 
-impl Lane {
-    /// Reads on until a step is ready or the lane is exhausted. Adds the crash at the end of an incarnation.
+impl StepQueue {
+    /// Reads on until a step is ready or the queue is exhausted. Adds the crash at the end of an incarnation.
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
         while self.ready.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
@@ -203,9 +204,11 @@ impl Lane {
                 let mut lines = Lines::open(&incarnation.path)?;
                 lines.next()?;
                 // A trace tells the number of a disk by the wipes before it. A node that joins a cluster has no disk 0.
-                let wiped = json!({ "place": { "node": incarnation.number("node") }, "what": "wiped" });
-                let disk = incarnation.number("disk").min(MAX_DISK);
-                self.ready.extend((self.disk..disk).map(|_| (incarnation.number("booted"), wiped.clone())));
+                let wiped =
+                    json!({ "place": { "node": incarnation.header_number("node") }, "what": "wiped" });
+                let disk = incarnation.header_number("disk").min(MAX_DISK);
+                self.ready
+                    .extend((self.disk..disk).map(|_| (incarnation.header_number("booted"), wiped.clone())));
                 self.disk = disk;
                 self.reading = Some((incarnation, lines));
                 self.causes.clear();
@@ -213,21 +216,24 @@ impl Lane {
             };
             if let Some(step) = lines.step()? {
                 self.ready.push_back((
-                    incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
+                    incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
                     step,
                 ));
                 continue;
             }
             let at_node = |what| {
-                (incarnation.ends, json!({ "place": { "node": incarnation.number("node") }, "what": what }))
+                (
+                    incarnation.ends,
+                    json!({ "place": { "node": incarnation.header_number("node") }, "what": what }),
+                )
             };
             let crashed = |records| at_node(json!({ "crashed": { "records": records } }));
             // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
             match self.incarnations.front() {
-                Some(next) if next.number("disk") != incarnation.number("disk") => {
+                Some(next) if next.header_number("disk") != incarnation.header_number("disk") => {
                     self.ready.push_back(crashed(incarnation.synced));
                 }
-                Some(next) => self.ready.push_back(crashed(next.booted_with)),
+                Some(next) => self.ready.push_back(crashed(next.records_at_boot)),
                 None if run_ends - incarnation.ends > GRACE => {
                     self.ready.push_back(crashed(incarnation.synced))
                 }
@@ -250,15 +256,16 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     for entry in fs::read_dir(folder).map_err(io_error_at(folder))? {
         let path = entry.map_err(io_error_at(folder))?.path();
         if path.to_string_lossy().ends_with(ENDING) {
-            incarnations.extend(survey(&path, &mut consumed, &mut calls)?);
+            incarnations.extend(scan(&path, &mut consumed, &mut calls)?);
         }
     }
-    incarnations.sort_by_key(|incarnation| (incarnation.number("node"), incarnation.number("life")));
+    incarnations
+        .sort_by_key(|incarnation| (incarnation.header_number("node"), incarnation.header_number("life")));
     let none = || {
         refused(folder, format!("it has no file *{ENDING}: start the nodes with --record and this folder"))
     };
     // If nodes have joined, the first recording that knows them all describes the cluster.
-    let largest = incarnations.iter().rev().max_by_key(|incarnation| incarnation.number("nodes"));
+    let largest = incarnations.iter().rev().max_by_key(|incarnation| incarnation.header_number("nodes"));
     let head = largest.ok_or_else(none)?.head.clone();
     if let Some(other) =
         incarnations.iter().find(|incarnation| incarnation.head["cluster"] != head["cluster"])
@@ -267,38 +274,41 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
             format!("it belongs to the cluster {}, but others to {}", other.head["cluster"], head["cluster"]);
         return Err(refused(&other.path, why + "; give each run a folder of its own"));
     }
-    let begins = incarnations.iter().map(|incarnation| incarnation.number("booted")).min().unwrap_or(0);
+    let begins =
+        incarnations.iter().map(|incarnation| incarnation.header_number("booted")).min().unwrap_or(0);
     let ends = incarnations.iter().map(|incarnation| incarnation.ends).max().unwrap_or(0);
     let mut merged =
         Merged { algorithm: head["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
-    // No node has the id 0, so that lane holds the injected faults.
-    let mut lanes = BTreeMap::<u64, Lane>::from([(0, faults(&folder.join(FAULTS))?)]);
+    // No node has the id 0, so that queue holds the injected faults.
+    let mut queues = BTreeMap::<u64, StepQueue>::from([(0, read_faults(&folder.join(FAULTS))?)]);
     for incarnation in incarnations {
-        let lane = lanes.entry(incarnation.number("node")).or_default();
+        let queue = queues.entry(incarnation.header_number("node")).or_default();
         merged.began_earlier.extend(
-            (lane.incarnations.is_empty() && incarnation.booted_with > 0).then(|| incarnation.number("node")),
+            (queue.incarnations.is_empty() && incarnation.records_at_boot > 0)
+                .then(|| incarnation.header_number("node")),
         );
-        lane.incarnations.push_back(incarnation);
+        queue.incarnations.push_back(incarnation);
     }
     let header = json!({
         "schema": "synod.trace/1", "algorithm": head["algorithm"], "seed": 0, "nodes": head["nodes"],
         "config": { "cluster": head["cluster"], "real": true }, "node_config": head["node_config"],
     });
     let mut out = io::BufWriter::new(File::create(trace).map_err(io_error_at(trace))?);
-    writeln!(out, "{{\"schema\":{},{}", header["schema"], without(header.clone(), "schema"))
+    writeln!(out, "{{\"schema\":{},{}", header["schema"], fields_without(header.clone(), "schema"))
         .map_err(io_error_at(trace))?;
     let mut writer = Writer { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
     loop {
-        lanes.values_mut().try_for_each(|lane| lane.fill(ends))?;
+        queues.values_mut().try_for_each(|queue| queue.fill(ends))?;
         // A step that consumes a packet must wait until the step that sent it is written.
-        let may_go =
+        let is_ready =
             |step: &Json| consumed_packet(step).is_none_or(|packet| writer.in_flight.contains_key(&packet));
-        let next = lanes.values_mut().filter(|lane| lane.ready.front().is_some_and(|(_, step)| may_go(step)));
-        let Some(lane) = next.min_by_key(|lane| lane.ready[0].0) else { break };
-        let (at, step) = lane.ready.pop_front().expect("it was looked at");
+        let next =
+            queues.values_mut().filter(|queue| queue.ready.front().is_some_and(|(_, step)| is_ready(step)));
+        let Some(queue) = next.min_by_key(|queue| queue.ready[0].0) else { break };
+        let (at, step) = queue.ready.pop_front().expect("it was looked at");
         let sent = kind_and_fields(&step).1["packet"].as_u64().filter(|_| kind_and_fields(&step).0 == "sent");
         for step in calls.arrange(step) {
-            writer.step(at.saturating_sub(begins), step, &mut lane.causes).map_err(io_error_at(trace))?;
+            writer.step(at.saturating_sub(begins), step, &mut queue.causes).map_err(io_error_at(trace))?;
         }
         if let Some(packet) =
             sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE)
@@ -306,11 +316,12 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
             // The writer never moves time backwards, so time 0 puts the loss at the time of the send.
-            writer.step(0, lost, &mut lane.causes).map_err(io_error_at(trace))?;
+            writer.step(0, lost, &mut queue.causes).map_err(io_error_at(trace))?;
         }
     }
-    // A lane that still has steps is blocked on a packet that no recording sends.
-    if let Some(packet) = lanes.values().filter_map(|lane| consumed_packet(&lane.ready.front()?.1)).next() {
+    // A queue that still has steps is blocked on a packet that no recording sends.
+    if let Some(packet) = queues.values().filter_map(|queue| consumed_packet(&queue.ready.front()?.1)).next()
+    {
         let _ = fs::remove_file(trace);
         // A packet's id has 8 bits of its sender, 24 of the incarnation, and 32 of a sequence number.
         let node = packet >> 56;
@@ -323,13 +334,13 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
 }
 
 /// Returns the text of an object without one field and without its opening brace. Programs know a trace by its first bytes.
-fn without(mut object: Json, field: &str) -> String {
+fn fields_without(mut object: Json, field: &str) -> String {
     object.as_object_mut().map(|fields| fields.remove(field));
     object.to_string().split_off(1)
 }
 
-fn faults(path: &Path) -> Result<Lane, MergeError> {
-    let mut lane = Lane::default();
+fn read_faults(path: &Path) -> Result<StepQueue, MergeError> {
+    let mut queue = StepQueue::default();
     if path.exists() {
         let mut lines = Lines::open(path)?;
         while let Some(fault) = lines.next()? {
@@ -337,10 +348,10 @@ fn faults(path: &Path) -> Result<Lane, MergeError> {
             if let Some(event) = fault.get("fault_event") {
                 step["fault_event"] = event.clone();
             }
-            lane.ready.push_back((fault["at"].as_u64().unwrap_or(0), step));
+            queue.ready.push_back((fault["at"].as_u64().unwrap_or(0), step));
         }
     }
-    Ok(lane)
+    Ok(queue)
 }
 
 /// Numbers steps and packets as a trace file has them.

@@ -1,8 +1,6 @@
-//! The thread that folds the records for snapshots, and frees what the node discards.
+//! The thread that applies the records to a copy of the durable state, for snapshots, and frees what the node discards.
 //!
-//! The node holds the same folded state, but does not expose it. Copying or freeing a large state would stall the node for too long.
-//!
-//! To *fold* records is to apply them, in order, to a copy of the durable state.
+//! The node holds the same state, but does not expose it. Copying or freeing a large state would stall the node for too long.
 use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
@@ -44,7 +42,7 @@ impl Thread {
     }
 }
 
-fn typed<D: Durable>(state: &mut AnyState) -> &mut D {
+fn downcast<D: Durable>(state: &mut AnyState) -> &mut D {
     state.downcast_mut().expect("the thread has the state that it was started with")
 }
 
@@ -72,7 +70,7 @@ impl<D: Durable> SnapshotWorker<D> {
             self.bytes = 0;
             let batch = std::mem::take(&mut self.batch);
             self.thread.run(Box::new(move |state| {
-                batch.iter().for_each(|record| typed::<D>(state).apply(record));
+                batch.iter().for_each(|record| downcast::<D>(state).apply(record));
                 drop(garbage);
             }));
         }
@@ -80,11 +78,11 @@ impl<D: Durable> SnapshotWorker<D> {
 
     /// Returns a closure that waits for the state after all records so far.
     fn copy(&self) -> impl FnOnce() -> Result<D, String> + Send + use<D> {
-        let copy = self.thread.copy(|state| Box::new(typed::<D>(state).clone()));
+        let copy = self.thread.copy(|state| Box::new(downcast::<D>(state).clone()));
         let batch = self.batch.clone();
         move || {
             let mut copy = copy().ok_or("a record could not be applied")?;
-            Ok(folded(std::mem::take(typed::<D>(&mut copy)), &batch))
+            Ok(with_records_applied(std::mem::take(downcast::<D>(&mut copy)), &batch))
         }
     }
 
@@ -103,7 +101,8 @@ impl<D: Durable> SnapshotWorker<D> {
 
 /// Splits a state into parts. It stays in one part unless its records rebuild it exactly.
 pub(crate) fn parts<D: Durable, E: Encoding>(durable: &D) -> Parts {
-    let split = durable.split().filter(|(first, records)| folded(first.clone(), records) == *durable);
+    let split =
+        durable.split().filter(|(first, records)| with_records_applied(first.clone(), records) == *durable);
     match split {
         Some((first, records)) => Box::new(
             iter::once(encoded::<_, E>(&first))
@@ -113,7 +112,7 @@ pub(crate) fn parts<D: Durable, E: Encoding>(durable: &D) -> Parts {
     }
 }
 
-fn folded<D: Durable>(mut durable: D, records: &[D::Record]) -> D {
+fn with_records_applied<D: Durable>(mut durable: D, records: &[D::Record]) -> D {
     records.iter().for_each(|record| durable.apply(record));
     durable
 }

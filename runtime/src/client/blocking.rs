@@ -5,12 +5,11 @@ use synod_protocol::NodeId;
 use tokio::time::{Instant, timeout};
 use tonic::{Response, Status};
 
-use super::{
-    ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE, OTHER_CLUSTER, Operation, Outcome, attempt_once,
-};
+use super::{ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE, Operation, Outcome, attempt_once};
 use crate::{
     Config, Error,
     block_on::Blocking,
+    compat,
     error::reason,
     proto::{self, admin_client::AdminClient, kv_client::KvClient},
 };
@@ -107,7 +106,7 @@ impl Client {
 
     /// Says whether an error of [`Client::statuses`] or [`Client::snapshot`] is about a node of another cluster.
     pub fn is_of_another_cluster(why: &str) -> bool {
-        why.starts_with(OTHER_CLUSTER)
+        compat::is_other_cluster(why)
     }
 
     /// Asks one node to write a snapshot.

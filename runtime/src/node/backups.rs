@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 use super::{ask, calls::QueuedCall, event_loop::Control, members::setting, services::Services};
 use crate::{
     backup::{IDLE_TIMEOUT, archive::Pieces},
-    client::other_cluster,
+    compat::other_cluster,
     proto::{
         Piece, TakeRequest,
         backup_server::{Backup, BackupServer},
@@ -66,14 +66,14 @@ impl Service {
                 reply,
             })
             .await
-            .map_err(|_| gone())?;
-        let is_answered = matches!(answer.await.map_err(|_| gone())??, (_, Some(Answer::Done(_))));
+            .map_err(|_| shut_down_error())?;
+        let is_answered = matches!(answer.await.map_err(|_| shut_down_error())??, (_, Some(Answer::Done(_))));
         if is_answered && self.role_and_epoch().await? == before { Ok(()) } else { Err(elsewhere()) }
     }
 
     /// Returns the node's role and epoch, if it belongs to a chain.
     async fn role_and_epoch(&self) -> Result<Option<(Json, Json)>, Status> {
-        let status = ask(&self.node.control, Control::Status).await.ok_or_else(gone)?;
+        let status = ask(&self.node.control, Control::Status).await.ok_or_else(shut_down_error)?;
         let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
         // An algorithm with several kinds of nodes wraps the view of a chain server in the variant `Link`.
         let view = view.get("Link").unwrap_or(&view);
@@ -81,7 +81,7 @@ impl Service {
     }
 }
 
-fn gone() -> Status {
+fn shut_down_error() -> Status {
     Status::unavailable("this node is shutting down")
 }
 
@@ -89,7 +89,7 @@ fn gone() -> Status {
 async fn from_disk<T: Send + 'static>(
     read: impl FnOnce() -> std::io::Result<T> + Send + 'static,
 ) -> Result<T, Status> {
-    let result = spawn_blocking(read).await.map_err(|_| gone())?;
+    let result = spawn_blocking(read).await.map_err(|_| shut_down_error())?;
     result.map_err(|error| Status::internal(format!("the data folder cannot be read: {error}")))
 }
 

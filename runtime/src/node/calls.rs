@@ -80,11 +80,11 @@ pub(super) fn overloaded(id: NodeId, why: &str, expected_wait: Option<Duration>)
     let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
     let wait = expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string()));
     let status = Reason::Overloaded.status(why, wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]));
-    pushed_back(status, expected_wait)
+    with_pushback(status, expected_wait)
 }
 
 /// Tells a gRPC client with a retry policy when to try again.
-pub(super) fn pushed_back(mut status: Status, expected_wait: Option<Duration>) -> Status {
+pub(super) fn with_pushback(mut status: Status, expected_wait: Option<Duration>) -> Status {
     status.metadata_mut().insert(PUSHBACK, pushback_millis(expected_wait).into());
     status
 }
@@ -146,7 +146,7 @@ impl Calls {
     }
 
     /// Admits a call, or refuses it.
-    pub(super) fn take(
+    pub(super) fn admit(
         &mut self,
         session: Option<Session>,
         deadline: Option<Instant>,
@@ -162,7 +162,7 @@ impl Calls {
         }
         let given = session.map(|session| self.caller(session));
         if let Some(refusal) =
-            given.and_then(|it| self.misnumbered(it)).or_else(|| self.overload(given, left, now))
+            given.and_then(|it| self.session_refusal(it)).or_else(|| self.overload_refusal(given, left, now))
         {
             let _ = reply.send(Err(refusal));
             return None;
@@ -191,7 +191,7 @@ impl Calls {
         Caller { client: ClientId(client), number, via: self.id }
     }
 
-    fn misnumbered(&self, caller: Caller) -> Option<Status> {
+    fn session_refusal(&self, caller: Caller) -> Option<Status> {
         if caller.number == 0 {
             return Some(Status::invalid_argument("the calls of a session are numbered from 1"));
         }
@@ -203,7 +203,7 @@ impl Calls {
 
     /// Refuses a call if too many are open, or if it would wait for more than half of the time that it has `left`. The other half is the
     /// margin for errors of the estimate.
-    fn overload(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
+    fn overload_refusal(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
         let expected_wait = self.backlog.expected_wait(now);
         let regained = |then: Instant| MIN_CALLS_IF_LATE + (now - then).as_secs() as usize;
         let min = self.last_late_answer.map_or(MIN_CALLS, regained).min(MIN_CALLS);

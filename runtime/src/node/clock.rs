@@ -8,7 +8,7 @@ use crate::warn;
 /// The answer to a peer's report has this node's clock in this metadata, in nanoseconds since 1970.
 pub(super) const CLOCK: &str = "synod-clock";
 /// An algorithm without a bound on clocks gets a warning from this offset on, because logs and spans no longer line up.
-const NOTICEABLE: Duration = Duration::from_secs(1);
+const WARNING_OFFSET: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy)]
 pub(super) struct Clock {
@@ -56,7 +56,7 @@ impl Clock {
     ///
     /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but has no vote on the offset.
     pub(super) fn fault(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
-        let limit = self.bound.map_or(NOTICEABLE, |bound| 2 * bound);
+        let limit = self.bound.map_or(WARNING_OFFSET, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
         let near = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
         let far: Vec<_> = compared.clone().filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();

@@ -9,11 +9,11 @@ use synod_runtime_log::Log;
 
 use crate::{Error, backup::archive::log_files, warn};
 
-const KEPT: &str = "before-names";
+const OLD_FILES_FOLDER: &str = "before-names";
 
 /// Returns the length of the new snapshot, or `None` if the state cannot be encoded.
 pub(super) fn convert(log: &mut Log, data: &Path, mut parts: Parts) -> Result<Option<u64>, Error> {
-    let kept = data.join(KEPT);
+    let kept = data.join(OLD_FILES_FOLDER);
     keep_copy(data, &kept).map_err(Error::file(&kept))?;
     let written = log.begin_snapshot()?.write_in_parts(&mut parts);
     match &written {

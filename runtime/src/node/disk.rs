@@ -30,7 +30,7 @@ pub(super) enum Report {
 }
 
 /// An operator who waits for a snapshot.
-pub(super) type Waiter = oneshot::Sender<Result<SnapshotResponse, String>>;
+pub(super) type SnapshotWaiter = oneshot::Sender<Result<SnapshotResponse, String>>;
 
 /// The event loop's end of the thread.
 pub(super) struct Disk {
@@ -41,11 +41,11 @@ pub(super) struct Disk {
     /// The bytes of the records since the last snapshot was begun, and those of the last snapshot.
     pub(super) log_bytes: u64,
     pub(super) snapshot_bytes: u64,
-    least_between_snapshots: u64,
+    min_bytes_between_snapshots: u64,
     pub(super) syncs: Histogram,
     /// The requests for the next snapshot, and those for the one that is being written.
-    snapshot_waiters: Vec<Waiter>,
-    writing: Option<Vec<Waiter>>,
+    snapshot_waiters: Vec<SnapshotWaiter>,
+    writing: Option<Vec<SnapshotWaiter>>,
 }
 
 impl Disk {
@@ -53,7 +53,7 @@ impl Disk {
         log: Log,
         data: &Path,
         snapshot_bytes: u64,
-        least_between_snapshots: u64,
+        min_bytes_between_snapshots: u64,
         control: UnboundedSender<Control>,
     ) -> Result<Disk, Error> {
         let records = log.records();
@@ -70,7 +70,7 @@ impl Disk {
             unsynced_bytes: 0,
             log_bytes,
             snapshot_bytes,
-            least_between_snapshots,
+            min_bytes_between_snapshots,
             syncs: Histogram::default(),
             snapshot_waiters: Vec::new(),
             writing: None,
@@ -88,11 +88,11 @@ impl Disk {
 
     /// A snapshot is due when the log outweighs the last one, so that snapshots take time in proportion to what is written.
     pub(super) fn wants_snapshot(&self) -> bool {
-        let is_due = self.log_bytes > self.least_between_snapshots.max(self.snapshot_bytes);
+        let is_due = self.log_bytes > self.min_bytes_between_snapshots.max(self.snapshot_bytes);
         self.writing.is_none() && (is_due || !self.snapshot_waiters.is_empty())
     }
 
-    pub(super) fn ask_for_snapshot(&mut self, waiter: Waiter) {
+    pub(super) fn ask_for_snapshot(&mut self, waiter: SnapshotWaiter) {
         self.snapshot_waiters.push(waiter);
     }
 
@@ -104,7 +104,7 @@ impl Disk {
     }
 
     /// Handles a report of the thread. After an fsync, returns how many records are durable.
-    pub(super) fn take(&mut self, report: Report) -> Result<Option<u64>, LogError> {
+    pub(super) fn handle_report(&mut self, report: Report) -> Result<Option<u64>, LogError> {
         match report {
             Report::Synced { records, bytes, took } => {
                 self.records = records;

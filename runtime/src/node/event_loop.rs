@@ -1,4 +1,6 @@
-//! The loop that delivers inputs to the node, and passes its records to the disk.
+//! The event loop of a node. It delivers messages, calls and timers to the algorithm, and passes the algorithm's records to the disk.
+//!
+//! A periodic check expires calls, notices a disk that hangs, and updates the node's readiness.
 use std::{
     sync::{Arc, atomic::Ordering::Relaxed},
     time::{Duration, Instant},
@@ -16,10 +18,10 @@ use super::{
     NodeInfo,
     calls::{Calls, QueuedCall},
     disk::{self, Disk},
-    gate::Burst,
+    gate::LongAnswerBudget,
     hand_over::HandOver,
-    inbound::Arrival,
-    listener::Serving,
+    inbound::InboundMessage,
+    listener::ServerHandle,
     meta::Meta,
     outbound::Peers,
     peer_table::PeerTable,
@@ -37,19 +39,19 @@ use crate::{
 };
 
 /// The loop wakes at least this often, to send spans and to end calls that took too long.
-const PULSE: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The node handles up to this many inputs from each queue before its outputs are sent.
-const BATCH: usize = 256;
+const MAX_BATCH: usize = 256;
 /// A node accepts no input while this many outputs or bytes wait for an fsync.
 const MAX_WAITING_OUTPUTS: usize = 1 << 16;
 const MAX_UNSYNCED_BYTES: u64 = 64 << 20;
 /// The time that open calls get to finish during a shutdown.
-const DRAIN: Duration = Duration::from_secs(1);
-/// A disk hangs when a write has waited for this many pulses. Elapsed time would wrongly blame the disk after the whole process was
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
+/// A disk hangs when a write has waited for this many checks. Elapsed time would wrongly blame the disk after the whole process was
 /// suspended.
-const HUNG_AFTER_PULSES: u32 = 50;
-/// From this request length on, `check_store` asks for the store's current size. Below it, the size at the last pulse is exact enough.
-const LONG_REQUEST: usize = 1 << 10;
+const HUNG_AFTER_CHECKS: u32 = 50;
+/// From this request length on, `check_store_limit` asks for the store's current size. Below it, the size at the last check will do.
+const LONG_REQUEST_BYTES: usize = 1 << 10;
 
 /// A message to the loop from another part of this process. Unlike the inputs of peers and clients, it is taken even while the node is
 /// full.
@@ -60,15 +62,15 @@ pub(super) enum Control {
     Report(oneshot::Sender<(Report, Vec<NodeId>)>),
     Metrics(oneshot::Sender<Vec<Metric>>),
     /// Asks for a new session, and for the leader that the node knows.
-    Open(oneshot::Sender<(proto::Session, Option<u64>)>),
-    Snapshot(disk::Waiter),
+    OpenSession(oneshot::Sender<(proto::Session, Option<u64>)>),
+    Snapshot(disk::SnapshotWaiter),
     Stop,
     /// A peer refuses the data folder of this node.
-    Refused(Refusal),
+    FolderRefused(Refusal),
 }
 
 pub(super) struct Inputs {
-    pub(super) peers: mpsc::Receiver<Arrival>,
+    pub(super) peers: mpsc::Receiver<InboundMessage>,
     pub(super) clients: mpsc::Receiver<QueuedCall>,
     pub(super) controls: mpsc::UnboundedReceiver<Control>,
 }
@@ -77,7 +79,7 @@ pub(super) struct Outputs {
     pub(super) peers: Peers,
     pub(super) calls: Calls,
     /// Bounds the bytes of long answers that are not yet sent.
-    pub(super) burst: Burst,
+    pub(super) long_answers: LongAnswerBudget,
 }
 
 /// Both methods only fill queues. Other tasks of this thread empty them, and so nothing leaves before the loop awaits something.
@@ -88,7 +90,7 @@ impl Wire for Outputs {
 
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool {
         if let Answer::Done(json) = &answer
-            && let Err(refusal) = self.burst.admit(json.len())
+            && let Err(refusal) = self.long_answers.admit(json.len())
         {
             self.calls.fail(caller, refusal, Instant::now());
             return false;
@@ -119,16 +121,17 @@ pub(super) struct EventLoop {
     pub(super) received: u64,
     pub(super) refused: u64,
     /// How many inputs of peers and of clients waited when the loop last looked.
-    pub(super) queued: (usize, usize),
+    pub(super) queued_messages: usize,
+    pub(super) queued_calls: usize,
     /// During a shutdown, the deadline for the open calls.
-    stops_at: Option<Instant>,
-    /// The algorithm's report at the last pulse.
+    shutdown_deadline: Option<Instant>,
+    /// The algorithm's report at the last periodic check.
     last_report: Report,
-    /// For how many pulses the log and the file of the peers have each waited for the disk.
-    log_stalled: u32,
-    peer_table_stalled: u32,
+    /// For how many periodic checks the log and the file of the peers have each waited for the disk.
+    log_stalled_checks: u32,
+    peer_table_stalled_checks: u32,
     /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node that has crashed.
-    pub(super) paused: Option<String>,
+    pub(super) pause_reason: Option<String>,
     pub(super) readiness: Readiness,
     /// The leadership transfer during a shutdown.
     pub(super) hand_over: Option<HandOver>,
@@ -154,26 +157,28 @@ impl EventLoop {
             meta,
             received: 0,
             refused: 0,
-            queued: (0, 0),
-            stops_at: None,
+            queued_messages: 0,
+            queued_calls: 0,
+            shutdown_deadline: None,
             last_report: Report::new(),
-            log_stalled: 0,
-            peer_table_stalled: 0,
-            paused: None,
+            log_stalled_checks: 0,
+            peer_table_stalled_checks: 0,
+            pause_reason: None,
         }
     }
 
-    pub(super) async fn run(mut self, mut inputs: Inputs, serving: Serving) -> Result<(), Error> {
-        let mut pulse = time::interval(PULSE);
+    pub(super) async fn run(mut self, mut inputs: Inputs, server: ServerHandle) -> Result<(), Error> {
+        let mut periodic_check = time::interval(CHECK_INTERVAL);
         let mut was_leader = false;
-        pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
+        periodic_check.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
         self.update_readiness();
         while self.is_handing_over()
-            || self.stops_at.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
+            || self.shutdown_deadline.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
         {
             let now = self.now();
-            let due = if self.paused.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
+            let due =
+                if self.pause_reason.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
             self.flush()?;
             let is_busy = due.is_some_and(|due| due <= now);
             if let Some(due) = due.filter(|_| !is_busy) {
@@ -186,22 +191,22 @@ impl EventLoop {
             let has_room = self.has_room();
             tokio::select! {
                 Some(control) = inputs.controls.recv() => {
-                    let was_stopping = self.stops_at.is_some();
-                    self.control(control)?;
-                    if self.stops_at.is_some() && !was_stopping {
+                    let was_stopping = self.shutdown_deadline.is_some();
+                    self.handle_control(control)?;
+                    if self.shutdown_deadline.is_some() && !was_stopping {
                         self.readiness.is_stopping = true;
                         self.update_readiness();
                         self.begin_hand_over();
                         self.flush()?;
                     }
                 }
-                Some(arrival) = inputs.peers.recv(), if has_room => self.deliver_message(arrival),
+                Some(message) = inputs.peers.recv(), if has_room => self.deliver_message(message),
                 Some(call) = inputs.clients.recv(), if has_room => self.deliver_call(call),
                 () = &mut timer, if due.is_some() && !is_busy => {}
                 () = tokio::task::yield_now(), if is_busy => {}
-                _ = pulse.tick() => {
+                _ = periodic_check.tick() => {
                     self.outputs.calls.expire(Instant::now());
-                    self.count_stalled_pulses();
+                    self.count_disk_stalls();
                     let leads = self.machine.status().leads;
                     if std::mem::replace(&mut was_leader, leads) != leads {
                         tracing::info!("{} {}", self.info.id, if leads { "leads" } else { "no longer leads" });
@@ -209,24 +214,25 @@ impl EventLoop {
                     self.update_readiness();
                 }
             }
-            if *serving.is_ready.borrow() != self.readiness.why_not.is_none() {
-                serving.is_ready.send_replace(self.readiness.why_not.is_none());
+            if *server.is_ready.borrow() != self.readiness.not_ready_reason.is_none() {
+                server.is_ready.send_replace(self.readiness.not_ready_reason.is_none());
             }
-            self.queued = (inputs.peers.len(), inputs.clients.len());
+            self.queued_messages = inputs.peers.len();
+            self.queued_calls = inputs.clients.len();
             if has_room {
                 std::iter::from_fn(|| inputs.peers.try_recv().ok())
-                    .take(BATCH)
+                    .take(MAX_BATCH)
                     .for_each(|it| self.deliver_message(it));
                 std::iter::from_fn(|| inputs.clients.try_recv().ok())
-                    .take(BATCH)
+                    .take(MAX_BATCH)
                     .for_each(|it| self.deliver_call(it));
             }
         }
         self.flush()?;
         // This makes the gRPC server send GOAWAY on each connection.
-        drop(serving.accepting);
+        drop(server.accepting);
         // The last answers and GOAWAY have to get through their sockets.
-        sleep(PULSE / 2).await;
+        sleep(CHECK_INTERVAL / 2).await;
         if self.is_disk_hung() {
             return Err(Error::Machine(
                 "the node exits while its disk hangs; nothing that it acknowledged is lost".into(),
@@ -238,15 +244,15 @@ impl EventLoop {
         Ok(())
     }
 
-    fn count_stalled_pulses(&mut self) {
-        let next = |pulses: u32, waits: bool| if waits { pulses.saturating_add(1) } else { 0 };
-        self.log_stalled = next(self.log_stalled, self.disk.unsynced_bytes > 0);
-        self.peer_table_stalled = next(self.peer_table_stalled, self.peer_table.is_writing());
-        self.info.is_disk_slow.store(self.log_stalled >= HUNG_AFTER_PULSES / 10, Relaxed);
+    fn count_disk_stalls(&mut self) {
+        let next = |checks: u32, waits: bool| if waits { checks.saturating_add(1) } else { 0 };
+        self.log_stalled_checks = next(self.log_stalled_checks, self.disk.unsynced_bytes > 0);
+        self.peer_table_stalled_checks = next(self.peer_table_stalled_checks, self.peer_table.is_writing());
+        self.info.is_disk_slow.store(self.log_stalled_checks >= HUNG_AFTER_CHECKS / 10, Relaxed);
     }
 
     fn is_disk_hung(&self) -> bool {
-        self.log_stalled.max(self.peer_table_stalled) >= HUNG_AFTER_PULSES
+        self.log_stalled_checks.max(self.peer_table_stalled_checks) >= HUNG_AFTER_CHECKS
     }
 
     /// Takes the algorithm's report, and connects to the members that it names.
@@ -273,8 +279,8 @@ impl EventLoop {
     /// Only its file tells a node without data which peers to ask before it begins a cluster.
     fn warn_of_outdated_file(&self, voters: &[NodeId]) {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
-        let now = live_config.get();
-        let missing = voters.iter().find(|voter| now.addresses.file().member(**voter).is_none());
+        let current = live_config.get();
+        let missing = voters.iter().find(|voter| current.addresses.file().member(**voter).is_none());
         if let Some(missing) = missing.filter(|_| members.are_replicated() && members.ids.contains(id)) {
             warn(&format!(
                 "the config of {id} lacks the voter {missing}. Add it, or always start {id} with --join, so that {id} cannot begin a \
@@ -285,25 +291,31 @@ impl EventLoop {
 
     /// Decides whether the node is paused and whether it is ready for clients, and publishes the result for its peers.
     fn update_readiness(&mut self) {
-        let hung = self
-            .is_disk_hung()
-            .then(|| format!("{DISK_HANGS}: an fsync has taken more than {:?}", PULSE * HUNG_AFTER_PULSES));
-        self.paused = hung.or(self.info.clock.fault(&self.outputs.peers.offsets()));
+        let hung = self.is_disk_hung().then(|| {
+            format!("{DISK_HANGS}: an fsync has taken more than {:?}", CHECK_INTERVAL * HUNG_AFTER_CHECKS)
+        });
+        self.pause_reason = hung.or(self.info.clock.fault(&self.outputs.peers.clock_offsets()));
         // Each node with a bound on clocks is paused for a moment after its boot, which needs no warning.
-        if let Some(why) = self.paused.as_ref().filter(|_| self.info.clock.booted.elapsed() > 10 * PULSE) {
+        if let Some(why) =
+            self.pause_reason.as_ref().filter(|_| self.info.clock.booted.elapsed() > 10 * CHECK_INTERVAL)
+        {
             warn(&format!("{} is paused, because {why}", self.info.id));
         }
         let events = self.machine.status().events;
-        let peers = self.outputs.peers.reached();
+        let peers = self.outputs.peers.reachable();
         self.update_report();
-        for line in
-            self.readiness.judge(&self.last_report, &events, &peers, self.paused.as_deref(), Instant::now())
-        {
+        for line in self.readiness.evaluate(
+            &self.last_report,
+            &events,
+            &peers,
+            self.pause_reason.as_deref(),
+            Instant::now(),
+        ) {
             tracing::info!("{line}");
         }
-        self.outputs.peers.note_standing(
+        self.outputs.peers.publish_standing(
             self.readiness.standing,
-            self.paused.is_some(),
+            self.pause_reason.is_some(),
             self.last_report.store_bytes.unwrap_or(0),
         );
     }
@@ -314,7 +326,7 @@ impl EventLoop {
 
     fn has_room(&self) -> bool {
         // A paused node drops its inputs.
-        self.paused.is_some()
+        self.pause_reason.is_some()
             || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
     }
 
@@ -326,16 +338,16 @@ impl EventLoop {
             self.disk.snapshot(self.machine.snapshot_in_parts());
         }
         if self.outputs.calls.needs_session_numbers() {
-            self.outputs.calls.numbers = self.meta.reserve_numbers()?;
+            self.outputs.calls.numbers = self.meta.reserve_session_numbers()?;
         }
         Ok(())
     }
 
-    fn control(&mut self, control: Control) -> Result<(), Error> {
+    fn handle_control(&mut self, control: Control) -> Result<(), Error> {
         match control {
             Control::Disk(report) => {
-                if let Some(records) = self.disk.take(report)? {
-                    self.log_stalled = 0;
+                if let Some(records) = self.disk.handle_report(report)? {
+                    self.log_stalled_checks = 0;
                     self.peer_table.note_own_records(records);
                     self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);
@@ -347,24 +359,24 @@ impl EventLoop {
             }
             Control::Report(answer) => {
                 self.update_report();
-                let reached = self.outputs.peers.reached().into_iter().map(|(peer, _)| peer);
+                let reached = self.outputs.peers.reachable().into_iter().map(|(peer, _)| peer);
                 drop(answer.send((self.last_report.clone(), reached.collect())));
             }
             Control::Metrics(answer) => drop(answer.send(self.metrics())),
-            Control::Open(answer) => {
+            Control::OpenSession(answer) => {
                 _ = answer.send((self.outputs.calls.open(), self.last_report.leader.map(|it| it.0.into())))
             }
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
-            Control::Stop => drop(self.stops_at.get_or_insert(Instant::now() + DRAIN)),
-            Control::Refused(refusal) => return Err(self.meta.refuse(refusal)),
+            Control::Stop => drop(self.shutdown_deadline.get_or_insert(Instant::now() + DRAIN_TIMEOUT)),
+            Control::FolderRefused(refusal) => return Err(self.meta.refuse(refusal)),
         }
         Ok(())
     }
 
     /// Delivers a peer's message, unless it is a duplicate, its sender was replaced, or the node is paused.
-    fn deliver_message(&mut self, Arrival { stream, parcel, room: _room }: Arrival) {
+    fn deliver_message(&mut self, InboundMessage { stream, parcel, room: _room }: InboundMessage) {
         let from = NodeId(stream.hello.from);
-        if self.paused.is_some() {
+        if self.pause_reason.is_some() {
             return;
         }
         if let Err(refusal) = self.peer_table.check_stream(&stream.hello) {
@@ -379,7 +391,7 @@ impl EventLoop {
         match self.machine.deliver_from_disk(self.now(), sender, &parcel, &mut self.outputs) {
             Ok(()) => {
                 self.received += 1;
-                self.peer_table.note(&stream.hello, &parcel);
+                self.peer_table.mark_seen(&stream.hello, &parcel);
             }
             Err(why) => {
                 self.refused += 1;
@@ -397,10 +409,10 @@ impl EventLoop {
     }
 
     /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader, whose store is newer.
-    fn check_store(&self, request: &str) -> Result<(), Status> {
+    fn check_store_limit(&self, request: &str) -> Result<(), Status> {
         let decides = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
         let Some(limit) = self.info.store_limit.filter(|_| decides) else { return Ok(()) };
-        let bytes = if request.len() < LONG_REQUEST {
+        let bytes = if request.len() < LONG_REQUEST_BYTES {
             self.last_report.store_bytes
         } else {
             self.report().store_bytes
@@ -428,17 +440,17 @@ impl EventLoop {
         &mut self,
         QueuedCall { session, method, request, is_typed, parent, deadline, reply }: QueuedCall,
     ) {
-        if self.stops_at.is_some() {
+        if self.shutdown_deadline.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
         }
-        let paused = self
-            .paused
+        let pause_refusal = self
+            .pause_reason
             .as_ref()
             .map(|why| Status::unavailable(format!("this node takes no calls, because {why}")));
-        if let Some(refusal) = paused.or_else(|| self.check_store(&request).err()) {
+        if let Some(refusal) = pause_refusal.or_else(|| self.check_store_limit(&request).err()) {
             return drop(reply.send(Err(refusal)));
         }
-        let Some(caller) = self.outputs.calls.take(session, deadline, reply, Instant::now()) else { return };
+        let Some(caller) = self.outputs.calls.admit(session, deadline, reply, Instant::now()) else { return };
         if is_typed {
             self.outputs.calls.set_typed(caller);
         }

@@ -20,7 +20,7 @@ use super::{
 use crate::warn;
 
 /// An answer up to this length is never refused, so a write always gets its result. The limit on calls bounds such answers.
-const SHORT: usize = 1 << 10;
+const SHORT_ANSWER_BYTES: usize = 1 << 10;
 
 fn exhausted(reason: &str, why: String) -> Status {
     let details = ErrorDetails::with_error_info(reason, "synod", HashMap::new());
@@ -59,7 +59,9 @@ pub(super) async fn count_until_read(
     }
     let (head, mut body) = response.into_parts();
     let mut first = body.frame().await.transpose()?;
-    if let Some(bytes) = first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > SHORT) {
+    if let Some(bytes) =
+        first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > SHORT_ANSWER_BYTES)
+    {
         let unread = slot.count_unread(bytes.len()).ok_or_else(too_much_unread)?;
         *bytes = Bytes::from_owner(Counted { bytes: std::mem::take(bytes), _unread: unread });
     }
@@ -68,21 +70,21 @@ pub(super) async fn count_until_read(
 }
 
 /// Bounds the long answers between the event loop and the gate. One step of a node may answer a thousand reads.
-pub(super) struct Burst(Arc<Semaphore>);
+pub(super) struct LongAnswerBudget(Arc<Semaphore>);
 
-impl Burst {
+impl LongAnswerBudget {
     const LONG: usize = 64 << 10;
     const MAX_BYTES: usize = 64 << 20;
 
-    pub(super) fn new() -> Burst {
-        Burst(Arc::new(Semaphore::new(Burst::MAX_BYTES)))
+    pub(super) fn new() -> LongAnswerBudget {
+        LongAnswerBudget(Arc::new(Semaphore::new(LongAnswerBudget::MAX_BYTES)))
     }
 
     /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are ready now have run, which is
     /// about when the answer reaches the gate.
     pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
-        if bytes > Burst::LONG {
-            let room = self.0.clone().try_acquire_many_owned(bytes.min(Burst::MAX_BYTES) as u32);
+        if bytes > LongAnswerBudget::LONG {
+            let room = self.0.clone().try_acquire_many_owned(bytes.min(LongAnswerBudget::MAX_BYTES) as u32);
             let room = room.map_err(|_| too_much_unread())?;
             tokio::spawn(async move { drop(room) });
         }

@@ -34,11 +34,12 @@ impl EventLoop {
         let id = self.info.id;
         let status = self.status();
         let voters =
-            self.outputs.peers.reached().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
+            self.outputs.peers.reachable().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
         // Prefer a ready voter, and then the highest commit index. A peer that sends no reports counts as ready.
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
-        let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0) && self.paused.is_none()) else {
+        let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0) && self.pause_reason.is_none())
+        else {
             return;
         };
         // A recording needs calls that are numbered from 1, so each boot has a client for this one. `Calls::open` gives out no such
@@ -48,7 +49,7 @@ impl EventLoop {
         let request = json!({ "transfer_leadership": to.0 }).to_string();
         let (reply, answer) = oneshot::channel();
         // A node with too many calls still transfers leadership, and only misses a denial.
-        let _ = self.outputs.calls.take(
+        let _ = self.outputs.calls.admit(
             Some(Session { client: client.0, number: 1 }),
             None,
             reply,
@@ -77,7 +78,7 @@ impl EventLoop {
             tracing::info!("{id} has handed the leadership over to n{leader}");
         } else if let Some(denial) = denial {
             tracing::warn!("{id} ends the hand-over: {}", denial.message());
-        } else if self.outputs.peers.reached().iter().all(|(peer, _)| *peer != to) {
+        } else if self.outputs.peers.reachable().iter().all(|(peer, _)| *peer != to) {
             tracing::info!("{id} ends the hand-over: {to} is down");
         } else if Instant::now() >= until {
             tracing::warn!("{id} ends the hand-over: {to} has not taken over in {TIMEOUT:?}");

@@ -60,14 +60,14 @@ pub(super) fn pages(control: mpsc::UnboundedSender<Control>) -> Router {
     let probe = |needs_readiness: bool| {
         let control = control.clone();
         get(move || async move {
-            let why_not = match ask(&control, Control::Status).await {
+            let not_ready_reason = match ask(&control, Control::Status).await {
                 Some(status) if status.ready || !needs_readiness => {
                     return (StatusCode::OK, "ok\n".to_owned());
                 }
                 Some(status) => status.not_ready_because,
                 None => "it has shut down".to_owned(),
             };
-            (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {why_not}\n"))
+            (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {not_ready_reason}\n"))
         })
     };
     let probes = Router::new().route("/readyz", probe(true)).route("/livez", probe(false));

@@ -45,7 +45,7 @@ pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 
 /// A peer's message on its way to the event loop.
-pub(super) struct Arrival {
+pub(super) struct InboundMessage {
     pub(super) stream: Arc<Stream>,
     pub(super) parcel: Parcel,
     /// The parcel's share of its stream's byte budget. A stream is not read while its queued parcels use up `MAX_ENVELOPE_BYTES`.
@@ -66,7 +66,7 @@ impl Stream {
 #[derive(Clone)]
 pub(super) struct Service {
     pub(super) info: Arc<NodeInfo>,
-    pub(super) to_node: mpsc::Sender<Arrival>,
+    pub(super) to_node: mpsc::Sender<InboundMessage>,
     /// The peers' data folders as last seen, by which the node refuses a peer that has lost data.
     pub(super) peer_table: PeerTable,
     /// Whether a peer with a replaced disk is admitted even while some node runs the first release.
@@ -228,7 +228,7 @@ impl Peer for Service {
 async fn read(
     mut envelopes: Streaming<Envelope>,
     stream: &Arc<Stream>,
-    to_node: &mpsc::Sender<Arrival>,
+    to_node: &mpsc::Sender<InboundMessage>,
 ) -> Result<(), Status> {
     let hello = &stream.hello;
     let bytes = Arc::new(Semaphore::new(MAX_ENVELOPE_BYTES));
@@ -245,7 +245,7 @@ async fn read(
         let life = life(hello.disk, hello.boots);
         let context = Context::from_envelope(&traceparent);
         let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };
-        if to_node.send(Arrival { stream: stream.clone(), parcel, room }).await.is_err() {
+        if to_node.send(InboundMessage { stream: stream.clone(), parcel, room }).await.is_err() {
             break;
         }
     }

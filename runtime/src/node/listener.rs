@@ -57,7 +57,7 @@ pub(super) fn bind(address: &str) -> Result<TcpListener, Error> {
 }
 
 /// The event loop's handle to the gRPC server.
-pub(super) struct Serving {
+pub(super) struct ServerHandle {
     pub(super) is_ready: watch::Sender<bool>,
     /// Dropping this sends GOAWAY on each connection. Open calls still get their answers.
     pub(super) accepting: watch::Sender<()>,
@@ -69,7 +69,7 @@ pub(super) fn serve(
     peers: inbound::Service,
     clients: Services,
     shedder: Arc<Shedder>,
-) -> Result<Serving, Error> {
+) -> Result<ServerHandle, Error> {
     let (health, is_ready) = watch::channel(false);
     let slots = clients.info.slots.clone();
     let live_config = clients.info.live_config.clone();
@@ -84,7 +84,7 @@ pub(super) fn serve(
             tokio::spawn(serve_connection(connection, router.clone(), stopped.clone()));
         }
     });
-    Ok(Serving { is_ready: health, accepting })
+    Ok(ServerHandle { is_ready: health, accepting })
 }
 
 /// The node uses hyper directly, because tonic's server clones its layers and sets a second timer for each call.

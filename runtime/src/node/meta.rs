@@ -21,9 +21,9 @@ use crate::Error;
 
 const META: &str = "meta";
 /// A folder keeps the stamps of this many boots.
-const STAMPS: usize = 32;
+const MAX_STAMPS: usize = 32;
 /// One write of the file reserves this many numbers for sessions.
-const NUMBERS: u64 = 1 << 12;
+const SESSION_NUMBERS_PER_WRITE: u64 = 1 << 12;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -78,13 +78,13 @@ impl Meta {
 
     pub(super) fn stamp(&mut self, boots: u64) {
         self.stamps.insert(boots, RandomState::new().hash_one(boots));
-        while self.stamps.len() > STAMPS {
+        while self.stamps.len() > MAX_STAMPS {
             self.stamps.pop_first();
         }
     }
 
     /// Reserves numbers for sessions, and writes the file.
-    pub(super) fn reserve_numbers(&mut self) -> Result<Range<u64>, Error> {
+    pub(super) fn reserve_session_numbers(&mut self) -> Result<Range<u64>, Error> {
         let clock = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
         let numbers = numbers(self.sessions_below, clock, RandomState::new().hash_one(clock) as u16);
         self.sessions_below = numbers.end;
@@ -107,7 +107,7 @@ impl Meta {
 /// back, the jitter makes a repeat unlikely.
 fn numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
     let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
-    first..first.saturating_add(NUMBERS)
+    first..first.saturating_add(SESSION_NUMBERS_PER_WRITE)
 }
 
 /// Reads a file of the data folder that may be absent. The error advises removing it only if its content is invalid.

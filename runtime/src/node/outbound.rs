@@ -34,7 +34,7 @@ use super::{
     clock::{CLOCK, Clock},
     event_loop::Control,
     inbound::{MAX_ENVELOPE_BYTES, NAMES, PAUSED, STORE_BYTES},
-    readiness::Reached,
+    readiness::ReachablePeer,
     reload::LiveConfig,
 };
 use crate::{
@@ -56,7 +56,7 @@ const MIN_BACK_OFF: Duration = Duration::from_millis(10);
 const MAX_BACK_OFF: Duration = Duration::from_millis(500);
 
 /// A node reports its log length and its standing to its peers at this interval, if either has changed.
-const REPORT: Duration = Duration::from_millis(200);
+const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The event loop's end of the links, with the counts of its messages.
 pub(super) struct Peers {
@@ -90,12 +90,12 @@ pub(super) struct Link {
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
     clock: Clock,
-    standings: Mutex<Standings>,
+    state: Mutex<LinkState>,
 }
 
 /// This node's standing, and the last one that the peer reported. A peer of the first release reports none.
 #[derive(Default)]
-struct Standings {
+struct LinkState {
     own: Standing,
     is_paused: bool,
     peer: Option<Standing>,
@@ -125,21 +125,21 @@ impl Link {
             redial: Notify::new(),
             synced: 0.into(),
             clock,
-            standings: Mutex::new(Standings { peer: Some(Standing::default()), ..Standings::default() }),
+            state: Mutex::new(LinkState { peer: Some(Standing::default()), ..LinkState::default() }),
         }
     }
 
-    fn standings(&self) -> MutexGuard<'_, Standings> {
-        self.standings.lock().expect("one thread has the lock")
+    fn state(&self) -> MutexGuard<'_, LinkState> {
+        self.state.lock().expect("one thread has the lock")
     }
 
     /// Stores what the peer has reported about itself.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
-        let standings = &mut *self.standings();
-        standings.peer = standing;
-        standings.is_peer_paused = metadata.contains_key(PAUSED);
-        standings.needs_compact = !metadata.contains_key(NAMES);
-        standings.peer_store_bytes =
+        let state = &mut *self.state();
+        state.peer = standing;
+        state.is_peer_paused = metadata.contains_key(PAUSED);
+        state.needs_compact = !metadata.contains_key(NAMES);
+        state.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
 
@@ -152,7 +152,7 @@ impl Link {
 
     /// Says whether the open stream leads to another process than the one with this folder.
     pub(super) fn leads_elsewhere(&self, folder: u64) -> bool {
-        self.standings().peer_folder.is_some_and(|connected| connected != folder)
+        self.state().peer_folder.is_some_and(|connected| connected != folder)
     }
 
     /// Ends the stream at once, so that no further message goes to the address that it was opened to.
@@ -162,7 +162,7 @@ impl Link {
     }
 
     fn go_down(&self) {
-        self.standings().peer_folder = None;
+        self.state().peer_folder = None;
         self.is_up.store(false, Relaxed);
         self.stream.fetch_add(1, Relaxed);
         let mut queue = self.queue.lock().expect("one thread has the lock");
@@ -219,12 +219,12 @@ impl Peers {
         self.links.lock().values().for_each(|(link, _)| link.synced.store(records, Relaxed));
     }
 
-    pub(super) fn note_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
+    pub(super) fn publish_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
-            let standings = &mut *link.standings();
-            standings.own = standing;
-            standings.is_paused = is_paused;
-            standings.store_bytes = store_bytes;
+            let state = &mut *link.state();
+            state.own = standing;
+            state.is_paused = is_paused;
+            state.store_bytes = store_bytes;
         }
     }
 
@@ -233,30 +233,29 @@ impl Peers {
     }
 
     /// Returns the reachable peers. A paused peer does not count, because it handles no messages.
-    pub(super) fn reached(&self) -> Vec<Reached> {
-        let reached =
-            self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.standings().is_peer_paused);
-        reached.map(|(id, link)| (id, link.standings().peer)).collect()
+    pub(super) fn reachable(&self) -> Vec<ReachablePeer> {
+        let reached = self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.state().is_peer_paused);
+        reached.map(|(id, link)| (id, link.state().peer)).collect()
     }
 
     /// Returns the peers at whose addresses another cluster answers.
     pub(super) fn namesakes(&self) -> Vec<NodeId> {
-        self.all().filter(|(_, link)| link.standings().is_namesake).map(|(id, _)| id).collect()
+        self.all().filter(|(_, link)| link.state().is_namesake).map(|(id, _)| id).collect()
     }
 
     pub(super) fn largest_store(&self) -> u64 {
         let up = self.all().filter(|(_, link)| link.is_up.load(Relaxed));
-        up.map(|(_, link)| link.standings().peer_store_bytes).max().unwrap_or(0)
+        up.map(|(_, link)| link.state().peer_store_bytes).max().unwrap_or(0)
     }
 
-    pub(super) fn offsets(&self) -> Vec<(NodeId, Option<f64>)> {
-        self.all().map(|(id, link)| (id, link.standings().offset)).collect()
+    pub(super) fn clock_offsets(&self) -> Vec<(NodeId, Option<f64>)> {
+        self.all().map(|(id, link)| (id, link.state().offset)).collect()
     }
 
     /// A peer that has not called yet gets names, because it would at worst refuse those, and might misread positions.
     pub(super) fn reads_names(&self, peer: NodeId) -> bool {
         self.links.info.greeting.has_names
-            && self.links.get(peer).is_none_or(|link| !link.standings().needs_compact)
+            && self.links.get(peer).is_none_or(|link| !link.state().needs_compact)
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
@@ -336,10 +335,10 @@ async fn keep_open(
         let Some(status) = status else { continue };
         // The peer knows a different or newer data folder of this node, so the node must stop.
         if let Some(refusal) = greeting.peer_table.refusal_in(peer, &status) {
-            let _ = control.send(Control::Refused(refusal));
+            let _ = control.send(Control::FolderRefused(refusal));
             return;
         }
-        link.standings().is_namesake = greeting.peer_table.is_of_namesake(&status);
+        link.state().is_namesake = greeting.peer_table.is_of_namesake(&status);
         live_config.edit_addresses(|addresses| addresses.note_failure(peer, &address));
         // Nodes that start together do not all listen at once.
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
@@ -391,7 +390,7 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
         let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
         let answers = PeerClient::new(channel.clone()).deliver(request).await?;
         let profile = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
-        link.standings().peer_folder = profile.map(|profile| profile.folder);
+        link.state().peer_folder = profile.map(|profile| profile.folder);
         Ok((answers.into_inner(), channel))
     };
     let (mut answers, channel) =
@@ -401,7 +400,7 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
             Err(_) => return Status::unavailable("it does not answer"),
         };
     link.is_up.store(true, Relaxed);
-    link.standings().is_namesake = false;
+    link.state().is_namesake = false;
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {
         end = answers.message() => end,
@@ -417,7 +416,7 @@ async fn report(link: &Link, channel: Channel, greeting: &Greeting) -> Result<()
     let mut last_sent = None;
     let mut compared = Instant::now();
     loop {
-        let Standings { own, is_paused, store_bytes, .. } = *link.standings();
+        let LinkState { own, is_paused, store_bytes, .. } = *link.state();
         let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
         if last_sent.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
             || compared.elapsed() > link.clock.interval()
@@ -437,10 +436,9 @@ async fn report(link: &Link, channel: Channel, greeting: &Greeting) -> Result<()
             };
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
-            link.standings().offset =
-                Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
+            link.state().offset = Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
             compared = Instant::now();
         }
-        sleep(REPORT).await;
+        sleep(REPORT_INTERVAL).await;
     }
 }

@@ -194,7 +194,7 @@ impl PeerTable {
         self.lock().newest.get(&key).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)
     }
 
-    pub(super) fn note(&self, sender: &Hello, parcel: &Parcel) {
+    pub(super) fn mark_seen(&self, sender: &Hello, parcel: &Parcel) {
         self.lock().newest.insert((sender.from, sender.folder), (parcel.life, parcel.sequence));
     }
 

@@ -16,7 +16,7 @@ use synod_protocol::{
 use crate::proto::Standing;
 
 /// A follower has caught up while it is at most this far behind its leader. Under load it always lags a little.
-const LAG: Duration = Duration::from_secs(2);
+const MAX_LAG: Duration = Duration::from_secs(2);
 
 const INSTALLED: &str = "has installed a peer's snapshot";
 /// The events of the algorithms that get a line in the log.
@@ -31,14 +31,14 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
 ];
 
 /// A peer that this node reaches, with its last report. Earlier releases send none, and are assumed to be healthy.
-pub(super) type Reached = (NodeId, Option<Standing>);
+pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 
 pub(super) struct Readiness {
     id: NodeId,
     /// The voters and learners that the log has named last.
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
-    pub(super) why_not: Option<String>,
+    pub(super) not_ready_reason: Option<String>,
     /// The report for the peers.
     pub(super) standing: Standing,
     pub(super) is_stopping: bool,
@@ -63,7 +63,7 @@ impl Readiness {
         Readiness {
             id,
             members: None,
-            why_not: Some("it is starting".into()),
+            not_ready_reason: Some("it is starting".into()),
             standing: Standing::default(),
             is_stopping: false,
             leadership: None,
@@ -77,29 +77,31 @@ impl Readiness {
         }
     }
 
-    /// Re-evaluates the node's readiness, and returns the lines to log. `paused` is the reason if the node is paused.
-    pub(super) fn judge(
+    /// Re-evaluates the node's readiness, and returns the lines to log.
+    pub(super) fn evaluate(
         &mut self,
         report: &Report,
         events: &[(&'static str, u64)],
-        peers: &[Reached],
-        paused: Option<&str>,
+        peers: &[ReachablePeer],
+        pause_reason: Option<&str>,
         now: Instant,
     ) -> Vec<String> {
         self.note_snapshots(events, report, now);
         self.note_members(report);
         let verdict = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
-        let why_not = if self.is_stopping { Some("it is shutting down") } else { paused };
-        let why_not = why_not.map(str::to_owned).or(verdict.err());
+        let not_ready_reason = if self.is_stopping { Some("it is shutting down") } else { pause_reason };
+        let not_ready_reason = not_ready_reason.map(str::to_owned).or(verdict.err());
         // An algorithm's own reason may last long, so it is logged even if the node has never been ready.
-        let is_reason = |need: &Need| matches!(need, Need::Unmet(why) if why_not.as_deref() == Some(*why));
-        let has_new_reason = why_not != self.why_not && report.needs.iter().any(is_reason);
-        if why_not.is_some() != self.why_not.is_some() || has_new_reason {
-            let state = why_not.as_ref().map_or("ready".to_owned(), |why| format!("not ready: {why}"));
+        let is_reason =
+            |need: &Need| matches!(need, Need::Unmet(why) if not_ready_reason.as_deref() == Some(*why));
+        let has_new_reason = not_ready_reason != self.not_ready_reason && report.needs.iter().any(is_reason);
+        if not_ready_reason.is_some() != self.not_ready_reason.is_some() || has_new_reason {
+            let state =
+                not_ready_reason.as_ref().map_or("ready".to_owned(), |why| format!("not ready: {why}"));
             self.lines.push(format!("{} is {state}", self.id));
         }
-        self.standing.is_ready = why_not.is_none();
-        self.why_not = why_not;
+        self.standing.is_ready = not_ready_reason.is_none();
+        self.not_ready_reason = not_ready_reason;
         mem::take(&mut self.lines)
     }
 
@@ -107,7 +109,7 @@ impl Readiness {
         &mut self,
         need: &Need,
         report: &Report,
-        peers: &[Reached],
+        peers: &[ReachablePeer],
         now: Instant,
     ) -> Result<(), String> {
         match need {
@@ -127,7 +129,7 @@ impl Readiness {
                 let is_in_chain = *is_in_chain;
                 self.standing =
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
-                self.check_chain((masters, servers, *least), *last, peers, now)
+                self.check_chain(masters, servers, *least, *last, peers, now)
             }
             Need::Unmet(why) => Err((*why).into()),
             _ => Ok(()),
@@ -140,7 +142,7 @@ impl Readiness {
         &mut self,
         report: &Report,
         last: u64,
-        peers: &[Reached],
+        peers: &[ReachablePeer],
         now: Instant,
     ) -> Result<(), String> {
         let commit = report.commit_index.unwrap_or(0);
@@ -180,7 +182,7 @@ impl Readiness {
             Some(_) => return Err(format!("its leader {leader} has not said yet what is committed")),
         };
         let (goal, began) = *self.round.get_or_insert((target, now));
-        let is_long = now - began > LAG;
+        let is_long = now - began > MAX_LAG;
         if commit >= goal {
             self.is_caught_up = !is_long || commit >= target;
             self.round = None;
@@ -203,9 +205,11 @@ impl Readiness {
     /// Checks that a node of chain replication reaches a master and has the latest epoch, and that the chain has at least `min` servers.
     fn check_chain(
         &mut self,
-        (masters, servers, min): (&[NodeId], &[NodeId], usize),
+        masters: &[NodeId],
+        servers: &[NodeId],
+        min: usize,
         last: u64,
-        peers: &[Reached],
+        peers: &[ReachablePeer],
         now: Instant,
     ) -> Result<(), String> {
         self.caught_up_index.get_or_insert(last);
@@ -306,8 +310,8 @@ mod tests {
         fn next(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
             self.1 += Duration::from_secs(1);
             let peers: Vec<_> = peers.iter().map(|(id, report)| (NodeId(*id), *report)).collect();
-            let lines = self.0.judge(&report, &self.2, &peers, None, self.1).join("; ");
-            (self.0.why_not.clone().unwrap_or("ready".into()), lines)
+            let lines = self.0.evaluate(&report, &self.2, &peers, None, self.1).join("; ");
+            (self.0.not_ready_reason.clone().unwrap_or("ready".into()), lines)
         }
     }
 
@@ -327,7 +331,7 @@ mod tests {
         let (verdict, lines) = node.next(raft(Some(1), 50, 50), &leader_at(900));
         assert_eq!(verdict, "it is catching up: 50 of 900 entries are committed");
         assert_eq!(lines, "n2 begins to catch up from index 5");
-        node.1 += LAG;
+        node.1 += MAX_LAG;
         assert_ne!(node.next(raft(Some(1), 900, 900), &leader_at(2_000)).0, "ready", "the round was long");
         node.next(raft(Some(1), 1_000, 1_000), &leader_at(2_000));
         let (_, lines) = node.next(raft(Some(1), 2_000, 2_000), &leader_at(2_100));

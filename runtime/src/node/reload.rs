@@ -19,7 +19,7 @@ use crate::{
 
 const POLL: Duration = Duration::from_millis(500);
 /// The log repeats at this interval that a certificate expires.
-const REMINDER: Duration = Duration::from_secs(3_600);
+const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The addresses and certificates for new connections.
 #[derive(Clone)]
@@ -185,7 +185,7 @@ fn remind(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, b
     let notice = (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));
     let left = ends.duration_since(SystemTime::now()).ok();
     let topic = (*ends, *of, left.is_some());
-    reminders.retain(|(_, at)| at.elapsed() < REMINDER);
+    reminders.retain(|(_, at)| at.elapsed() < REMINDER_INTERVAL);
     if left.is_some_and(|left| left > notice) || reminders.iter().any(|(reminded, _)| *reminded == topic) {
         return;
     }

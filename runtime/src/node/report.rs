@@ -67,8 +67,8 @@ impl EventLoop {
             calls_answered: self.outputs.calls.answered,
             messages_received: self.received,
             log_was_torn: info.log_was_torn,
-            ready: self.readiness.why_not.is_none(),
-            not_ready_because: self.readiness.why_not.clone().unwrap_or_default(),
+            ready: self.readiness.not_ready_reason.is_none(),
+            not_ready_because: self.readiness.not_ready_reason.clone().unwrap_or_default(),
         }
     }
 
@@ -143,7 +143,7 @@ impl EventLoop {
                 counter("synod_call_errors_total", "Calls that failed, by gRPC's status code.", count);
             all.push(labelled("code", &format!("{:?}", Code::from_i32(code)), errors));
         }
-        for (peer, offset) in peers.offsets() {
+        for (peer, offset) in peers.clock_offsets() {
             let metric =
                 gauge("synod_clock_offset_seconds", "By how much a peer's clock is certainly ahead.", 0);
             all.extend(
@@ -153,8 +153,8 @@ impl EventLoop {
             );
         }
         let own = [
-            ("from peers", self.queued.0),
-            ("from clients", self.queued.1),
+            ("from peers", self.queued_messages),
+            ("from clients", self.queued_calls),
             ("open calls", calls.len()),
             ("for the disk", self.machine.waiting()),
         ];
@@ -181,7 +181,7 @@ impl EventLoop {
             gauge(
                 "synod_ready",
                 "1 if the node is ready for clients.",
-                self.readiness.why_not.is_none().into(),
+                self.readiness.not_ready_reason.is_none().into(),
             ),
             gauge("synod_client_connections", "Connections that hold a client slot.", slots.clients() as u64),
             gauge(

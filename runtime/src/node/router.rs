@@ -30,7 +30,8 @@ use super::{
 };
 use crate::{
     Error,
-    client::{CLUSTER, other_cluster},
+    client::CLUSTER,
+    compat::other_cluster,
     proto::{
         DESCRIPTORS,
         admin_server::{self, AdminServer},
@@ -130,7 +131,7 @@ impl Router {
             }
             gate::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
         };
-        let response = codes::corrected(codes::until(deadline, std::pin::pin!(answer)).await);
+        let response = codes::with_standard_code(codes::until(deadline, std::pin::pin!(answer)).await);
         if let Some(timer) = timer {
             timer.finish(&response);
         }

@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status};
 
 use super::{
     NodeInfo, ask,
-    calls::{QueuedCall, overloaded, pushed_back, session_metadata},
+    calls::{QueuedCall, overloaded, session_metadata, with_pushback},
     event_loop::Control,
     outbound::Links,
     peer_table::PeerTable,
@@ -106,7 +106,7 @@ macro_rules! calls {
 calls! { GetRequest PutRequest DeleteRequest CompareAndSetRequest ListRequest CallRequest }
 calls! { MembersRequest EditMembersRequest CancelMembersRequest TransferRequest }
 
-fn gone() -> Status {
+fn shut_down_error() -> Status {
     Status::unavailable("this node has shut down; ask another one")
 }
 
@@ -118,7 +118,7 @@ fn parent<T>(request: &Request<T>) -> Option<Context> {
 impl Services {
     /// Passes a request in JSON to the event loop, and waits for the answer. `of` supplies the session, the deadline and the trace
     /// context.
-    async fn json(
+    async fn call_with_json(
         &self,
         method: Method,
         of: &Request<impl Call>,
@@ -130,7 +130,7 @@ impl Services {
         let is_typed = self.info.greeting.has_names && of.metadata().contains_key(TYPED);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
-            TrySendError::Closed(_) => gone(),
+            TrySendError::Closed(_) => shut_down_error(),
             TrySendError::Full(_) => {
                 self.info.queue_overflows.fetch_add(1, Relaxed);
                 overloaded(self.info.id, "its queue is full", None)
@@ -139,7 +139,7 @@ impl Services {
         self.call_queue
             .try_send(QueuedCall { session, method, request, is_typed, parent, deadline, reply })
             .map_err(busy)?;
-        match answer.await.map_err(|_| gone())?? {
+        match answer.await.map_err(|_| shut_down_error())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
             (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
             (session, None) => {
@@ -150,7 +150,7 @@ impl Services {
     }
 
     /// Makes a call of the typed API, here or at the leader.
-    async fn typed<In: Call, Out: Message + Default + 'static>(
+    async fn call_typed<In: Call, Out: Message + Default + 'static>(
         &self,
         path: &'static str,
         of: Request<In>,
@@ -158,7 +158,8 @@ impl Services {
         response: fn(store::Response) -> Option<Out>,
     ) -> Answered<Out> {
         // The pair is for the trace: the name of the method, and a function that names the status code of an answer.
-        let answer = self.in_any_form((&path[1..], codes::of_answer), &of, request(of.get_ref())).await;
+        let answer =
+            self.in_any_form((&path[1..], codes::code_name_of_answer), &of, request(of.get_ref())).await;
         let read = |json: String| Ok(response(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
         self.or_forward(answer.and_then(read), path, of).await
     }
@@ -179,7 +180,7 @@ impl Services {
         let wraps = self.shared.wraps.load(Relaxed);
         while let Some(request) = next {
             for is_wrapped in [wraps, !wraps] {
-                match self.json(method, of, request.to_json(is_wrapped)).await {
+                match self.call_with_json(method, of, request.to_json(is_wrapped)).await {
                     Err(unanswered) if unanswered.is_unknown_request() => {}
                     answer => {
                         self.shared.wraps.store(is_wrapped, Relaxed);
@@ -202,7 +203,7 @@ impl Services {
             return Ok(());
         }
         // A node that Raft has removed may stay in the config, and may never start again.
-        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
+        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
             old.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
         }
@@ -255,7 +256,7 @@ impl Services {
         };
         let metadata = [("leader_id", leader.id.0.to_string()), ("leader_address", leader.address.clone())];
         let status = reason.status(why, metadata.into_iter().chain(session_metadata(session)));
-        Err(if reason == Reason::LeaderOverloaded { pushed_back(status, None) } else { status })
+        Err(if reason == Reason::LeaderOverloaded { with_pushback(status, None) } else { status })
     }
 }
 
@@ -285,19 +286,20 @@ fn page(response: store::Response) -> Option<proto::ListResponse> {
 #[tonic::async_trait]
 impl Kv for Services {
     async fn get(&self, request: Request<proto::GetRequest>) -> Answered<proto::GetResponse> {
-        self.typed("/synod.v1.Kv/Get", request, |it| named(&it.key, Op::Get), value).await
+        self.call_typed("/synod.v1.Kv/Get", request, |it| named(&it.key, Op::Get), value).await
     }
 
     async fn put(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        self.typed("/synod.v1.Kv/Put", request, |it| named(&it.key, Op::Put(&it.value)), done).await
+        self.call_typed("/synod.v1.Kv/Put", request, |it| named(&it.key, Op::Put(&it.value)), done).await
     }
 
     async fn append(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        self.typed("/synod.v1.Kv/Append", request, |it| named(&it.key, Op::Append(&it.value)), done).await
+        self.call_typed("/synod.v1.Kv/Append", request, |it| named(&it.key, Op::Append(&it.value)), done)
+            .await
     }
 
     async fn delete(&self, request: Request<proto::DeleteRequest>) -> Answered<Done> {
-        self.typed("/synod.v1.Kv/Delete", request, |it| named(&it.key, Op::Delete), done).await
+        self.call_typed("/synod.v1.Kv/Delete", request, |it| named(&it.key, Op::Delete), done).await
     }
 
     async fn compare_and_set(
@@ -306,7 +308,7 @@ impl Kv for Services {
     ) -> Answered<proto::CompareAndSetResponse> {
         let cas: fn(&proto::CompareAndSetRequest) -> store::Request<'_> =
             |it| named(&it.key, Op::Cas { from: Some(&it.expected), to: &it.value });
-        self.typed("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
+        self.call_typed("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
     }
 
     async fn put_if_absent(
@@ -315,24 +317,24 @@ impl Kv for Services {
     ) -> Answered<proto::CompareAndSetResponse> {
         let cas: fn(&proto::PutRequest) -> store::Request<'_> =
             |it| named(&it.key, Op::Cas { from: None, to: &it.value });
-        self.typed("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
+        self.call_typed("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
     }
 
     async fn list(&self, request: Request<proto::ListRequest>) -> Answered<proto::ListResponse> {
         let list: fn(&proto::ListRequest) -> store::Request<'_> =
             |it| store::Request::List { prefix: &it.prefix, after: it.after.as_deref(), limit: it.limit };
-        self.typed("/synod.v1.Kv/List", request, list, page).await
+        self.call_typed("/synod.v1.Kv/List", request, list, page).await
     }
 }
 
 #[tonic::async_trait]
 impl Admin for Services {
     async fn status(&self, _: Request<proto::StatusRequest>) -> Answered<proto::StatusResponse> {
-        ask(&self.control, Control::Status).await.map(Response::new).ok_or_else(gone)
+        ask(&self.control, Control::Status).await.map(Response::new).ok_or_else(shut_down_error)
     }
 
     async fn describe(&self, _: Request<proto::StatusRequest>) -> Answered<proto::Description> {
-        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
+        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let details = report
             .details
             .into_iter()
@@ -351,8 +353,13 @@ impl Admin for Services {
 
     async fn cancel_members(&self, request: Request<proto::CancelMembersRequest>) -> Answered<Done> {
         self.require_replicated_members()?;
-        self.typed("/synod.v1.Admin/CancelMembers", request, |_| store::Request::CancelMembersChange, done)
-            .await
+        self.call_typed(
+            "/synod.v1.Admin/CancelMembers",
+            request,
+            |_| store::Request::CancelMembersChange,
+            done,
+        )
+        .await
     }
 
     async fn list_members(&self, _: Request<proto::StatusRequest>) -> Answered<proto::MemberList> {
@@ -361,15 +368,20 @@ impl Admin for Services {
     }
 
     async fn transfer(&self, request: Request<proto::TransferRequest>) -> Answered<Done> {
-        self.typed("/synod.v1.Admin/Transfer", request, |it| store::Request::TransferLeadership(it.to), done)
-            .await
+        self.call_typed(
+            "/synod.v1.Admin/Transfer",
+            request,
+            |it| store::Request::TransferLeadership(it.to),
+            done,
+        )
+        .await
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> Answered<proto::SnapshotResponse> {
         self.compact_log().await?;
         ask(&self.control, Control::Snapshot)
             .await
-            .ok_or_else(gone)?
+            .ok_or_else(shut_down_error)?
             .map(Response::new)
             .map_err(Status::internal)
     }
@@ -378,7 +390,7 @@ impl Admin for Services {
 #[tonic::async_trait]
 impl Calls for Services {
     async fn open(&self, _: Request<proto::OpenRequest>) -> Answered<Session> {
-        let (session, leader) = ask(&self.control, Control::Open).await.ok_or_else(gone)?;
+        let (session, leader) = ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
         if let Some(leader) = leader {
             response.metadata_mut().insert(LEADER, leader.into());
@@ -410,9 +422,9 @@ impl Calls for Services {
             Err(_) => None,
         };
         let is_rewritten = limited.is_some();
-        let mut answer = self.json(method, &request, limited.unwrap_or_else(|| json.clone())).await;
+        let mut answer = self.call_with_json(method, &request, limited.unwrap_or_else(|| json.clone())).await;
         if is_rewritten && answer.as_ref().is_err_and(Unanswered::is_unknown_request) {
-            answer = self.json(method, &request, json.clone()).await;
+            answer = self.call_with_json(method, &request, json.clone()).await;
         }
         self.or_forward(answer.map(response), path, request).await
     }

@@ -1,7 +1,7 @@
 //! Refuses calls cheaply while the node is full.
 //!
 //! A refusal by the event loop costs as much as an answer: the request is decoded and queued, and the status is encoded. So the server
-//! repeats the loop's last refusal for the calls that would find no room. The loop withdraws it at each pulse, and so judges some call
+//! repeats the loop's last refusal for the calls that would find no room. The loop withdraws it periodically, and so judges some call
 //! anew. That keeps the expected wait current, and lets a node say that it is paused or shuts down.
 use std::{
     sync::{

@@ -24,7 +24,7 @@ const GUEST_TIME: Duration = Duration::from_secs(5);
 const SLOTS_PER_PEER: usize = 8;
 
 /// The node keeps this many descriptors for its files and its exporter, for the guests of both ports, and for the scrapers of its pages.
-const RESERVED: usize = 48 + 2 * MAX_GUESTS + 16;
+const RESERVED_DESCRIPTORS: usize = 48 + 2 * MAX_GUESTS + 16;
 /// A node does not start with room for fewer clients.
 const MIN_CLIENTS: usize = 16;
 
@@ -37,7 +37,7 @@ fn descriptors(peers: usize) -> (usize, usize) {
     #[cfg(not(unix))]
     let limit = None;
     // Each peer has a stream in each direction, and may get a probe and forwarded calls.
-    (limit.unwrap_or(usize::MAX), RESERVED + 4 * peers)
+    (limit.unwrap_or(usize::MAX), RESERVED_DESCRIPTORS + 4 * peers)
 }
 
 pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
@@ -54,7 +54,7 @@ pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
 const MAX_UNREAD_PER_CONNECTION: usize = 16 << 20;
 const MAX_UNREAD_TOTAL: usize = 128 << 20;
 /// When other clients need the memory, a connection is closed if its client has not finished any answer in this time.
-const STALLED: Duration = Duration::from_secs(2);
+const STALL_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(super) struct Slots {
     max_clients: usize,
@@ -176,8 +176,9 @@ impl Slot {
     /// Counts the bytes of an answer. Returns `None` if too many are unread already.
     pub(super) fn count_unread(self: &Arc<Self>, bytes: usize) -> Option<Unread> {
         if self.slots.unread_bytes() >= MAX_UNREAD_TOTAL {
-            for stalled in
-                self.slots.connections_where(|state| state.unread > 0 && state.read_at.elapsed() > STALLED)
+            for stalled in self
+                .slots
+                .connections_where(|state| state.unread > 0 && state.read_at.elapsed() > STALL_TIMEOUT)
             {
                 warn("a connection is closed: its client does not read its answers");
                 stalled.close();
@@ -238,7 +239,7 @@ mod tests {
         let mut held: Vec<_> =
             slow.iter().map(|(slot, _)| slot.count_unread(MAX_UNREAD_PER_CONNECTION)).collect();
         let (other, _open) = slots.admit();
-        lock(&slow[0].0.state).read_at -= 2 * STALLED;
+        lock(&slow[0].0.state).read_at -= 2 * STALL_TIMEOUT;
         lock(&slow[1].0.state).read_at += Duration::from_secs(3_600);
         assert!(other.count_unread(1).is_none());
         assert!(is_closed(&mut slow[0].1) && !is_closed(&mut slow[1].1));

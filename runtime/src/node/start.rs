@@ -30,7 +30,7 @@ use crate::{
 mod replacement;
 
 /// An ordinary restart waits only this long for a peer that hangs. If that peer refuses the folder later, the node ends then.
-const BRIEFLY: Duration = Duration::from_millis(300);
+const RESTART_GREETING_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The inputs of the checks before a boot.
 pub(super) struct Start<'a> {
@@ -166,7 +166,8 @@ impl Start<'_> {
             // `wait_for_all` greets the peers.
             return Ok(started);
         }
-        let answers = (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })?;
+        let answers =
+            (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { RESTART_GREETING_TIMEOUT })?;
         started.check_refusals(&answers)?;
         // A folder of an earlier release must not be bound to settings that a peer disputes.
         let is_disputed =
@@ -198,7 +199,7 @@ impl Start<'_> {
         }
         // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
         meta.stamp(boots);
-        let session_numbers = meta.reserve_numbers()?;
+        let session_numbers = meta.reserve_session_numbers()?;
         let greeting = self.greeting(Hello { disk, folder, boots, ..Hello::default() }, &meta, records);
         Ok(Started { opened, meta, greeting, session_numbers })
     }

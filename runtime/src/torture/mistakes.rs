@@ -15,8 +15,8 @@ use tokio::time::sleep;
 use super::{Fault, RECOVERY, Report, added::add_nodes};
 use crate::{
     CallError, Config, Error, Launch, Local, Operation,
-    client::{Connections, OTHER_CLUSTER},
-    next_disk,
+    client::Connections,
+    compat, next_disk,
     node::is_known_to_all,
     proto::{Session, StatusResponse},
 };
@@ -209,7 +209,7 @@ impl Operator<'_> {
             let session = Session { client: u32::MAX >> 1, number: 1 };
             let call = Operation::Call("stranger".into());
             match connections.call(session, &call, tokio::time::Instant::now() + TIMEOUT / 6).await {
-                Err(CallError::Refused(why)) if why.contains(OTHER_CLUSTER) => {}
+                Err(error) if compat::is_refused_by_other_cluster(&error) => {}
                 Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
                 _ => self.report.missing.push("a client of another cluster is served".into()),
             }

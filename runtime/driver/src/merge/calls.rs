@@ -11,21 +11,34 @@ use super::kind_and_fields;
 
 #[derive(Default)]
 pub(super) struct Calls {
-    /// The tries that the trace does not have yet, by client and number. Each is a packet and the node that took it.
-    tries: HashMap<(u64, u64), Vec<(u64, u64)>>,
+    /// The tries that the trace does not have yet.
+    tries: HashMap<CallId, Vec<Attempt>>,
     /// The latest try of each client's open call.
     open: HashMap<u64, Json>,
 }
 
-/// Returns the call as (client, number), and the attempt as (packet, node that took it).
-fn call_and_attempt(fields: &Json) -> ((u64, u64), (u64, u64)) {
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct CallId {
+    client: u64,
+    number: u64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Attempt {
+    packet: u64,
+    /// The node that took the attempt.
+    via: u64,
+}
+
+fn call_and_attempt(fields: &Json) -> (CallId, Attempt) {
     let of_caller = |name| fields["caller"][name].as_u64().unwrap_or(0);
-    ((of_caller("client"), of_caller("number")), (fields["packet"].as_u64().unwrap_or(0), of_caller("via")))
+    let call = CallId { client: of_caller("client"), number: of_caller("number") };
+    (call, Attempt { packet: fields["packet"].as_u64().unwrap_or(0), via: of_caller("via") })
 }
 
 impl Calls {
     /// Sees every step once before any is arranged.
-    pub(super) fn survey(&mut self, step: &Json) {
+    pub(super) fn scan(&mut self, step: &Json) {
         if let ("called", fields) = kind_and_fields(step) {
             let (call, attempt) = call_and_attempt(fields);
             self.tries.entry(call).or_default().push(attempt);
@@ -36,8 +49,10 @@ impl Calls {
     pub(super) fn arrange(&mut self, step: Json) -> Vec<Json> {
         let (name @ ("called" | "returned"), fields) = kind_and_fields(&step) else { return vec![step] };
         let (call, attempt) = call_and_attempt(fields);
-        let is_open =
-            self.open.get(&call.0).is_some_and(|open| call_and_attempt(kind_and_fields(open).1).0 == call);
+        let is_open = self
+            .open
+            .get(&call.client)
+            .is_some_and(|open| call_and_attempt(kind_and_fields(open).1).0 == call);
         let mut steps = Vec::new();
         if name == "called" {
             let tries = self.tries.get_mut(&call);
@@ -46,16 +61,16 @@ impl Calls {
                 return steps;
             }
             // A client that begins another call has given up on the open one.
-            if let Some(open) = self.open.insert(call.0, step.clone()).filter(|_| !is_open) {
+            if let Some(open) = self.open.insert(call.client, step.clone()).filter(|_| !is_open) {
                 steps = self.late_tries(&open);
                 steps.push(json!({ "place": open["place"], "what": { "gave_up": { "caller": kind_and_fields(&open).1["caller"] } } }));
             }
         } else if !is_open {
             return vec![
-                json!({ "place": "network", "what": { "dropped": { "packet": attempt.0, "why": "down" } } }),
+                json!({ "place": "network", "what": { "dropped": { "packet": attempt.packet, "why": "down" } } }),
             ];
         } else if fields["answer"].get("Done").is_some() {
-            steps = self.open.remove(&call.0).map(|open| self.late_tries(&open)).unwrap_or_default();
+            steps = self.open.remove(&call.client).map(|open| self.late_tries(&open)).unwrap_or_default();
         }
         steps.push(step);
         steps
@@ -63,7 +78,7 @@ impl Calls {
 
     /// Returns a `called` step for each attempt of this call that the trace still lacks.
     fn late_tries(&mut self, open: &Json) -> Vec<Json> {
-        let again = |(packet, via): (u64, u64)| {
+        let again = |Attempt { packet, via }: Attempt| {
             let mut step = open.clone();
             step["what"]["called"]["packet"] = json!(packet);
             step["what"]["called"]["caller"]["via"] = json!(via);

@@ -46,7 +46,7 @@ impl Node {
     fn offer(&mut self, session: Option<Session>, timeout: Duration) -> Result<Caller, Option<Reason>> {
         let (reply, mut receiver) = oneshot::channel();
         let deadline = self.now + timeout;
-        let Some(caller) = self.calls.take(session, Some(deadline), reply, self.now) else {
+        let Some(caller) = self.calls.admit(session, Some(deadline), reply, self.now) else {
             return Err(Reason::of(
                 &receiver.try_recv().expect("it is told at once").expect_err("it is refused"),
             ));
@@ -198,7 +198,7 @@ fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
     let mut node = Node::new();
     assert_eq!(node.offer(None, Duration::ZERO), Err(Some(Reason::NoAnswer)));
     let (reply, _) = oneshot::channel();
-    assert_eq!(node.calls.take(None, None, reply, node.now), None, "its client has gone");
+    assert_eq!(node.calls.admit(None, None, reply, node.now), None, "its client has gone");
     assert_eq!((node.calls.expired, node.calls.len()), (2, 0));
 }
 

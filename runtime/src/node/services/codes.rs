@@ -72,7 +72,7 @@ pub(in crate::node) async fn until(
 }
 
 /// Replaces tonic's OUT_OF_RANGE for a request that is too long. No service of a node gives that code by itself.
-pub(in crate::node) fn corrected(response: Response<Body>) -> Response<Body> {
+pub(in crate::node) fn with_standard_code(response: Response<Body>) -> Response<Body> {
     // Other statuses are not decoded, so that a refusal stays cheap.
     if code(&response) == Code::OutOfRange
         && let Some(status) = Status::from_header_map(response.headers())
@@ -85,7 +85,7 @@ pub(in crate::node) fn corrected(response: Response<Body>) -> Response<Body> {
 }
 
 /// Names the status code that a typed call with this answer gets, for its span.
-pub(super) fn of_answer(json: &str) -> &'static str {
+pub(super) fn code_name_of_answer(json: &str) -> &'static str {
     match crate::store::Response::read(json).map_err(|status| status.code()) {
         Ok(_) => "OK",
         Err(Code::ResourceExhausted) => "RESOURCE_EXHAUSTED",

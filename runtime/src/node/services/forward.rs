@@ -27,7 +27,7 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
-const PASSED_ON: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED];
+const FORWARDED_METADATA: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED];
 
 pub(super) struct Forwarder {
     id: NodeId,
@@ -58,7 +58,7 @@ impl Forwarder {
         let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
         let mut grpc =
             Grpc::new(self.channel(config, leader, address)?).max_decoding_message_size(usize::MAX);
-        let request = onward(request, &config.name);
+        let request = forwarded_request(request, &config.name);
         let path = PathAndQuery::from_static(path);
         let call = async {
             grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
@@ -94,7 +94,7 @@ impl Forwarder {
     }
 }
 
-fn onward<T>(request: Request<T>, cluster: &str) -> Request<T> {
+fn forwarded_request<T>(request: Request<T>, cluster: &str) -> Request<T> {
     let (theirs, extensions, message) = request.into_parts();
     let mut request = Request::new(message);
     if let Some(Deadline(deadline)) = extensions.get() {
@@ -105,7 +105,7 @@ fn onward<T>(request: Request<T>, cluster: &str) -> Request<T> {
     if let Ok(cluster) = cluster.parse() {
         ours.insert(CLUSTER, cluster);
     }
-    for name in PASSED_ON {
+    for name in FORWARDED_METADATA {
         for value in theirs.get_all(name).iter() {
             ours.append(name, value.clone());
         }
@@ -126,7 +126,7 @@ mod tests {
         }
         request.extensions_mut().insert(Deadline(Instant::now()));
         assert!(is_wanted(&request));
-        let request = onward(request, "demo");
+        let request = forwarded_request(request, "demo");
         assert!(!is_wanted(&request));
         let count = |name| request.metadata().get_all(name).iter().count();
         assert_eq!(

@@ -14,7 +14,7 @@ use synod_protocol::{
 use synod_runtime_driver::Method;
 use tonic::{Code, Request, Status};
 
-use super::{Answered, Call, Control, Reason, Services, Unanswered, ask, codes, done, gone};
+use super::{Answered, Call, Control, Reason, Services, Unanswered, ask, codes, done, shut_down_error};
 use crate::{
     Config,
     client::{FORCE, MAX_PROBE},
@@ -113,7 +113,7 @@ fn denied(why: Json) -> String {
 
 impl Services {
     pub(super) async fn report(&self) -> Result<Report, Status> {
-        Ok(ask(&self.control, Control::Report).await.ok_or_else(gone)?.0)
+        Ok(ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
     }
 
     pub(super) fn require_replicated_members(&self) -> Result<(), Status> {
@@ -152,7 +152,7 @@ impl Services {
         edit: Edit,
         of: Request<impl Call>,
     ) -> Answered<Done> {
-        let answer = self.change_members((&path[1..], codes::of_answer), &of, edit).await;
+        let answer = self.change_members((&path[1..], codes::code_name_of_answer), &of, edit).await;
         let read = |json: String| Ok(done(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
         self.or_forward(answer.and_then(read), path, of).await
     }
@@ -164,12 +164,13 @@ impl Services {
         of: &Request<impl Call>,
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
-        let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
+        let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
         let is_forced = of.metadata().get(FORCE).is_some_and(|it| it == "true");
         if report.leader != Some(id) && report.needs.iter().any(|it| matches!(it, Need::Leader { .. })) {
             // The algorithm must not see the call, because this node could become the leader first.
-            let (new_session, _) = ask(&self.control, Control::Open).await.ok_or_else(gone)?;
+            let (new_session, _) =
+                ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
             return Err(Unanswered::Elsewhere(of.get_ref().session().unwrap_or(new_session), report.leader));
         }
         let involved: BTreeSet<_> = members(&report).chain(edit.added()).collect();
@@ -208,7 +209,7 @@ impl Services {
             let Some(_pins) = self.pin_addresses(&edit, &report) else {
                 return Ok(denied(json!("ChangeUnderWay")));
             };
-            self.json(method, of, edit.to_json()).await?
+            self.call_with_json(method, of, edit.to_json()).await?
         } else if is_forced || report.voters.is_empty() || has_majority(&edit.voters, &live) {
             // Another algorithm takes only whole lists, and knows nothing of live nodes.
             let request = store::Request::ChangeMembers { voters: &edit.voters, learners: &edit.learners };

@@ -27,7 +27,8 @@ impl Services {
         }
         let call = Request::new(CallRequest::default());
         let request = store::Request::CompactLog(last_index);
-        match self.in_any_form(("synod.v1.Admin/Snapshot", codes::of_answer), &call, request).await {
+        match self.in_any_form(("synod.v1.Admin/Snapshot", codes::code_name_of_answer), &call, request).await
+        {
             Ok(json) => store::Response::read(&json).map(drop),
             Err(Unanswered::Failed(status)) => Err(status),
             Err(Unanswered::Elsewhere(..)) => {
