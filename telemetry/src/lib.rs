@@ -84,6 +84,8 @@ mod otlp;
 pub mod otlp_json;
 mod text;
 
+mod compat;
+
 pub mod jaeger_json;
 
 #[cfg(feature = "grpc")]

@@ -20,7 +20,7 @@ pub struct Story {
     pub(crate) id: StoryId,
     /// `None`: the key is the title.
     title: Option<String>,
-    pub(crate) home: Home,
+    pub(crate) home: RootOwner,
     pub(crate) sort: StoryKind,
 }
 
@@ -42,7 +42,7 @@ impl fmt::Display for StoryId {
 
 /// Decides which service the root span of a story belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Home {
+pub(crate) enum RootOwner {
     Node(NodeId),
     Clients,
     Network,
@@ -64,12 +64,12 @@ impl Story {
     /// Creates the story of an operation that can succeed or fail, such as `election term=3 n2`. The title is the story's key. The root
     /// span takes its name from the words before the first number (`election`), because a tracing backend lists every distinct name.
     pub fn attempt(home: NodeId, title: impl Into<String>) -> Story {
-        Story::new(Home::Node(home), title.into(), StoryKind::Attempt)
+        Story::new(RootOwner::Node(home), title.into(), StoryKind::Attempt)
     }
 
     /// Creates the story of a node's periodic work, such as `heartbeats term=3 n2`.
     pub fn background(home: NodeId, title: impl Into<String>) -> Story {
-        Story::new(Home::Node(home), title.into(), StoryKind::Background)
+        Story::new(RootOwner::Node(home), title.into(), StoryKind::Background)
     }
 
     /// Creates the story of a node's heartbeats in one term, ballot or epoch. The trace of the leader's election links to it.
@@ -79,14 +79,19 @@ impl Story {
 
     /// Returns the story of a client's call, including its retries. It begins with the first request.
     pub fn call(client: ClientId, number: u64) -> Story {
-        Story { id: StoryId::Call(client, number), title: None, home: Home::Clients, sort: StoryKind::Call }
+        Story {
+            id: StoryId::Call(client, number),
+            title: None,
+            home: RootOwner::Clients,
+            sort: StoryKind::Call,
+        }
     }
 
-    pub(crate) fn plain(home: Home, title: impl Into<String>) -> Story {
+    pub(crate) fn plain(home: RootOwner, title: impl Into<String>) -> Story {
         Story::new(home, title.into(), StoryKind::Plain)
     }
 
-    fn new(home: Home, title: String, sort: StoryKind) -> Story {
+    fn new(home: RootOwner, title: String, sort: StoryKind) -> Story {
         Story { id: StoryId::Text(title), title: None, home, sort }
     }
 
@@ -159,7 +164,7 @@ impl Verdict {
     pub fn of(note: Note) -> Option<Verdict> {
         Some(match note.reply? {
             Reply::Yes => Verdict::yes(),
-            Reply::No(why) => Verdict::no(why.strip_prefix("it ").unwrap_or(&why)),
+            Reply::No(why) => Verdict::no(crate::compat::short_reason(&why)),
             Reply::Other(what) => Verdict::says(what),
         })
     }

@@ -18,10 +18,12 @@ mod calls;
 mod exchanges;
 mod leaders;
 mod tasks;
-use tasks::Noted as NotedTask;
+use tasks::RecordedTask;
 
 /// The suffix of service names in message traces. Summary traces use the bare names, so that a search for a server finds them.
 pub(crate) const MESSAGES: &str = " messages";
+/// The key of the voting rounds that decide an election, and so belong to no call.
+const ELECTIONS: &str = "";
 
 /// The data that is collected for the summary traces while a run is recorded.
 #[derive(Debug, Default)]
@@ -31,10 +33,10 @@ pub(crate) struct SummaryInput {
     /// The receiver's reply, by the span of the receiving step.
     pub(crate) verdicts: HashMap<SpanId, Verdict>,
     /// The leadership changes, in order.
-    pub(crate) turns: Vec<Noted>,
+    pub(crate) turns: Vec<RoleChange>,
     /// The tasks, in the order in which they began.
-    pub(crate) tasks: Vec<NotedTask>,
-    /// The voting rounds of each call by its key, and those of elections under the empty key. Each has its end time, its node and its
+    pub(crate) tasks: Vec<RecordedTask>,
+    /// The voting rounds of each call by its key, and those of elections under [`ELECTIONS`]. Each has its end time, its node and its
     /// step.
     rounds: HashMap<String, Vec<(Time, NodeId, SpanIndex, Round)>>,
     /// This node leads from its first boot, without an election.
@@ -49,7 +51,7 @@ pub(crate) struct SummaryInput {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Noted {
+pub(crate) struct RoleChange {
     pub(crate) at: Time,
     pub(crate) node: NodeId,
     /// The trace and the span of the step.
@@ -59,13 +61,13 @@ pub(crate) struct Noted {
 
 impl SummaryInput {
     pub(crate) fn turn(&mut self, at: Time, node: NodeId, step: Option<SpanIndex>, turn: Turn) {
-        self.turns.push(Noted { at, node, step, turn });
+        self.turns.push(RoleChange { at, node, step, turn });
     }
 
     pub(crate) fn task(&mut self, at: Time, task: Task) {
         match task {
             Task::Begins { title, node, part_of } => {
-                self.tasks.push(NotedTask { title, node, part_of, began: at, ended: None });
+                self.tasks.push(RecordedTask { title, node, part_of, began: at, ended: None });
             }
             Task::Ends { title, how, is_failure } => {
                 let current = self.tasks.iter_mut().rfind(|task| task.title == title && task.ended.is_none());
@@ -78,7 +80,7 @@ impl SummaryInput {
 
     pub(crate) fn round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: Round) {
         let keys = round.calls.iter().map(|call| call.key().into_owned());
-        for key in keys.chain(round.calls.is_empty().then(String::new)) {
+        for key in keys.chain(round.calls.is_empty().then(|| ELECTIONS.to_owned())) {
             self.rounds.entry(key).or_default().push((at, node, step, round.clone()));
         }
     }
@@ -157,9 +159,9 @@ struct MessageTraces<'a> {
     /// The spans that each span caused.
     children: HashMap<SpanId, Vec<SpanIndex>>,
     /// The messages of a call, or of the step of a round, that are in another trace.
-    shared: HashMap<SpanId, Vec<SpanIndex>>,
+    linked_messages: HashMap<SpanId, Vec<SpanIndex>>,
     /// The index of each call, by its key.
-    call_of: HashMap<&'a str, usize>,
+    call_index: HashMap<&'a str, usize>,
     /// The number of leader changes. Their stories are numbered first, and the calls follow.
     changes: usize,
     ids: Ids,
@@ -182,8 +184,8 @@ pub(crate) fn add(
         summary_input,
         story_of,
         children: HashMap::new(),
-        shared: HashMap::new(),
-        call_of: summary_input.calls.iter().zip(0..).map(|((key, _), nth)| (&**key, nth)).collect(),
+        linked_messages: HashMap::new(),
+        call_index: summary_input.calls.iter().zip(0..).map(|((key, _), nth)| (&**key, nth)).collect(),
         changes: 0,
         ids,
         end,
@@ -207,7 +209,7 @@ pub(crate) fn add(
 }
 
 impl<'a> MessageTraces<'a> {
-    /// Fills `children` and `shared` by reversing the spans' parent pointers and links.
+    /// Fills `children` and `linked_messages` by reversing the spans' parent pointers and links.
     fn index(&mut self) {
         let steps = self.summary_input.rounds.values().flatten().map(|(_, _, step, _)| *step);
         let roots = self.summary_input.calls.iter().map(|(_, trace)| (*trace, 0)).chain(steps);
@@ -219,7 +221,7 @@ impl<'a> MessageTraces<'a> {
                     self.children.entry(parent).or_default().push(at);
                 }
                 for link in span.links.iter().filter(|link| roots.contains(&link.span)) {
-                    self.shared.entry(link.span).or_default().push(at);
+                    self.linked_messages.entry(link.span).or_default().push(at);
                 }
             }
         }
@@ -263,7 +265,7 @@ impl<'a> MessageTraces<'a> {
 
     /// Returns a link to the story of a call, if it was recorded.
     fn call(&self, story: &Story) -> Option<Link> {
-        self.call_of.get(&*story.key()).map(|nth| link(self.ids, self.changes + nth))
+        self.call_index.get(&*story.key()).map(|nth| link(self.ids, self.changes + nth))
     }
 }
 

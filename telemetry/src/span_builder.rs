@@ -14,7 +14,7 @@ use thiserror::Error;
 use crate::{
     attribute::{Attribute, key},
     ids::Ids,
-    narrator::{Home, Narrator, Story},
+    narrator::{Narrator, RootOwner, Story},
     rows::{self, MESSAGES, SummaryInput},
     span::{Event, Kind, Span, SpanId, Spans, Trace},
     trace_file::Header,
@@ -164,7 +164,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 let node = node_of(step)?;
                 let handler = match (&**input, packet) {
                     (Input::Timer(timer), _) => self.fired(node, *timer, effects, view),
-                    (input, Some(packet)) => self.arrived(*packet, Home::Node(node), kind_of(input))?,
+                    (input, Some(packet)) => self.arrived(*packet, RootOwner::Node(node), kind_of(input))?,
                     // A message without a packet is the harness's notice that a connection is back.
                     (Input::Message(peer, notice), None) => self.reconnected(node, *peer, notice),
                     (_, None) => return Err(TellError::NoPacket { step: step.number }),
@@ -198,7 +198,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             StepKind::Returned { packet, caller, answer } => self.returned(*packet, *caller, answer)?,
             StepKind::GaveUp { caller } => self.gave_up(*caller),
             StepKind::Fault { what } => {
-                let faults = self.story(Story::plain(Home::Network, "faults"));
+                let faults = self.story(Story::plain(RootOwner::Network, "faults"));
                 self.add_root_event(faults, "fault", fault_attributes(what, event));
                 self.summary_input.fault(self.now, what);
             }
@@ -230,18 +230,18 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Spans { algorithm, seed, services, traces, end }
     }
 
-    fn service(&mut self, home: Home) -> usize {
+    fn service(&mut self, home: RootOwner) -> usize {
         self.stories.service(home, || match home {
-            Home::Node(node) => {
+            RootOwner::Node(node) => {
                 self.summary_input.node(node, || self.narrator.service(node)).to_owned() + MESSAGES
             }
-            Home::Clients => CLIENTS.to_owned() + MESSAGES,
-            Home::Network => "network".to_owned() + MESSAGES,
+            RootOwner::Clients => CLIENTS.to_owned() + MESSAGES,
+            RootOwner::Network => "network".to_owned() + MESSAGES,
         })
     }
 
     /// Returns the attribute that names a packet's receiver.
-    fn to(&mut self, node: NodeId) -> Attribute {
+    fn receiver_attribute(&mut self, node: NodeId) -> Attribute {
         let service = self.summary_input.node(node, || self.narrator.service(node)).to_owned();
         Attribute::new(key::TO, service)
     }
@@ -260,7 +260,14 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Adds a step's span. `parent` is the packet that the step receives, or the story's root.
-    fn add_step(&mut self, story: usize, home: Home, name: String, parent: SpanId, kind: Kind) -> SpanIndex {
+    fn add_step(
+        &mut self,
+        story: usize,
+        home: RootOwner,
+        name: String,
+        parent: SpanId,
+        kind: Kind,
+    ) -> SpanIndex {
         let service = self.service(home);
         let mut span = Span::new(self.stories.ids.step(self.number), name, service, kind, self.now);
         span.parent = Some(parent);

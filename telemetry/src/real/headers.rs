@@ -5,10 +5,13 @@ use opentelemetry::trace::TraceState;
 
 use super::Rules;
 
-/// W3C asks that a `tracestate` of this length is passed on whole, and that longer entries than the second figure are dropped first.
-const TRACESTATE: (usize, usize) = (512, 128);
+/// W3C asks that a `tracestate` of this length is passed on whole.
+const MAX_TRACESTATE_BYTES: usize = 512;
+/// Longer entries of a `tracestate` are dropped first.
+const LONG_ENTRY_BYTES: usize = 128;
 /// W3C asks that `baggage` with this many members and bytes is passed on whole.
-const BAGGAGE: (usize, usize) = (64, 8_192);
+const MAX_BAGGAGE_MEMBERS: usize = 64;
+const MAX_BAGGAGE_BYTES: usize = 8_192;
 
 /// The headers that accompany a [`Context`](super::Context). An empty string means that the header is absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,8 +37,8 @@ impl Headers {
 fn tracestate(header: &str) -> String {
     let header = header.parse::<TraceState>().unwrap_or_default().header();
     let mut entries: Vec<&str> = header.split(',').collect();
-    while length(&entries) > TRACESTATE.0 {
-        let long = entries.iter().rposition(|entry| entry.len() > TRACESTATE.1);
+    while length(&entries) > MAX_TRACESTATE_BYTES {
+        let long = entries.iter().rposition(|entry| entry.len() > LONG_ENTRY_BYTES);
         entries.remove(long.unwrap_or(entries.len() - 1));
     }
     entries.join(",")
@@ -54,8 +57,9 @@ fn baggage(header: &str) -> String {
             !key.trim().is_empty() && key.trim().bytes().all(is_token) && value.trim().bytes().all(is_octet)
         })
     };
-    let mut members: Vec<&str> = header.split(',').map(str::trim).filter(is_valid).take(BAGGAGE.0).collect();
-    while length(&members) > BAGGAGE.1 {
+    let mut members: Vec<&str> =
+        header.split(',').map(str::trim).filter(is_valid).take(MAX_BAGGAGE_MEMBERS).collect();
+    while length(&members) > MAX_BAGGAGE_BYTES {
         members.pop();
     }
     members.join(",")

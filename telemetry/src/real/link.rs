@@ -23,7 +23,7 @@ const POLL: Duration = Duration::from_millis(20);
 /// A longer `Retry-After` or `RetryInfo` is cut to this, so that one wrong answer does not end the export for good.
 const MAX_THROTTLE: Duration = Duration::from_secs(3_600);
 /// Within this time, a link repeats no line, and logs at most [`MAX_WARNINGS`].
-const QUIET: Duration = Duration::from_secs(60);
+const LOG_WINDOW: Duration = Duration::from_secs(60);
 
 /// Writes a line to the node's log. The threads of both signals share this function.
 pub(super) type Log = Arc<Mutex<dyn Fn(&str) + Send>>;
@@ -40,7 +40,7 @@ pub(super) struct Link {
     /// The collector has asked for no request before this moment.
     throttled_until: Instant,
     /// The collector does not support this signal. For example, Jaeger accepts no metrics.
-    is_unwanted: bool,
+    is_unsupported: bool,
 }
 
 impl Link {
@@ -53,7 +53,7 @@ impl Link {
             logged: HashMap::new(),
             is_failing: false,
             throttled_until: Instant::now(),
-            is_unwanted: false,
+            is_unsupported: false,
         })
     }
 
@@ -93,13 +93,13 @@ impl Link {
 
     /// Tries once. Metrics are cumulative, so the next export serves as the retry.
     pub(super) fn send_metrics(&mut self, metrics: &ResourceMetrics) {
-        if self.is_unwanted || self.is_throttled() {
+        if self.is_unsupported || self.is_throttled() {
             return;
         }
         let Err(refusal) = self.attempt(Payload::Metrics(metrics), Instant::now()) else { return };
         let endpoint = self.target.endpoint();
-        self.is_unwanted = refusal.code == Code::Unimplemented;
-        if self.is_unwanted {
+        self.is_unsupported = refusal.code == Code::Unimplemented;
+        if self.is_unsupported {
             self.log(format!("{endpoint} accepts no metrics, so none are sent to it"));
         } else {
             self.log(format!("metrics are dropped until {endpoint} accepts them: {refusal}"));
@@ -117,7 +117,7 @@ impl Link {
         let partial = outcome.inspect_err(|refusal| {
             let pause = refusal.retry_after.filter(|_| refusal.is_retryable).unwrap_or_default();
             self.throttled_until = Instant::now() + pause.min(MAX_THROTTLE);
-            if pause > QUIET {
+            if pause > LOG_WINDOW {
                 self.log(format!("{endpoint} asks for no {signal} during {:?}", pause.min(MAX_THROTTLE)));
             }
         })?;
@@ -145,7 +145,7 @@ impl Link {
     }
 
     fn log(&mut self, line: String) {
-        self.logged.retain(|_, at| at.elapsed() < QUIET);
+        self.logged.retain(|_, at| at.elapsed() < LOG_WINDOW);
         if self.logged.len() < MAX_WARNINGS && !self.logged.contains_key(&line) {
             self.log.lock().unwrap_or_else(PoisonError::into_inner)(&line);
             self.logged.insert(line, Instant::now());

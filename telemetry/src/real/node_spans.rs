@@ -47,7 +47,7 @@ pub struct NodeSpans<N> {
 /// The input of a step.
 enum Cause<'a> {
     /// A boot or a timer, with its name and the root of its story.
-    Own([&'a str; 2], Option<SpanScope>),
+    Local([&'a str; 2], Option<SpanScope>),
     Message {
         from: NodeId,
         kind: &'static str,
@@ -102,7 +102,7 @@ impl<N: Node> NodeSpans<N> {
         self.narrator.watch(step);
         match &step.what {
             StepKind::Booted { effects, .. } => {
-                self.node_step(step.number, Cause::Own(["boot", ""], None), effects)
+                self.node_step(step.number, Cause::Local(["boot", ""], None), effects)
             }
             StepKind::Handled { input, effects, view, .. } => {
                 let node = open_spans.settings.node;
@@ -114,7 +114,11 @@ impl<N: Node> NodeSpans<N> {
                         let story = self.narrator.timer_story(node, *timer, effects, view);
                         let root = story.and_then(|it| open_spans.story(it));
                         let title = self.narrator.timer_title(*timer);
-                        self.node_step(step.number, Cause::Own(["timer ", class_of(&title)], root), effects);
+                        self.node_step(
+                            step.number,
+                            Cause::Local(["timer ", class_of(&title)], root),
+                            effects,
+                        );
                     }
                     Input::Message(from, message) => {
                         let kind = message.kind();
@@ -123,7 +127,7 @@ impl<N: Node> NodeSpans<N> {
                         if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
                         {
                             // The message forwards a client's call, so this node's spans for that call join the packet's trace.
-                            open_spans.adopt(call, packet);
+                            open_spans.join_remote_call(call, packet);
                         }
                         sender = Some(*from);
                         self.node_step(
@@ -174,7 +178,7 @@ impl<N: Node> NodeSpans<N> {
         let node = open_spans.settings.node;
         let now = open_spans.now;
         let (parent, call) = match &cause {
-            Cause::Own(_, parent) | Cause::Message { packet: parent, .. } => (parent.as_ref(), None),
+            Cause::Local(_, parent) | Cause::Message { packet: parent, .. } => (parent.as_ref(), None),
             Cause::Request(caller) => (None, open_spans.story(Story::call(caller.client, caller.number))),
         };
         let scope = call.unwrap_or_else(|| match parent {
@@ -224,7 +228,8 @@ impl<N: Node> NodeSpans<N> {
                         elections.turn(turn, event.name(), scope.context, &mut out);
                     }
                     for milestone in narrator.milestones(node, event) {
-                        open_spans.milestone(milestone, &|| (now, event.name(), numbers(event)));
+                        open_spans
+                            .milestone(milestone, &|| (now, event.name(), fields_without_strings(event)));
                     }
                 }
                 Effect::Persist(_) => records += 1,
@@ -278,7 +283,7 @@ impl<N: Node> NodeSpans<N> {
         }
         let (name, kind) = match (&cause, &verdict) {
             (Cause::Request(caller), _) => return open_spans.set_call_events(*caller, events),
-            (Cause::Own([first, second], _), _) => ([*first, *second, "", ""], Kind::Internal),
+            (Cause::Local([first, second], _), _) => ([*first, *second, "", ""], Kind::Internal),
             (Cause::Message { question: Some(question), .. }, Some(verdict)) => {
                 ([&*verdict.text, " (", *question, ")"], Kind::Consumer)
             }
@@ -307,11 +312,11 @@ impl<N: Node> NodeSpans<N> {
 }
 
 fn fields(scope: &SpanScope, value: &impl Serialize) -> Vec<Attribute> {
-    if scope.has_fields() { numbers(value) } else { Vec::new() }
+    if scope.has_fields() { fields_without_strings(value) } else { Vec::new() }
 }
 
 /// Returns a value's fields without the strings, which may be secret.
-fn numbers(value: &impl Serialize) -> Vec<Attribute> {
+fn fields_without_strings(value: &impl Serialize) -> Vec<Attribute> {
     let mut fields = Attribute::fields_of(value);
     fields.retain(|field| !matches!(field.value, Value::Text(_)));
     fields

@@ -1,10 +1,7 @@
-//! The open spans of a real node: the roots of stories, and the packets that wait for an fsync.
+//! The open spans of a real node: the root of each [`Story`], which is an activity with a trace of its own, and the packets that wait
+//! for an fsync.
 //!
-//! Nothing here depends on the algorithm, so it is compiled once.
-//!
-//! A story is one activity with a trace of its own. Its `StoryKind` is a client's `Call`, an `Attempt` such as an election, periodic
-//! `Background` work, or `Plain`; only the first two end with an outcome here. Its home is the node that owns its root span. A milestone
-//! is an event on that root. An output is a message that a step has queued.
+//! Only calls and attempts, such as elections, end with an outcome. Nothing here depends on the algorithm, so it is compiled once.
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -25,7 +22,7 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     ids::{hash, mix},
-    narrator::{Home, Milestone, Round, Story, StoryId, StoryKind, class_of},
+    narrator::{Milestone, RootOwner, Round, Story, StoryId, StoryKind, class_of},
     span_builder::loss_name,
 };
 
@@ -35,9 +32,9 @@ const SECOND: u64 = 1_000_000_000;
 /// A batch of this size is sent at once.
 const BATCH_BYTES: usize = 512 << 10;
 /// Heartbeats and the like begin a new trace after this time, so that no trace grows for ever.
-const BACKGROUND_LASTS: u64 = 5 * SECOND;
+const MAX_BACKGROUND_NANOS: u64 = 5 * SECOND;
 /// A call or an attempt that has no outcome by then is sent without one.
-const STORY_LASTS: u64 = 15 * SECOND;
+const MAX_STORY_NANOS: u64 = 15 * SECOND;
 /// A packet's span links to at most this many other calls that it serves.
 const MAX_LINKS: usize = 16;
 const MAX_EVENTS: usize = 100;
@@ -57,20 +54,20 @@ pub(super) struct OpenSpans {
     pub(super) batch: Batch,
     /// When the batch was last handed to the exporter.
     sent_at: u64,
-    stories: HashMap<StoryId, Root, Seeded>,
+    stories: HashMap<StoryId, OpenRoot, FastHasher>,
     /// The method of the next call.
     pub(super) method: Option<Method>,
     /// The unsent outputs, by step number and effect index.
-    outputs: BTreeMap<(u64, u32), Output>,
+    outputs: BTreeMap<(u64, u32), PendingOutput>,
     /// The packet of the last step, and when it left. The next step may say that it was dropped.
-    leaving: Option<(Output, u64)>,
+    last_packet: Option<(PendingOutput, u64)>,
     elections: Elections,
 }
 
 /// A call is looked up several times, and the usual hasher would take a sixth of the time of its spans.
-struct Seeded(u64);
+struct FastHasher(u64);
 
-impl BuildHasher for Seeded {
+impl BuildHasher for FastHasher {
     type Hasher = Digest;
 
     fn build_hasher(&self) -> Digest {
@@ -87,7 +84,7 @@ pub(super) struct SpanScope {
     headers: Option<Rc<Headers>>,
 }
 
-struct Root {
+struct OpenRoot {
     scope: SpanScope,
     parent: Option<u64>,
     sort: StoryKind,
@@ -103,7 +100,7 @@ struct Root {
 
 type Event = (u64, &'static str, Vec<Attribute>);
 
-pub(super) struct Output {
+pub(super) struct PendingOutput {
     pub(super) scope: SpanScope,
     parent: u64,
     name: &'static str,
@@ -149,10 +146,10 @@ impl OpenSpans {
             now: 0,
             batch: Batch::default(),
             sent_at: 0,
-            stories: HashMap::with_hasher(Seeded(seed)),
+            stories: HashMap::with_hasher(FastHasher(seed)),
             method: None,
             outputs: BTreeMap::new(),
-            leaving: None,
+            last_packet: None,
         }
     }
 
@@ -202,11 +199,11 @@ impl OpenSpans {
         if let Some(root) = self.stories.get(&story.id) {
             return Some(root.scope.clone());
         }
-        if story.home != Home::Node(self.settings.node) {
+        if story.home != RootOwner::Node(self.settings.node) {
             return None;
         }
         let scope = self.new_trace(story.sort);
-        let root = self.begin(&scope, None, story.sort, class_of(&story.title()).to_owned());
+        let root = self.open_root(&scope, None, story.sort, class_of(&story.title()).to_owned());
         // A story without an outcome is written at once, because its root would be lost if the process were killed.
         if story.sort != StoryKind::Attempt {
             self.write_root(&story.id, &root, None);
@@ -215,11 +212,11 @@ impl OpenSpans {
         Some(scope)
     }
 
-    fn begin(&self, scope: &SpanScope, parent: Option<u64>, sort: StoryKind, name: String) -> Root {
+    fn open_root(&self, scope: &SpanScope, parent: Option<u64>, sort: StoryKind, name: String) -> OpenRoot {
         let scope = scope.clone();
         let start = self.now;
         let events = Vec::new();
-        Root { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
+        OpenRoot { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
     }
 
     /// Opens the root span of a call. Without a parent from the client, the trace id is a hash of the cluster and the call, so that
@@ -238,7 +235,7 @@ impl OpenSpans {
         let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
         let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
         let name = if scope.context.is_sampled { name() } else { String::new() };
-        let mut root = self.begin(&scope, parent.map(|parent| parent.span), StoryKind::Call, name);
+        let mut root = self.open_root(&scope, parent.map(|parent| parent.span), StoryKind::Call, name);
         root.method = self.method.take();
         let id = StoryId::Call(caller.client, caller.number);
         // A retry at the same node ends the previous attempt.
@@ -262,7 +259,7 @@ impl OpenSpans {
         if outcome.is_none() {
             self.story(story);
         }
-        let has_room = |root: &&mut Root| root.scope.context.is_sampled && root.events.len() < MAX_EVENTS;
+        let has_room = |root: &&mut OpenRoot| root.scope.context.is_sampled && root.events.len() < MAX_EVENTS;
         if let Some(root) = self.stories.get_mut(&id).filter(has_room) {
             root.events.push(event());
         }
@@ -288,8 +285,8 @@ impl OpenSpans {
         }
     }
 
-    fn write_root(&mut self, id: &StoryId, root: &Root, outcome: Option<&str>) {
-        let Root { ref scope, parent, start, .. } = *root;
+    fn write_root(&mut self, id: &StoryId, root: &OpenRoot, outcome: Option<&str>) {
+        let OpenRoot { ref scope, parent, start, .. } = *root;
         if !scope.context.is_sampled {
             return;
         }
@@ -346,7 +343,7 @@ impl OpenSpans {
         stories: Vec<Story>,
         name: &'static str,
         to: NodeId,
-    ) -> &mut Output {
+    ) -> &mut PendingOutput {
         let mut home = None::<SpanScope>;
         let mut links = Vec::new();
         // The first sampled story becomes the span's trace, and the later sampled ones become links.
@@ -369,7 +366,7 @@ impl OpenSpans {
         if scope.context.is_sampled && step.context.is_sampled && step.context.span != parent {
             links.push(step.context);
         }
-        let output = Output {
+        let output = PendingOutput {
             scope,
             parent,
             name,
@@ -399,19 +396,19 @@ impl OpenSpans {
         if let Some(note) = &output.note {
             headers.get_or_insert_default().note = note.to_string().into();
         }
-        Some((self.leaving.insert((output, self.now)).0.scope.context, headers))
+        Some((self.last_packet.insert((output, self.now)).0.scope.context, headers))
     }
 
     /// Writes the span of the packet that left last, if one is pending. `loss` says why it was dropped, if it was.
     #[inline]
     pub(super) fn finish_packet(&mut self, loss: Option<Loss>) {
-        if self.leaving.is_some() {
+        if self.last_packet.is_some() {
             self.write_packet(loss);
         }
     }
 
     fn write_packet(&mut self, loss: Option<Loss>) {
-        let Some((output, end)) = self.leaving.take() else { return };
+        let Some((output, end)) = self.last_packet.take() else { return };
         if let Some(why) = loss {
             self.announcement_lost(&output, why);
         }
@@ -456,9 +453,10 @@ impl OpenSpans {
     /// Ends the stories that have lasted too long, and exports the batch. With `is_last`, the node is shutting down, and all stories end.
     fn send(&mut self, is_last: bool) {
         self.finish_packet(None);
-        let is_over = |root: &Root| {
+        let is_over = |root: &OpenRoot| {
             let has_outcome = matches!(root.sort, StoryKind::Attempt | StoryKind::Call);
-            is_last || self.now - root.start >= if has_outcome { STORY_LASTS } else { BACKGROUND_LASTS }
+            is_last
+                || self.now - root.start >= if has_outcome { MAX_STORY_NANOS } else { MAX_BACKGROUND_NANOS }
         };
         let over: Vec<StoryId> =
             self.stories.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();

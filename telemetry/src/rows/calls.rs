@@ -89,11 +89,12 @@ fn indirect_work(recorded: &MessageTraces<'_>, at: SpanIndex, call: &str, until:
         recorded.children_of(at).filter(is_timer).partition(has_outcome);
     // A task's requests are children of the task's row.
     if rows.is_empty() {
-        // `shared` has the messages that serve this call but belong to another trace.
-        let shared = recorded.shared.get(&recorded.span(at).id).into_iter().flatten().copied();
+        // These messages serve this call but belong to another trace.
+        let linked_messages =
+            recorded.linked_messages.get(&recorded.span(at).id).into_iter().flatten().copied();
         let after_timers = timers.into_iter().flat_map(|timer| recorded.children_of(timer));
         rows = recorded.rows_of_caused_requests(
-            recorded.children_of(at).chain(shared).chain(after_timers),
+            recorded.children_of(at).chain(linked_messages).chain(after_timers),
             None,
             until,
         );
@@ -136,7 +137,7 @@ fn attempt(recorded: &MessageTraces<'_>, at: SpanIndex, events: &[Event], next: 
         None => {
             let step = receiving_step.map(|step| recorded.span(step));
             let (why, is_lost) = match (step, lost_answer()) {
-                (None, _) => (recorded.missing(request), lost(request).is_some()),
+                (None, _) => (recorded.why_undelivered(request), lost(request).is_some()),
                 (_, Some(why)) => (format!("answer {why}"), true),
                 (Some(step @ Span { error: Some(_), .. }), _) => (unanswered(step), false),
                 _ => ("no answer in time".to_owned(), false),

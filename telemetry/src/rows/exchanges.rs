@@ -19,27 +19,27 @@ pub(super) struct Exchange<'a> {
     /// When the answer arrived.
     pub(super) answered: Option<Time>,
     /// The sender of the request.
-    by: &'a str,
+    sender: &'a str,
     /// The step in which the sender received the reply.
-    back: Option<SpanIndex>,
+    reply_step: Option<SpanIndex>,
     /// The step that received the request.
     request_step: Option<SpanIndex>,
 }
 
 impl<'a> MessageTraces<'a> {
     /// Returns one exchange for each receiver and kind of request. Of repeated or duplicated requests, only the copy that got furthest
-    /// counts. Messages to `asker` are replies, and not requests.
+    /// counts. Messages to `requester` are replies, and not requests.
     pub(super) fn exchanges(
         &self,
         messages: impl IntoIterator<Item = SpanIndex>,
-        asker: Option<&str>,
+        requester: Option<&str>,
     ) -> Vec<Exchange<'a>> {
         let mut exchanges: Vec<(&str, &'static str, Exchange<'a>)> = Vec::new();
         for at in messages {
             let message = self.span(at);
             let question = self.summary_input.questions.get(&message.id);
             let Some((question, to)) = question.zip(text(message, key::TO)) else { continue };
-            if asker == Some(to) {
+            if requester == Some(to) {
                 continue;
             }
             let exchange = self.exchange(at, question, to);
@@ -55,15 +55,15 @@ impl<'a> MessageTraces<'a> {
 
     fn exchange(&self, at: SpanIndex, question: &str, to: &str) -> Exchange<'a> {
         let message = self.span(at);
-        let by = self.service(message);
+        let sender = self.service(message);
         let mut row = Row::new(to, "arrived", message.start, message.end).about(question);
         row.links.push(self.link(at));
         let Some(request_step) = self.receiving_step(at) else {
-            row.name = self.missing(message);
+            row.name = self.why_undelivered(message);
             if message.error.is_some() {
                 row.lost(row.name.clone());
             }
-            return Exchange { row, yes: None, answered: None, by, back: None, request_step: None };
+            return Exchange { row, yes: None, answered: None, sender, reply_step: None, request_step: None };
         };
         let step = self.span(request_step);
         row.end = step.end;
@@ -76,22 +76,28 @@ impl<'a> MessageTraces<'a> {
             }
         }
         let replies = || {
-            let back = |at: &SpanIndex| text(self.span(*at), key::TO) == Some(by);
-            self.children_of(request_step).filter(back).map(|at| (self.span(at), self.receiving_step(at)))
+            let is_reply = |at: &SpanIndex| text(self.span(*at), key::TO) == Some(sender);
+            self.children_of(request_step).filter(is_reply).map(|at| (self.span(at), self.receiving_step(at)))
         };
         if verdict.is_none() && replies().next().is_some() {
             row.name = "answered".to_owned();
         }
         // The copy of an answer that arrives first counts.
         let answer = replies().filter_map(|(reply, receiving_step)| Some((reply.end, receiving_step?))).min();
-        let mut exchange =
-            Exchange { row, yes: None, answered: None, by, back: None, request_step: Some(request_step) };
+        let mut exchange = Exchange {
+            row,
+            yes: None,
+            answered: None,
+            sender,
+            reply_step: None,
+            request_step: Some(request_step),
+        };
         let row = &mut exchange.row;
         if let Some((arrived, receiving_step)) = answer {
             row.end = arrived;
             exchange.yes = verdict.and_then(|verdict| verdict.yes);
             exchange.answered = Some(arrived);
-            exchange.back = Some(receiving_step);
+            exchange.reply_step = Some(receiving_step);
         } else if let Some((end, why)) = replies().find_map(|(reply, _)| Some((reply.end, lost(reply)?))) {
             row.end = end;
             // The name of a lost reply shows why it was lost, and has no room for the reply's own reason.
@@ -125,11 +131,10 @@ impl<'a> MessageTraces<'a> {
             whole
                 .rows
                 .extend(round.rows(*end).map(|(voter, text, at)| row(voter, text, at).about(round.what)));
-            // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces
-            // (`shared`).
+            // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces.
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
-                let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
+                let elsewhere = self.linked_messages.get(&self.span(*step).id).into_iter().flatten().copied();
                 let sent = self.exchanges(self.children_of(*step).chain(elsewhere), None).into_iter();
                 whole.rows.extend(
                     sent.map(|it| it.row.until(it.request_step.map_or(self.end, |at| self.span(at).end))),
@@ -142,7 +147,7 @@ impl<'a> MessageTraces<'a> {
     }
 
     /// Explains why no recorded step received this packet.
-    pub(super) fn missing(&self, packet: &Span) -> String {
+    pub(super) fn why_undelivered(&self, packet: &Span) -> String {
         match (lost(packet), text(packet, key::FATE)) {
             (Some(why), _) => why,
             (None, Some("in_flight")) => "on its way when the run ended".to_owned(),
@@ -155,18 +160,22 @@ impl<'a> MessageTraces<'a> {
     pub(super) fn rows_of_caused_requests(
         &self,
         messages: impl IntoIterator<Item = SpanIndex>,
-        asker: Option<&str>,
+        requester: Option<&str>,
         until: Time,
     ) -> Vec<Row> {
         let mut rows = Vec::new();
-        let mut next = self.exchanges(messages, asker);
-        while let Some(Exchange { mut row, by, back, request_step, .. }) = next.pop() {
+        let mut next = self.exchanges(messages, requester);
+        while let Some(Exchange { mut row, sender, reply_step, request_step, .. }) = next.pop() {
             if row.start < until {
                 row.rows = request_step.map_or_else(Vec::new, |request_step| {
-                    self.rows_of_caused_requests(self.children_of(request_step), Some(by), until)
+                    self.rows_of_caused_requests(self.children_of(request_step), Some(sender), until)
                 });
                 rows.push(row);
-                next.extend(back.into_iter().flat_map(|back| self.exchanges(self.children_of(back), None)));
+                next.extend(
+                    reply_step
+                        .into_iter()
+                        .flat_map(|reply_step| self.exchanges(self.children_of(reply_step), None)),
+                );
             }
         }
         rows.sort_by(|a, b| (a.start, &a.service).cmp(&(b.start, &b.service)));

@@ -1,8 +1,6 @@
-//! The summary trace of a leader change, from the loss of one leader to the election of the next.
+//! Builds the summary trace of each leader change, from the loss of one leader to the election of the next.
 //!
-//! Such a trace is a story, and its spans are `Row`s. The input is the message traces, and the list of `Turn`s,
-//! the changes of a node's role. A question is one phase of a campaign, such as `pre-vote` or `vote`, and an `Exchange` is one request
-//! with its reply. `rounds("")` has the elections that are decided by broadcast votes, as in PBFT.
+//! Its spans, the [`Row`]s, are derived from the message traces and from the nodes' changes of role ([`Turn`]).
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
@@ -18,7 +16,7 @@ use crate::{
 struct Campaign {
     node: NodeId,
     began: Time,
-    questions: Vec<Question>,
+    phases: Vec<Phase>,
     /// The term of the election, such as `term 4`, if the campaign got that far.
     election: Option<String>,
     /// When the campaign ended, and why: the node retried, stepped down or crashed.
@@ -26,7 +24,8 @@ struct Campaign {
     went_down: bool,
 }
 
-struct Question {
+/// One phase of a campaign, such as `pre-vote` or `vote`.
+struct Phase {
     what: &'static str,
     /// The step that sent the requests, if it was recorded.
     step: Option<SpanIndex>,
@@ -39,7 +38,7 @@ struct Vacancy {
 }
 
 #[derive(Default)]
-struct Changes {
+struct LeaderHistory {
     /// The leader, and the time of its election.
     leader: Option<(NodeId, Time)>,
     vacancy: Option<Vacancy>,
@@ -52,14 +51,21 @@ struct Changes {
 
 /// Returns all leader changes, in order.
 pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
-    let mut state =
-        Changes { leader: recorded.summary_input.first_leader.zip(Some(Time::ZERO)), ..Changes::default() };
-    for noted in &recorded.summary_input.turns {
-        let at = noted.at;
-        let node = noted.node;
-        match &noted.turn {
+    let mut state = LeaderHistory {
+        leader: recorded.summary_input.first_leader.zip(Some(Time::ZERO)),
+        ..LeaderHistory::default()
+    };
+    for role_change in &recorded.summary_input.turns {
+        let at = role_change.at;
+        let node = role_change.node;
+        match &role_change.turn {
             Turn::Asks { question, election } => {
-                state.asks(at, node, Question { what: question, step: noted.step }, election.clone());
+                state.record_vote_request(
+                    at,
+                    node,
+                    Phase { what: question, step: role_change.step },
+                    election.clone(),
+                );
             }
             Turn::Leads { term, reign } => {
                 let title = match state.leader {
@@ -67,7 +73,7 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
                     Some((before, _)) => format!("{term}: {node} leads after {before}"),
                     None => format!("{term}: {node} leads"),
                 };
-                let mut row = state.change(recorded, algorithm, title, at, Some(node));
+                let mut row = state.change_row(recorded, algorithm, title, at, Some(node));
                 row.links.extend(reign.as_ref().and_then(|story| recorded.messages_of(story)));
                 state.changes.push(row);
                 state.leader = Some((node, at));
@@ -78,11 +84,11 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
                 state.missed.insert(node, (at, *leader));
             }
             Turn::Resigns { why } => {
-                state.give_up(at, node, why, false);
+                state.end_campaign(at, node, why, false);
                 state.begin_vacancy_if_leader(at, node, why);
             }
             Turn::GoesDown { how } => {
-                state.give_up(at, node, how, true);
+                state.end_campaign(at, node, how, true);
                 state.begin_vacancy_if_leader(at, node, how);
             }
         }
@@ -90,7 +96,8 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
     // The run ended during a campaign.
     let before = state.leader.map(|(node, _)| format!(" after {node}")).unwrap_or_default();
     if state.vacancy.is_some() && state.campaigns.iter().any(|campaign| campaign.election.is_some()) {
-        let mut row = state.change(recorded, algorithm, format!("nobody leads{before}"), recorded.end, None);
+        let mut row =
+            state.change_row(recorded, algorithm, format!("nobody leads{before}"), recorded.end, None);
         row.error = Some("the run ended without a leader".to_owned());
         state.changes.push(row);
     } else if let Some(last) = state.changes.last_mut() {
@@ -100,22 +107,22 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
     state.changes
 }
 
-impl Changes {
-    /// Records that a node requests votes. A new kind of question is the next phase of its campaign, and a repeated kind starts a new
+impl LeaderHistory {
+    /// Records that a node requests votes. A new kind of request is the next phase of its campaign, and a repeated kind starts a new
     /// campaign.
-    fn asks(&mut self, at: Time, node: NodeId, question: Question, election: Option<String>) {
+    fn record_vote_request(&mut self, at: Time, node: NodeId, phase: Phase, election: Option<String>) {
         let current = self.campaigns.iter_mut().rfind(|it| it.node == node && it.ended.is_none());
         match current {
-            Some(campaign) if campaign.questions.iter().all(|known| known.what != question.what) => {
+            Some(campaign) if campaign.phases.iter().all(|known| known.what != phase.what) => {
                 campaign.election = election.or(campaign.election.take());
-                campaign.questions.push(question);
+                campaign.phases.push(phase);
             }
             _ => {
-                self.give_up(at, node, "no majority answered in time", false);
+                self.end_campaign(at, node, "no majority answered in time", false);
                 self.campaigns.push(Campaign {
                     node,
                     began: at,
-                    questions: vec![question],
+                    phases: vec![phase],
                     election,
                     ended: None,
                     went_down: false,
@@ -125,7 +132,7 @@ impl Changes {
     }
 
     /// Ends the node's open campaign. `went_down` says that a crash ended it.
-    fn give_up(&mut self, at: Time, node: NodeId, why: &'static str, went_down: bool) {
+    fn end_campaign(&mut self, at: Time, node: NodeId, why: &'static str, went_down: bool) {
         for campaign in self.campaigns.iter_mut().filter(|it| it.node == node && it.ended.is_none()) {
             campaign.ended = Some((at, why));
             campaign.went_down = went_down;
@@ -139,7 +146,7 @@ impl Changes {
     }
 
     /// Builds the story of one leader change, from the loss of the leader until now.
-    fn change(
+    fn change_row(
         &self,
         recorded: &MessageTraces<'_>,
         algorithm: &str,
@@ -147,12 +154,18 @@ impl Changes {
         at: Time,
         winner: Option<NodeId>,
     ) -> Row {
-        let stood = |campaign: &&Campaign| campaign.election.is_some();
+        let reached_election = |campaign: &&Campaign| campaign.election.is_some();
         // The step that wins ends the round of votes, and begins the winner's announcement.
-        let steps = recorded.summary_input.rounds.get("").into_iter().flatten().map(|(step_at, ..)| *step_at);
-        let rounds = recorded.rounds("").zip(steps).filter(|(_, step_at)| *step_at == at);
+        let steps = recorded
+            .summary_input
+            .rounds
+            .get(super::ELECTIONS)
+            .into_iter()
+            .flatten()
+            .map(|(step_at, ..)| *step_at);
+        let rounds = recorded.rounds(super::ELECTIONS).zip(steps).filter(|(_, step_at)| *step_at == at);
         let mut rows: Vec<Row> = rounds.map(|((_, row), _)| row).collect();
-        let began = self.campaigns.iter().filter(stood).map(|campaign| campaign.began);
+        let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
         let first = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
         let (since, why) = match (&self.vacancy, self.leader) {
             (Some(vacancy), _) => (vacancy.since, vacancy.why.clone()),
@@ -176,14 +189,15 @@ impl Changes {
         row.events.extend(winner.map(|_| Event { at, name: LEADS.into(), attributes: Vec::new() }));
         row.links.extend(self.changes.len().checked_sub(1).map(|before| link(recorded.ids, before)));
         rows.extend(self.failed_pre_votes(recorded, start, at));
-        for campaign in self.campaigns.iter().filter(stood) {
+        for campaign in self.campaigns.iter().filter(reached_election) {
             let is_won = winner == Some(campaign.node) && campaign.ended.is_none();
-            rows.push(campaign.election(recorded, at, is_won));
+            rows.push(campaign.election_row(recorded, at, is_won));
         }
         rows.sort_by_key(|row| row.start);
         row.rows = rows;
         // These pre-votes failed while the leader was still healthy.
-        let before = self.campaigns.iter().filter(|it| !stood(it) && it.last(recorded) < start);
+        let before =
+            self.campaigns.iter().filter(|it| !reached_election(it) && it.last_activity(recorded) < start);
         row.links.extend(before.flat_map(|it| it.links(recorded)));
         row
     }
@@ -191,7 +205,8 @@ impl Changes {
     /// Returns a row for each server that held pre-votes but no election, with the last replies that it received.
     fn failed_pre_votes(&self, recorded: &MessageTraces<'_>, start: Time, at: Time) -> Vec<Row> {
         let mut by_node = BTreeMap::<NodeId, Vec<&Campaign>>::new();
-        for campaign in self.campaigns.iter().filter(|it| it.election.is_none() && it.last(recorded) >= start)
+        for campaign in
+            self.campaigns.iter().filter(|it| it.election.is_none() && it.last_activity(recorded) >= start)
         {
             by_node.entry(campaign.node).or_default().push(campaign);
         }
@@ -200,7 +215,7 @@ impl Changes {
             let began = campaigns[0].began.max(start);
             let name = "no majority would vote for it";
             let mut row =
-                Row::new(recorded.summary_input.nodes.get(&node)?, name, began, last.last(recorded));
+                Row::new(recorded.summary_input.nodes.get(&node)?, name, began, last.last_activity(recorded));
             row.attributes.push(Attribute::new(key::TRIES, campaigns.len() as u64));
             row.links = campaigns.iter().flat_map(|it| it.links(recorded)).collect();
             row.rows = last.votes(recorded, at).into_iter().map(|(_, exchange)| exchange.row).collect();
@@ -212,7 +227,7 @@ impl Changes {
 
 impl Campaign {
     /// Returns when the last reply arrived, or the last request was lost.
-    fn last(&self, recorded: &MessageTraces<'_>) -> Time {
+    fn last_activity(&self, recorded: &MessageTraces<'_>) -> Time {
         self.votes(recorded, recorded.end)
             .iter()
             .map(|(_, exchange)| exchange.row.end)
@@ -222,7 +237,7 @@ impl Campaign {
 
     /// Returns links to the traces with the campaign's messages.
     fn links(&self, recorded: &MessageTraces<'_>) -> Vec<Link> {
-        let steps = self.questions.iter().filter_map(|question| question.step);
+        let steps = self.phases.iter().filter_map(|phase| phase.step);
         let mut traces: Vec<usize> = steps.map(|(trace, _)| trace).collect();
         traces.dedup();
         traces.into_iter().map(|trace| recorded.link((trace, 0))).collect()
@@ -231,29 +246,29 @@ impl Campaign {
     /// Returns the vote requests and their outcomes.
     fn votes<'a>(&self, recorded: &MessageTraces<'a>, until: Time) -> Vec<(&'static str, Exchange<'a>)> {
         let mut votes = Vec::new();
-        for question in &self.questions {
-            let asked = question.step.into_iter().flat_map(|step| recorded.children_of(step));
+        for phase in &self.phases {
+            let asked = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
             let exchanges = recorded.exchanges(asked, None);
-            votes.extend(exchanges.into_iter().map(|exchange| (question.what, exchange)));
+            votes.extend(exchanges.into_iter().map(|exchange| (phase.what, exchange)));
         }
         votes.retain(|(_, exchange)| exchange.row.start < until);
         votes
     }
 
     /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
-    fn election(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> Row {
+    fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> Row {
         let votes = self.votes(recorded, until);
-        let last = self.questions.last().map_or("", |question| question.what);
-        let of_last = || votes.iter().filter(|(what, _)| *what == last).map(|(_, exchange)| exchange);
+        let last = self.phases.last().map_or("", |phase| phase.what);
+        let of_last_phase = || votes.iter().filter(|(what, _)| *what == last).map(|(_, exchange)| exchange);
         let vote_deadline = self.ended.map_or(until, |(at, _)| at.min(until));
         let in_time = |exchange: &&Exchange<'_>| exchange.answered.is_some_and(|at| at <= vote_deadline);
         // The candidate votes for itself. If it sent no request, its fsync did not finish in time.
-        let yes = 1 + of_last().filter(in_time).filter(|exchange| exchange.yes == Some(true)).count();
-        let asked = match of_last().count() {
+        let yes = 1 + of_last_phase().filter(in_time).filter(|exchange| exchange.yes == Some(true)).count();
+        let asked = match of_last_phase().count() {
             0 => recorded.summary_input.nodes.len(),
             others => 1 + others,
         };
-        let is_recorded = self.questions.iter().all(|question| question.step.is_some());
+        let is_recorded = self.phases.iter().all(|phase| phase.step.is_some());
         let verdict =
             if is_recorded { format!("{yes} of {asked} votes") } else { "votes were left out".to_owned() };
         let end = match is_won {
@@ -270,7 +285,7 @@ impl Campaign {
         };
         let service = recorded.summary_input.nodes.get(&self.node).cloned().unwrap_or_default();
         let mut row = Row::new(service, format!("election: {outcome}, {verdict}"), self.began, end);
-        row.attributes.extend(self.election.clone().map(|stood| Attribute::new(key::ELECTION, stood)));
+        row.attributes.extend(self.election.clone().map(|term| Attribute::new(key::ELECTION, term)));
         row.links = self.links(recorded);
         let why = self.ended.map_or("another node won", |(_, why)| why);
         row.error = (!is_won).then(|| format!("{verdict}: {why}"));

@@ -10,7 +10,7 @@ use crate::{
 
 /// A task that the algorithm has reported. `part_of` names the trace that has its messages.
 #[derive(Debug)]
-pub(crate) struct Noted {
+pub(crate) struct RecordedTask {
     pub(super) title: String,
     pub(super) node: NodeId,
     pub(super) part_of: Story,
@@ -21,8 +21,8 @@ pub(crate) struct Noted {
 
 /// Returns a story for each task that belongs to no call, with all its requests.
 pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
-    let is_story = |task: &&Noted| !recorded.call_of.contains_key(&*task.part_of.key());
-    let story = |task: &Noted| {
+    let is_story = |task: &&RecordedTask| !recorded.call_index.contains_key(&*task.part_of.key());
+    let story = |task: &RecordedTask| {
         let mut row = task.row(recorded, algorithm);
         row.name = format!("{}: {}", task.title, row.name);
         row.rows = task.request_rows(recorded, None);
@@ -33,7 +33,7 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
 
 /// Returns a row for each task of a call, under the service of the node that ran it, with that node's requests as children.
 pub(super) fn of_call(recorded: &MessageTraces<'_>, call: &str) -> Vec<Row> {
-    let row = |task: &Noted| {
+    let row = |task: &RecordedTask| {
         let service = recorded.summary_input.nodes.get(&task.node)?;
         let row = task.row(recorded, service).about(class_of(&task.title));
         let mut row = row.with(key::TASK, task.title.clone());
@@ -43,7 +43,7 @@ pub(super) fn of_call(recorded: &MessageTraces<'_>, call: &str) -> Vec<Row> {
     recorded.summary_input.tasks.iter().filter(|task| task.part_of.key() == call).filter_map(row).collect()
 }
 
-impl Noted {
+impl RecordedTask {
     fn row(&self, recorded: &MessageTraces<'_>, service: &str) -> Row {
         let (end, how, is_failure) =
             self.ended.unwrap_or((recorded.end, "under way when the run ended", false));
@@ -55,13 +55,15 @@ impl Noted {
     }
 
     /// Returns the requests that one service, or any, sent during the task.
-    fn request_rows(&self, recorded: &MessageTraces<'_>, by: Option<&str>) -> Vec<Row> {
+    fn request_rows(&self, recorded: &MessageTraces<'_>, sender: Option<&str>) -> Vec<Row> {
         let Some(&trace) = recorded.story_of.get(&*self.part_of.key()) else { return Vec::new() };
         let until = self.ended.map_or(recorded.end, |(at, ..)| at);
         let is_its = |at: &SpanIndex| {
             let span = recorded.span(*at);
             let is_in_time = self.began <= span.start && span.start < until;
-            span.kind == Kind::Producer && is_in_time && by.is_none_or(|by| recorded.service(span) == by)
+            span.kind == Kind::Producer
+                && is_in_time
+                && sender.is_none_or(|sender| recorded.service(span) == sender)
         };
         let messages = (0..recorded.traces[trace].spans.len()).map(|index| (trace, index)).filter(is_its);
         let rows = recorded.exchanges(messages, None).into_iter().map(|exchange| exchange.row.until(until));

@@ -4,7 +4,7 @@ use synod_protocol::{Answer, Caller, Node, PacketId};
 use super::{SpanBuilder, SpanIndex, TellError};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Home, Narrator, Story},
+    narrator::{Narrator, RootOwner, Story},
 };
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
@@ -21,8 +21,15 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             story
         });
         let root = self.stories.id(SpanIndex::root_of(story));
-        request_attributes.push(self.to(caller.via));
-        self.begin_packet_span(packet, story, Home::Clients, "request".to_owned(), root, request_attributes);
+        request_attributes.push(self.receiver_attribute(caller.via));
+        self.begin_packet_span(
+            packet,
+            story,
+            RootOwner::Clients,
+            "request".to_owned(),
+            root,
+            request_attributes,
+        );
     }
 
     pub(super) fn returned(
@@ -31,7 +38,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         caller: Caller,
         answer: &Answer<N::Response>,
     ) -> Result<(), TellError> {
-        self.arrived(packet, Home::Clients, "answer")?;
+        self.arrived(packet, RootOwner::Clients, "answer")?;
         let story = self.story(Story::call(caller.client, caller.number));
         self.record_response(story, answer);
         Ok(())

@@ -9,7 +9,7 @@ use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Home, Narrator, Story, Turn},
+    narrator::{Narrator, RootOwner, Story, Turn},
     span::{Kind, Span},
 };
 
@@ -70,12 +70,12 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Returns the story of everything that began before this range, or `None` if no step was skipped.
     fn skipped_steps_root(&mut self) -> Option<SpanIndex> {
-        let story = Story::plain(Home::Network, format!("under way before step {}", self.resumed?));
+        let story = Story::plain(RootOwner::Network, format!("under way before step {}", self.resumed?));
         Some(SpanIndex::root_of(self.story(story)))
     }
 
     /// Returns a placeholder for an output of a skipped step.
-    pub(super) fn output_from_before(&mut self) -> Option<Output> {
+    pub(super) fn placeholder_output(&mut self) -> Option<Output> {
         let cause = self.skipped_steps_root()?;
         Some(Output {
             story: cause.story,
@@ -89,9 +89,9 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Returns a placeholder for a packet that a skipped step sent.
-    pub(super) fn packet_from_before(&mut self, packet: PacketId) -> Option<Packet> {
+    pub(super) fn placeholder_packet(&mut self, packet: PacketId) -> Option<Packet> {
         let skipped_steps_root = self.skipped_steps_root()?;
-        let service = self.service(Home::Network);
+        let service = self.service(RootOwner::Network);
         let mut span = Span::new(
             self.stories.ids.packet(packet),
             "packet".to_owned(),

@@ -9,7 +9,7 @@ use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, Nod
 use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Home, Milestone, Narrator, Story, Turn, class_of},
+    narrator::{Milestone, Narrator, RootOwner, Story, Turn, class_of},
     span::{Event, Kind, Link, SpanId},
 };
 
@@ -32,9 +32,9 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
         let (incarnation, _) = self.incarnations.get(&node).copied().unwrap_or_default();
         let incarnation = incarnation + 1;
-        let story = self.story(Story::plain(Home::Node(node), format!("life {incarnation} of {node}")));
+        let story = self.story(Story::plain(RootOwner::Node(node), format!("life {incarnation} of {node}")));
         self.incarnations.insert(node, (incarnation, Some(story)));
-        let boot = self.own_step(story, node, "boot".to_owned());
+        let boot = self.add_local_step(story, node, "boot".to_owned());
         self.effects(node, boot, effects);
     }
 
@@ -49,24 +49,24 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let title = self.narrator.timer_title(timer);
         let name = format!("timer {}", class_of(&title));
         let story = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
-            let its_own = Story::plain(Home::Node(node), format!("step {}", self.number));
+            let its_own = Story::plain(RootOwner::Node(node), format!("step {}", self.number));
             its_own.titled(format!("timer {title} of {node}"))
         });
         let story = self.story(story);
-        self.own_step(story, node, name)
+        self.add_local_step(story, node, name)
     }
 
     /// The notice of a new connection begins a story, because no node has sent it.
     pub(super) fn reconnected(&mut self, node: NodeId, peer: NodeId, notice: &N::Message) -> SpanIndex {
-        let story = Story::plain(Home::Node(node), format!("step {}", self.number));
+        let story = Story::plain(RootOwner::Node(node), format!("step {}", self.number));
         let story = self.story(story.titled(format!("{node} reconnects to {peer}")));
-        self.own_step(story, node, synod_protocol::Message::kind(notice).to_owned())
+        self.add_local_step(story, node, synod_protocol::Message::kind(notice).to_owned())
     }
 
     /// Adds a step that no packet caused.
-    fn own_step(&mut self, story: usize, node: NodeId, name: String) -> SpanIndex {
+    fn add_local_step(&mut self, story: usize, node: NodeId, name: String) -> SpanIndex {
         let root = self.stories.id(SpanIndex::root_of(story));
-        self.add_step(story, Home::Node(node), name, root, Kind::Internal)
+        self.add_step(story, RootOwner::Node(node), name, root, Kind::Internal)
     }
 
     /// Records events on the step's span and on the roots of their milestones' stories, and queues outputs until they are sent.
@@ -128,7 +128,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             self.summary_input.verdicts.insert(self.stories.id(step), verdict);
         }
         let mut attributes = Attribute::fields_of(message);
-        attributes.push(self.to(to));
+        attributes.push(self.receiver_attribute(to));
         self.output(node, step, effect, stories, message.kind(), question, attributes);
     }
 
@@ -178,11 +178,11 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             parent = SpanIndex::root_of(story);
             attributes.push(Attribute::new(key::CAUSE, self.stories.title(cause.story)));
             links.push(self.stories.link(cause));
-            self.sent_elsewhere(cause, name, story);
+            self.add_back_link(cause, name, story);
         }
         for &other in stories.iter().skip(1).filter(|&&other| other != story && other != cause.story) {
             links.push(self.stories.link(SpanIndex::root_of(other)));
-            self.sent_elsewhere(SpanIndex::root_of(other), name, story);
+            self.add_back_link(SpanIndex::root_of(other), name, story);
         }
         let parent = self.stories.id(parent);
         let name = name.to_owned();
@@ -191,7 +191,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Notes on a cause that it sent a message in another story. Links lead only from a message to its causes, and this leads back.
-    fn sent_elsewhere(&mut self, cause: SpanIndex, message: &str, story: usize) {
+    fn add_back_link(&mut self, cause: SpanIndex, message: &str, story: usize) {
         let attributes = vec![
             Attribute::new(key::MESSAGE, message.to_owned()),
             Attribute::new(key::STORY, self.stories.title(story)),

@@ -1,13 +1,12 @@
 //! The spans of packets.
 //!
-//! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child. The `_from_before`
-//! methods supply placeholders for what began in steps that were not recorded.
+//! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
 use super::{SpanBuilder, SpanIndex, TellError};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Home, Narrator},
+    narrator::{Narrator, RootOwner},
     span::{Kind, Span, SpanId},
 };
 
@@ -29,12 +28,12 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ) -> Result<(), TellError> {
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
         let unknown = TellError::UnknownOutput { step: self.number, cause, effect };
-        let output = waiting.or_else(|| self.output_from_before()).ok_or(unknown)?;
+        let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
         self.stories.extend(output.cause, self.now);
         let producer = self.begin_packet_span(
             packet,
             output.story,
-            Home::Node(node),
+            RootOwner::Node(node),
             output.name,
             output.parent,
             output.attributes,
@@ -51,7 +50,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         &mut self,
         packet: PacketId,
         story: usize,
-        from: Home,
+        from: RootOwner,
         name: String,
         parent: SpanId,
         attributes: Vec<Attribute>,
@@ -70,10 +69,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn arrived(
         &mut self,
         packet: PacketId,
-        home: Home,
+        home: RootOwner,
         kind: &str,
     ) -> Result<SpanIndex, TellError> {
-        let Packet { producer, duplicate } = self.ended(packet, "delivered")?;
+        let Packet { producer, duplicate } = self.end_packet_span(packet, "delivered")?;
         let sent = self.stories.id(producer);
         let step = self.add_step(producer.story, home, format!("{kind} handle"), sent, Kind::Consumer);
         if duplicate {
@@ -83,7 +82,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     pub(super) fn dropped(&mut self, packet: PacketId, why: Loss) -> Result<(), TellError> {
-        let Packet { producer, .. } = self.ended(packet, "dropped")?;
+        let Packet { producer, .. } = self.end_packet_span(packet, "dropped")?;
         let span = self.stories.span_mut(producer);
         span.error = Some(format!("dropped: {why}"));
         span.attributes.push(Attribute::new(key::LOST, true));
@@ -94,7 +93,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Adds the span of a duplicate, which has the same cause as the original, but its own fate.
     pub(super) fn duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), TellError> {
         let known = self.packets.get(&packet).copied();
-        let known = known.or_else(|| self.packet_from_before(packet)).ok_or(self.unknown(packet))?;
+        let known = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown(packet))?;
         self.packets.insert(packet, known);
         let original = known.producer;
         let mut span = self.stories.span(original).clone();
@@ -113,9 +112,9 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Ends a packet's span.
-    fn ended(&mut self, packet: PacketId, fate: &'static str) -> Result<Packet, TellError> {
+    fn end_packet_span(&mut self, packet: PacketId, fate: &'static str) -> Result<Packet, TellError> {
         let known = self.packets.remove(&packet);
-        let ended = known.or_else(|| self.packet_from_before(packet)).ok_or(self.unknown(packet))?;
+        let ended = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown(packet))?;
         self.stories.extend(ended.producer, self.now);
         self.stories.span_mut(ended.producer).attributes.push(Attribute::new(key::FATE, fate));
         Ok(ended)

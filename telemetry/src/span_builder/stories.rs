@@ -11,7 +11,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{Home, Story, StoryKind, class_of},
+    narrator::{RootOwner, Story, StoryKind, class_of},
     span::{Event, Kind, Link, Span, SpanId, Trace, TraceId},
 };
 
@@ -20,7 +20,7 @@ pub(super) struct Stories {
     pub(super) ids: Ids,
     services: Vec<String>,
     traces: Vec<Trace>,
-    service_of: BTreeMap<Home, usize>,
+    service_of: BTreeMap<RootOwner, usize>,
     story_of: HashMap<String, usize>,
     /// Stories that will have an outcome and have none yet.
     open: BTreeMap<usize, Story>,
@@ -51,7 +51,7 @@ impl Stories {
         }
     }
 
-    pub(super) fn service(&mut self, home: Home, name: impl FnOnce() -> String) -> usize {
+    pub(super) fn service(&mut self, home: RootOwner, name: impl FnOnce() -> String) -> usize {
         *self.service_of.entry(home).or_insert_with(|| {
             self.services.push(name());
             self.services.len() - 1
@@ -153,7 +153,7 @@ impl Stories {
 
     /// Returns the stories of this node that have no outcome yet.
     pub(super) fn open_at(&self, node: NodeId) -> Vec<usize> {
-        let at_node = |story: &Story| story.home == Home::Node(node);
+        let at_node = |story: &Story| story.home == RootOwner::Node(node);
         self.open.iter().filter(|(_, story)| at_node(story)).map(|(&number, _)| number).collect()
     }
 

@@ -6,15 +6,17 @@
 //! node's clock to Unix time.
 //!
 //! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own row.
-use super::{Context, ElectionNote, Loss, OpenSpans, Output, Round, Service, SpanScope, Story, StoryKind};
+use super::{
+    Context, ElectionNote, Loss, OpenSpans, PendingOutput, Round, Service, SpanScope, Story, StoryKind,
+};
 use crate::{narrator::Verdict, real::elections::mark_lost};
 
 impl OpenSpans {
     /// Remembers the trace of a call whose root is at another node.
-    pub(in crate::real) fn adopt(&mut self, call: Story, packet: &SpanScope) {
+    pub(in crate::real) fn join_remote_call(&mut self, call: Story, packet: &SpanScope) {
         let Some(span) = packet.root else { return };
         let scope = SpanScope { context: Context { span, ..packet.context }, ..packet.clone() };
-        let root = self.begin(&scope, None, StoryKind::Plain, String::new());
+        let root = self.open_root(&scope, None, StoryKind::Plain, String::new());
         self.stories.entry(call.id).or_insert(root);
     }
 
@@ -31,7 +33,7 @@ impl OpenSpans {
             self.root(trace, !calls.is_empty(), calls.first().and_then(|(call, _)| call.headers.clone()))
         });
         if let Some(scope) = &batch {
-            let root = self.begin(scope, None, StoryKind::Plain, "batch".to_owned());
+            let root = self.open_root(scope, None, StoryKind::Plain, "batch".to_owned());
             self.write_root(&round.calls.first()?.id, &root, None);
         }
         let epoch = self.epoch;
@@ -71,7 +73,7 @@ impl OpenSpans {
     }
 
     /// Writes the row of the receiver of a dropped message, if that is an announcement.
-    pub(super) fn announcement_lost(&mut self, output: &Output, why: Loss) {
+    pub(super) fn announcement_lost(&mut self, output: &PendingOutput, why: Loss) {
         if let (Some(what), Some(ElectionNote::Announces(row, sent))) = (output.announces, &output.note) {
             let name = format!("{}: not reached ({what})", output.to);
             self.elections()
