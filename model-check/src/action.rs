@@ -82,10 +82,10 @@ impl<N: Node> fmt::Display for Packet<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let shown: &dyn fmt::Debug = match &self.content {
             Content::Input(Input::Message(_, message)) => message,
-            Content::Input(_) => return address(f, self.kind(), self.from, self.to),
+            Content::Input(_) => return write_address(f, self.kind(), self.from, self.to),
             Content::Answer(_, answer) => answer,
         };
-        address(f, self.kind(), self.from, self.to)?;
+        write_address(f, self.kind(), self.from, self.to)?;
         write!(f, ": {shown:?}")
     }
 }
@@ -104,24 +104,24 @@ impl<N: Node> fmt::Display for Action<N> {
             Action::Fire { node, timer } => write!(f, "{node}: {} fires", synod_protocol::readable(timer)),
             Action::Call { script, via } => write!(f, "client {} calls {via}", script + 1),
             Action::Retry { script, via } => write!(f, "client {} tries again at {via}", script + 1),
-            Action::Crash { node, lose, unsent } => crashes(f, *node, *lose, *unsent),
+            Action::Crash { node, lose, unsent } => write_crash(f, *node, *lose, *unsent),
             Action::Boot { node } => write!(f, "{node} restarts"),
             Action::Choosing { action, node, values } => write!(f, "{action}; {node} chooses {values:?}"),
-            Action::Start { chosen, .. } => starts(f, chosen),
+            Action::Start { chosen, .. } => write_start(f, chosen),
         }
     }
 }
 
-fn starts(f: &mut fmt::Formatter<'_>, chosen: &[(NodeId, Vec<u32>)]) -> fmt::Result {
+fn write_start(f: &mut fmt::Formatter<'_>, chosen: &[(NodeId, Vec<u32>)]) -> fmt::Result {
     f.write_str("all nodes boot")?;
     chosen.iter().try_for_each(|(node, values)| write!(f, "; {node} chooses {values:?}"))
 }
 
-fn address(f: &mut fmt::Formatter<'_>, kind: &str, from: Place, to: Place) -> fmt::Result {
+fn write_address(f: &mut fmt::Formatter<'_>, kind: &str, from: Place, to: Place) -> fmt::Result {
     write!(f, "{kind} {} → {}", from.name(), to.name())
 }
 
-fn crashes(f: &mut fmt::Formatter<'_>, node: NodeId, lose: u32, unsent: u32) -> fmt::Result {
+fn write_crash(f: &mut fmt::Formatter<'_>, node: NodeId, lose: u32, unsent: u32) -> fmt::Result {
     write!(f, "{node} crashes")?;
     if lose == crate::WHOLE_DISK {
         f.write_str(", loses its disk")?;

@@ -21,7 +21,7 @@ use crate::{
     Action, Cluster, Limits, State, Watch,
     engine::{Counts, GoalPath, Progress, SearchResult},
     memo::ByDigest,
-    paths::{Step, Tree},
+    paths::{Edge, Tree},
     threads::{lock, on_threads},
 };
 
@@ -74,9 +74,9 @@ pub(crate) fn explore<N: Node, W: Watch<N>>(
     threads: usize,
     visited: &Visited<'_>,
 ) -> SearchResult {
-    let frontier = Frontier { cluster, visited, now: Mutex::default(), next: Mutex::default() };
+    let frontier = Frontier { cluster, visited, current: Mutex::default(), next: Mutex::default() };
     let mut first = Vec::new();
-    frontier.reached(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);
+    frontier.add_if_new(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);
     *lock(&frontier.next) = first;
     visited.explore(threads, &frontier)
 }
@@ -85,7 +85,7 @@ struct Frontier<'a, N: Node, W> {
     cluster: &'a Cluster<N, W>,
     visited: &'a Visited<'a>,
     /// The unexpanded states of this level.
-    now: Mutex<vec::IntoIter<(u64, State<N, W>)>>,
+    current: Mutex<vec::IntoIter<(u64, State<N, W>)>>,
     next: Mutex<Vec<(u64, State<N, W>)>>,
 }
 
@@ -93,19 +93,18 @@ impl<N: Node, W: Watch<N>> Frontier<'_, N, W> {
     /// Takes the next states of this level, in order.
     fn chunk(&self) -> Vec<(u64, State<N, W>)> {
         let mut chunk = Vec::with_capacity(CHUNK);
-        let mut now = lock(&self.now);
+        let mut current = lock(&self.current);
         while chunk.len() < CHUNK
-            && let Some(state) = now.next()
+            && let Some(state) = current.next()
         {
             chunk.push(state);
         }
         chunk
     }
 
-    fn reached(&self, origin: Origin, state: State<N, W>, next: &mut Vec<(u64, State<N, W>)>) {
+    fn add_if_new(&self, origin: Origin, state: State<N, W>, next: &mut Vec<(u64, State<N, W>)>) {
         let fingerprint = state.fingerprint();
-        if self.visited.is_to_be_expanded(fingerprint, origin, state.reached_goals, state.violation.is_some())
-        {
+        if self.visited.visit(fingerprint, origin, state.reached_goals, state.violation.is_some()) {
             next.push((fingerprint, state));
         }
     }
@@ -126,7 +125,7 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
                 for (action, index) in actions.drain(..).zip(0_u16..) {
                     let Some(after) = self.cluster.successor(&state, action) else { continue };
                     generated += 1;
-                    self.reached(Origin { parent, action: index, level }, after, &mut next);
+                    self.add_if_new(Origin { parent, action: index, level }, after, &mut next);
                 }
             }
             self.visited.count(generated, level);
@@ -141,11 +140,11 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
     }
 
     fn advance(&self) -> usize {
-        let mut now = lock(&self.now);
+        let mut current = lock(&self.current);
         let mut next = lock(&self.next);
-        let left = now.len();
-        *now = mem::take(&mut *next).into_iter();
-        left + now.len()
+        let left = current.len();
+        *current = mem::take(&mut *next).into_iter();
+        left + current.len()
     }
 }
 
@@ -194,15 +193,15 @@ impl<'a> Visited<'a> {
     }
 
     pub(crate) fn into_tree(self) -> Tree {
-        let mut steps = Vec::new();
+        let mut edges = Vec::new();
         for origins in &self.origins {
             for (&state, &Origin { parent, action, level }) in &*lock(origins) {
                 if level > 0 {
-                    steps.push(Step { parent, action, state });
+                    edges.push(Edge { parent, action, state });
                 }
             }
         }
-        Tree::new(steps)
+        Tree::new(edges)
     }
 
     fn counts(&self, depth: u64) -> Counts {
@@ -222,13 +221,7 @@ impl<'a> Visited<'a> {
     }
 
     /// Records how a state was reached, and returns whether it is new and free of violations.
-    fn is_to_be_expanded(
-        &self,
-        fingerprint: u64,
-        origin: Origin,
-        reached_goals: u64,
-        has_violation: bool,
-    ) -> bool {
+    fn visit(&self, fingerprint: u64, origin: Origin, reached_goals: u64, has_violation: bool) -> bool {
         if reached_goals != 0 {
             self.record_goals(reached_goals, origin);
         }

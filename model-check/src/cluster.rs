@@ -44,10 +44,10 @@ pub(crate) mod goal {
     ];
     pub(crate) const CRASHED: u64 = 1;
     pub(crate) const LOST_A_RECORD: u64 = 1 << 1;
-    pub(crate) const CAME_BACK: u64 = 1 << 2;
-    pub(crate) const LOST: u64 = 1 << 3;
-    pub(crate) const TWICE: u64 = 1 << 4;
-    pub(crate) const TRIED_AGAIN: u64 = 1 << 5;
+    pub(crate) const RESTARTED: u64 = 1 << 2;
+    pub(crate) const DROPPED: u64 = 1 << 3;
+    pub(crate) const DUPLICATED: u64 = 1 << 4;
+    pub(crate) const RETRIED: u64 = 1 << 5;
     pub(crate) const RETURNED: u64 = 1 << 6;
 }
 
@@ -72,7 +72,7 @@ pub struct Cluster<N: Node, W> {
     /// The coverage goals reached so far, as bits.
     pub(crate) reached_goals: AtomicU64,
     /// A placeholder for every disk from which no node will boot again.
-    pub(crate) no_disk: Shared<N::Durable>,
+    pub(crate) placeholder_disk: Shared<N::Durable>,
     /// The results of earlier steps, which are reused in other states.
     pub(crate) step_cache: Memo<Arc<StepResult<N>>>,
     /// The cached verdicts of the watch on these steps. They also depend on the watch's state and on the other nodes.
@@ -89,8 +89,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         scope.nodes = scope.liars.places(scope.nodes);
         install_hook();
-        let no_disk = Shared::new(N::Durable::default());
-        let server = || Shared::new(Server::down(no_disk.clone(), 0));
+        let placeholder_disk = Shared::new(N::Durable::default());
+        let server = || Shared::new(Server::down(placeholder_disk.clone(), 0));
         let clients = vec![Client { id: None, made: 0, is_open: false }; scope.scripts.len()];
         let start = State {
             servers: (0..scope.nodes).map(|_| server()).collect(),
@@ -125,7 +125,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             has_settled: Arc::default(),
             properties,
             reached_goals: AtomicU64::new(0),
-            no_disk,
+            placeholder_disk,
             step_cache,
             watch_cache,
             synced,
@@ -231,8 +231,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The opening uses none of the budget.
         before.budget_left.timers = budget.timers.saturating_add(1);
         before.budget_left.requests = 1;
-        // Only a drop gets an extra allowance, because `settled` takes any difference from the scope's budget of drops for a lost
-        // message.
+        // Only a drop gets an extra allowance, because `check_quiescent` takes any difference from the scope's budget of drops for a
+        // lost message.
         if let Action::Drop { .. } = action {
             before.budget_left.drops = budget.drops.saturating_add(1);
         }
@@ -252,7 +252,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Removes the timers that a synchronous network forbids: a timer waits for all packets in flight and for all earlier timers.
     fn retain_due_timers(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
         let Some(due) = self.scope.due else { return };
-        let is_to_come = state.network.distinct().any(|flight| match flight.packet.to {
+        let has_deliverable_packet = state.network.distinct().any(|flight| match flight.packet.to {
             Place::Node(to) => state.node(to).is_some(),
             _ => false,
         });
@@ -261,7 +261,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             _ => None,
         };
         let first = actions.iter().filter_map(when).min();
-        actions.retain(|action| when(action).is_none_or(|at| !is_to_come && Some(at) == first));
+        actions.retain(|action| when(action).is_none_or(|at| !has_deliverable_packet && Some(at) == first));
     }
 }
 
@@ -346,7 +346,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Deliver { packet, again } => self.deliver(&mut state, &packet, again),
             Action::Drop { packet } => {
                 state.budget_left.drops -= 1;
-                state.reached_goals |= goal::LOST;
+                state.reached_goals |= goal::DROPPED;
                 self.take(&mut state, &packet).is_some()
             }
             Action::Fire { node, timer } => {
@@ -356,12 +356,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Call { script, via } => self.call(&mut state, script, via),
             Action::Retry { script, via } => {
                 state.budget_left.retries = state.budget_left.retries.checked_sub(1)?;
-                state.reached_goals |= goal::TRIED_AGAIN;
+                state.reached_goals |= goal::RETRIED;
                 self.send_current_request(&mut state, script, via)
             }
             Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
             Action::Boot { node } => {
-                state.reached_goals |= goal::CAME_BACK;
+                state.reached_goals |= goal::RESTARTED;
                 self.boot(&mut state, node);
                 true
             }
@@ -369,7 +369,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if !has_effect {
             return None;
         }
-        self.settled(&mut state);
+        self.check_quiescent(&mut state);
         if state.reached_goals & !self.reached_goals.load(Ordering::Relaxed) != 0 {
             self.reached_goals.fetch_or(state.reached_goals, Ordering::Relaxed);
         }
@@ -378,7 +378,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Follows a path from the initial state. Each index is that of an action among those of the state that the path has reached.
     /// Returns the actions and the last state.
-    pub(crate) fn follow(&self, path_indices: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
+    pub(crate) fn replay(&self, path_indices: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
         let mut path = Vec::new();
         let mut state = self.start.clone();
         let mut actions = Vec::new();
@@ -423,7 +423,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let Some(flight) = self.take(state, packet) else { return false };
         if again {
             state.budget_left.duplicates -= 1;
-            state.reached_goals |= goal::TWICE;
+            state.reached_goals |= goal::DUPLICATED;
             state.network.add(InFlight { awaited_records: 0, send_order: 0, copies: 1, ..flight });
         }
         match (&packet.content, packet.to) {
@@ -464,14 +464,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Returns the index of the script that awaits a response to this call.
-    pub(crate) fn awaits(state: &State<N, W>, caller: Caller) -> Option<usize> {
+    pub(crate) fn waiting_client(state: &State<N, W>, caller: Caller) -> Option<usize> {
         state.clients.iter().position(|client| {
             client.is_open && client.id == Some(caller.client) && u64::from(client.made) == caller.number
         })
     }
 
     fn returned(&self, state: &mut State<N, W>, caller: Caller, response: &N::Response) {
-        let Some(script) = Self::awaits(state, caller) else { return };
+        let Some(script) = Self::waiting_client(state, caller) else { return };
         state.clients[script].is_open = false;
         state.history = Shared::new(state.history.returned(script as u8, response.clone()));
         state.reached_goals |= goal::RETURNED;
@@ -495,7 +495,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Lets the watch check that every message was received. It can do so if nothing is in flight, the network has lost nothing, and all
     /// nodes are up. [`Watch::quiet`] also sees such a state after losses.
-    fn settled(&self, state: &mut State<N, W>) {
+    fn check_quiescent(&self, state: &mut State<N, W>) {
         let has_lost = state.budget_left.drops != self.scope.budget.drops;
         let is_quiet = state.network.is_empty() && (!has_lost || W::JUDGES_QUIET_STATES);
         if state.violation.is_none() && is_quiet && state.servers.iter().all(|server| server.is_up()) {

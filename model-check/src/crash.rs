@@ -27,7 +27,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
             return;
         }
-        for (lose, unsent) in cuts(written, &state.network.unsent(node), self.scope.cursors) {
+        for (lose, unsent) in crash_choices(written, &state.network.unsent(node), self.scope.cursors) {
             actions.push(Action::Crash { node, lose, unsent });
         }
     }
@@ -64,18 +64,18 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         state.budget_left.crashes = crashes;
         state.reached_goals |= goal::CRASHED | if lose > 0 { goal::LOST_A_RECORD } else { 0 };
         if crashes == 0 {
-            self.last_crash(state);
+            self.discard_disks(state);
         }
         true
     }
 
     /// Drops the disks of running nodes and releases all outputs, because durability does not matter after the last crash.
-    fn last_crash(&self, state: &mut State<N, W>) {
+    fn discard_disks(&self, state: &mut State<N, W>) {
         state.network.mark_all_sent();
         for server in state.servers.iter_mut().filter(|server| server.is_up()) {
             let mut lasting = Server::clone(server);
             lasting.unsynced.clear();
-            lasting.disk = self.no_disk.clone();
+            lasting.disk = self.placeholder_disk.clone();
             *server = Shared::new(lasting);
         }
     }
@@ -83,8 +83,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `written` unsynced records. `outputs` holds the
 /// position of each pending output, and the number of records that it waits for.
-fn cuts(written: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32)> {
-    let mut cuts = Vec::new();
+fn crash_choices(written: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32)> {
+    let mut crash_choices = Vec::new();
     for lose in 0..=written {
         let kept = written - lose;
         // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix may be sent.
@@ -93,9 +93,9 @@ fn cuts(written: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32
             // With one cursor, no record survives that was written after an output that never left.
             let is_one_cut = outputs.get(leave).is_none_or(|(_, awaited_records)| kept <= *awaited_records);
             if cursors == Cursors::Both || is_one_cut {
-                cuts.push((lose, (outputs.len() - leave) as u32));
+                crash_choices.push((lose, (outputs.len() - leave) as u32));
             }
         }
     }
-    cuts
+    crash_choices
 }

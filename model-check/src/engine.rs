@@ -267,7 +267,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
         if cfg!(feature = "stateright") && engine == (Engine::Dfs { symmetry: true }) {
-            self.may_be_renamed()?;
+            self.require_symmetry()?;
         }
         let cluster = Arc::new(self);
         let began = Instant::now();
@@ -285,25 +285,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                     let found = search(&cluster, engine, threads, limits, &should_continue)?;
                     // stateright keeps no paths, so a second search finds them.
                     let judge = judge.filter(|_| found.path.is_none());
-                    let result = judge.map(|judge| {
+                    let path_violation = judge.map(|judge| {
                         paths::search(&cluster, Engine::Bfs, threads, limits, &should_continue, judge)
                     });
-                    (found, result.and_then(|(_, result)| result))
+                    (found, path_violation.and_then(|(_, path_violation)| path_violation))
                 }
             })
         };
-        let (mut found, mut result) = attempt()?;
+        let (mut found, mut path_violation) = attempt()?;
         if cluster.has_met_choice.load(Ordering::Relaxed) && !cluster.branches.swap(true, Ordering::Relaxed) {
-            (found, result) = attempt()?;
+            (found, path_violation) = attempt()?;
         }
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
-        let shown = found.goal_paths.iter().find(|first| Some(first.bit) == bit);
-        // `follow` replays action indices, and returns the actions and the last state.
-        let shown = shown.map(|first| with_opening(cluster.follow(&first.action_indices).0));
-        let is_broken = found.path.is_some();
-        let (path, last) = cluster.follow(&found.path.unwrap_or_default());
-        let violation = last.violation().cloned().or_else(|| is_broken.then(does_not_repeat));
+        let goal_path = found.goal_paths.iter().find(|first| Some(first.bit) == bit);
+        let goal_path = goal_path.map(|first| with_opening(cluster.replay(&first.action_indices).0));
+        let has_violation = found.path.is_some();
+        let (path, last) = cluster.replay(&found.path.unwrap_or_default());
+        let violation = last.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
             return Err(CheckError::ReadsTheClock(violation.story.clone()));
         }
@@ -311,19 +310,19 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return Err(CheckError::TooManyChoices(violation.story.clone()));
         }
         let reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
-        let broken = violation.map(|violation| (violation, path)).or(result);
+        let failure = violation.map(|violation| (violation, path)).or(path_violation);
         let checked = Checked {
             counts: found.counts,
-            is_exhausted: found.is_exhausted && broken.is_none(),
-            counterexample: broken
+            is_exhausted: found.is_exhausted && failure.is_none(),
+            counterexample: failure
                 .map(|(violation, path)| Counterexample { violation, actions: with_opening(path) }),
             always: cluster.properties.always.clone(),
             sometimes: cluster.properties.goal_results(reached_goals, &found.goal_paths),
         };
-        Ok((checked, shown))
+        Ok((checked, goal_path))
     }
 
-    fn may_be_renamed(&self) -> Result<(), CheckError> {
+    fn require_symmetry(&self) -> Result<(), CheckError> {
         match (&self.symmetry, self.scope.cursors) {
             (None, _) => Err(CheckError::NoSymmetry),
             (Some(_), Cursors::Records) => Ok(()),

@@ -81,7 +81,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub(crate) fn wipe(&self, state: &mut State<N, W>, node: NodeId) {
         for (id, server) in (1..).map(NodeId).zip(&mut state.servers) {
             if id == node {
-                *server = Shared::new(Server::down(self.no_disk.clone(), server.wipes + 1));
+                *server = Shared::new(Server::down(self.placeholder_disk.clone(), server.wipes + 1));
             } else if server.wipes > 0 {
                 // As in the simulator, an operator waits until earlier replacements have rejoined durably.
                 let mut synced = Server::clone(server);

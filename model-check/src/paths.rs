@@ -24,26 +24,26 @@ pub(crate) type ViolatingPath<N> = (Violation, Vec<Action<N>>);
 /// The search tree: the parent and action that first reached each state.
 pub(crate) struct Tree {
     /// The edges, sorted by parent and then by action.
-    steps: Vec<Step>,
+    edges: Vec<Edge>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Step {
+pub(crate) struct Edge {
     pub(crate) parent: u64,
     pub(crate) action: u16,
     pub(crate) state: u64,
 }
 
 impl Tree {
-    pub(crate) fn new(mut steps: Vec<Step>) -> Tree {
-        steps.sort_unstable();
-        Tree { steps }
+    pub(crate) fn new(mut edges: Vec<Edge>) -> Tree {
+        edges.sort_unstable();
+        Tree { edges }
     }
 
     /// Returns the indices of a state's outgoing edges.
-    fn from(&self, parent: u64) -> Range<usize> {
-        let first = self.steps.partition_point(|step| step.parent < parent);
-        first..first + self.steps[first..].partition_point(|step| step.parent == parent)
+    fn edges_from(&self, parent: u64) -> Range<usize> {
+        let first = self.edges.partition_point(|edge| edge.parent < parent);
+        first..first + self.edges[first..].partition_point(|edge| edge.parent == parent)
     }
 }
 
@@ -60,7 +60,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
         let mut result = None;
         let start = AnyState::new(cluster, cluster.start.clone());
         let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
-            let (mut actions, _) = cluster.follow(action_indices);
+            let (mut actions, _) = cluster.replay(action_indices);
             let Some((length, violation)) = judge(0, &actions) else { return true };
             actions.truncate(length);
             result = Some((violation, actions));
@@ -79,7 +79,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
 struct Frame<N: Node, W> {
     state: State<N, W>,
     actions: Vec<Action<N>>,
-    steps: Range<usize>,
+    edges: Range<usize>,
 }
 
 /// Traverses the tree depth first, and passes the path to each leaf to `judge`.
@@ -90,36 +90,36 @@ fn check_each_path<N: Node, W: Watch<N>>(
 ) -> Option<ViolatingPath<N>> {
     let frame = |state: State<N, W>| {
         let mut actions = Vec::new();
-        let steps = tree.from(state.fingerprint());
-        if !steps.is_empty() {
+        let edges = tree.edges_from(state.fingerprint());
+        if !edges.is_empty() {
             cluster.enabled(&state, &mut actions);
         }
-        Frame { state, actions, steps }
+        Frame { state, actions, edges }
     };
     // The start state may have no successor, and then no path would cover it.
-    if tree.steps.is_empty() {
+    if tree.edges.is_empty() {
         return judge(0, &[]).map(|(_, violation)| (violation, Vec::new()));
     }
-    let mut way = Vec::new();
+    let mut path = Vec::new();
     let mut shared_prefix = 0;
     let mut stack = vec![frame(cluster.start.clone())];
     while let Some(last) = stack.last_mut() {
-        let Some(step) = last.steps.next() else {
+        let Some(edge) = last.edges.next() else {
             stack.pop();
-            way.pop();
-            shared_prefix = shared_prefix.min(way.len());
+            path.pop();
+            shared_prefix = shared_prefix.min(path.len());
             continue;
         };
-        let action = last.actions[usize::from(tree.steps[step].action)].clone();
+        let action = last.actions[usize::from(tree.edges[edge].action)].clone();
         let Some(state) = cluster.successor(&last.state, action.clone()) else { continue };
-        way.push(action);
+        path.push(action);
         stack.push(frame(state));
-        if stack.last().is_some_and(|frame| frame.steps.is_empty()) {
-            if let Some((length, violation)) = judge(shared_prefix, &way) {
-                way.truncate(length);
-                return Some((violation, way));
+        if stack.last().is_some_and(|frame| frame.edges.is_empty()) {
+            if let Some((length, violation)) = judge(shared_prefix, &path) {
+                path.truncate(length);
+                return Some((violation, path));
             }
-            shared_prefix = way.len();
+            shared_prefix = path.len();
         }
     }
     None

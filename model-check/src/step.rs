@@ -155,9 +155,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let message = format!("{id}, {}, called now()", describe_step(input));
             return StepResult { effects, ..StepResult::failed(violated(READS_THE_CLOCK, message)) };
         }
-        // Once no crash is left, no node will boot from this disk again. The placeholder `no_disk` then lets more states merge.
+        // Once no crash is left, no node will boot from this disk again. The placeholder then lets more states merge.
         let Some(input) = input else {
-            let disk = if may_crash { &before.disk } else { &self.no_disk };
+            let disk = if may_crash { &before.disk } else { &self.placeholder_disk };
             let mut after = Server::down(disk.clone(), before.wipes);
             after.set_node(node);
             return StepResult::of(after, id, effects, may_crash);
@@ -212,7 +212,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 _ => {}
             }
             if let Content::Answer(caller, _) = &packet.content
-                && Self::awaits(state, *caller).is_none()
+                && Self::waiting_client(state, *caller).is_none()
             {
                 continue;
             }

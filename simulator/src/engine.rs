@@ -136,7 +136,7 @@ impl Event {
 pub const STANDSTILL: &str = "Time goes on";
 
 /// A run ends in a violation if it has more events than this at one virtual time.
-const MAX_AT_ONCE: u64 = 100_000;
+const MAX_EVENTS_AT_ONE_TIME: u64 = 100_000;
 
 impl<C> State<C> {
     pub(crate) fn new(
@@ -225,7 +225,9 @@ impl Engine<'_> {
         self.standstill = if at == self.now { self.standstill + 1 } else { 0 };
         self.now = at;
         // A resumed node handles its whole backlog at one time, so those events raise the limit.
-        if self.standstill > MAX_AT_ONCE && self.standstill - MAX_AT_ONCE > self.stalls.released {
+        if self.standstill > MAX_EVENTS_AT_ONE_TIME
+            && self.standstill - MAX_EVENTS_AT_ONE_TIME > self.stalls.released
+        {
             self.report_standstill(event);
             return false;
         }
@@ -278,8 +280,9 @@ impl Engine<'_> {
             _ => "an event outside the nodes".to_owned(),
         };
         let at = self.now;
-        let message =
-            format!("{MAX_AT_ONCE} events in a row happened at {at}, and this one comes next: {next}");
+        let message = format!(
+            "{MAX_EVENTS_AT_ONE_TIME} events in a row happened at {at}, and this one comes next: {next}"
+        );
         self.stream.fail(Violation::new(STANDSTILL, message));
     }
 

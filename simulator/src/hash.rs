@@ -14,6 +14,34 @@ use synod_protocol::{Caller, Digest, Loss, NodeId, PacketId, Place, Time};
 use crate::draw::nanos;
 use crate::stream::UntypedStep;
 
+/// The tag of each kind of step. Stored hashes depend on these numbers.
+mod step_tag {
+    pub(super) const HANDLED: u64 = 1 << 60;
+    pub(super) const SENT: u64 = 2 << 60;
+    pub(super) const SYNCED: u64 = 3 << 60;
+    pub(super) const CALLED: u64 = 4 << 60;
+    pub(super) const RETURNED: u64 = 5 << 60;
+    pub(super) const DROPPED: u64 = 6 << 60;
+    pub(super) const DUPLICATED: u64 = 7 << 60;
+    pub(super) const BOOTED: u64 = 8 << 60;
+    pub(super) const CRASHED: u64 = 9 << 60;
+    pub(super) const ENDED: u64 = 10 << 60;
+    pub(super) const GAVE_UP: u64 = 11 << 60;
+    pub(super) const FAULT: u64 = 12 << 60;
+    pub(super) const WIPED: u64 = 13 << 60;
+    pub(super) const CHOSE: u64 = 14 << 60;
+}
+
+/// The tag of each kind of effect. Stored hashes depend on these numbers.
+mod effect_tag {
+    pub(super) const SEND: u64 = 1 << 60;
+    pub(super) const REPLY: u64 = 2 << 60;
+    pub(super) const PERSIST: u64 = 3 << 60;
+    pub(super) const SET_TIMER: u64 = 4 << 60;
+    pub(super) const CANCEL_TIMER: u64 = 5 << 60;
+    pub(super) const EVENT: u64 = 6 << 60;
+}
+
 /// The hash of the run so far.
 #[derive(Clone, Debug)]
 pub(crate) struct TraceHash(Digest);
@@ -54,27 +82,27 @@ impl TraceHash {
         effects: usize,
     ) {
         self.0.word(at.0);
-        self.0.word(1 << 60 | (effects as u64) << 34 | u64::from(id.0));
+        self.0.word(step_tag::HANDLED | (effects as u64) << 34 | u64::from(id.0));
         self.0.word(clock.0);
         self.0.word(packet.map_or(u64::MAX, |packet| packet.0));
     }
 
     pub(crate) fn booted(&mut self, at: Time, id: NodeId, clock: Time, records: u64, effects: usize) {
-        for word in [at.0, 8 << 60 | u64::from(id.0), effects as u64, clock.0, records] {
+        for word in [at.0, step_tag::BOOTED | u64::from(id.0), effects as u64, clock.0, records] {
             self.0.word(word);
         }
     }
 
     /// Hashes a call. The caller adds the request.
     pub(crate) fn called(&mut self, at: Time, packet: PacketId, caller: Caller) {
-        for word in [at.0, 4 << 60 | place_bits(Place::Client(caller.client)), packet.0] {
+        for word in [at.0, step_tag::CALLED | place_bits(Place::Client(caller.client)), packet.0] {
             self.0.word(word);
         }
         caller.hash(&mut self.0);
     }
 
     pub(crate) fn returned(&mut self, at: Time, packet: PacketId, caller: Caller) {
-        for word in [at.0, 5 << 60 | place_bits(Place::Client(caller.client)), packet.0] {
+        for word in [at.0, step_tag::RETURNED | place_bits(Place::Client(caller.client)), packet.0] {
             self.0.word(word);
         }
     }
@@ -89,16 +117,16 @@ impl TraceHash {
         }
         match what {
             UntypedStep::Sent { packet, to, cause, effect } => {
-                hash.word(2 << 60 | u64::from(effect) << 34 | place_bits(to));
+                hash.word(step_tag::SENT | u64::from(effect) << 34 | place_bits(to));
                 hash.word(packet.0);
                 hash.word(cause);
             }
             UntypedStep::Synced { records } => {
-                hash.word(3 << 60 | place);
+                hash.word(step_tag::SYNCED | place);
                 hash.word(records);
             }
             UntypedStep::Dropped { packet, why } => {
-                hash.word(6 << 60 | place);
+                hash.word(step_tag::DROPPED | place);
                 hash.word(match why {
                     Loss::Lost => 1,
                     Loss::Partitioned => 2,
@@ -107,29 +135,29 @@ impl TraceHash {
                 hash.word(packet.0);
             }
             UntypedStep::Duplicated { packet, twin } => {
-                hash.word(7 << 60 | place);
+                hash.word(step_tag::DUPLICATED | place);
                 hash.word(packet.0);
                 hash.word(twin.0);
             }
             UntypedStep::Crashed { records } => {
-                hash.word(9 << 60 | place);
+                hash.word(step_tag::CRASHED | place);
                 hash.word(records);
             }
             UntypedStep::Ended { why } => {
-                hash.word(10 << 60 | place);
+                hash.word(step_tag::ENDED | place);
                 why.hash(hash);
             }
-            UntypedStep::Wiped => hash.word(13 << 60 | place),
+            UntypedStep::Wiped => hash.word(step_tag::WIPED | place),
             UntypedStep::GaveUp { caller } => {
-                hash.word(11 << 60 | place);
+                hash.word(step_tag::GAVE_UP | place);
                 caller.hash(hash);
             }
             UntypedStep::Fault { text, .. } => {
-                hash.word(12 << 60 | place);
+                hash.word(step_tag::FAULT | place);
                 text.hash(hash);
             }
             UntypedStep::Chose { choices } => {
-                hash.word(14 << 60 | place);
+                hash.word(step_tag::CHOSE | place);
                 choices.hash(hash);
             }
         }
@@ -140,13 +168,13 @@ impl TraceHash {
 impl TraceHash {
     #[inline]
     pub(crate) fn sends(&mut self, to: NodeId, message: &impl Hash) {
-        self.0.word(1 << 60 | u64::from(to.0));
+        self.0.word(effect_tag::SEND | u64::from(to.0));
         message.hash(&mut self.0);
     }
 
     #[inline]
     pub(crate) fn replies(&mut self, caller: Caller, answer: &impl Hash) {
-        self.0.word(2 << 60 | u64::from(caller.via.0));
+        self.0.word(effect_tag::REPLY | u64::from(caller.via.0));
         self.0.word(u64::from(caller.client.0));
         self.0.word(caller.number);
         answer.hash(&mut self.0);
@@ -154,26 +182,26 @@ impl TraceHash {
 
     #[inline]
     pub(crate) fn persists(&mut self, record: &impl Hash) {
-        self.0.word(3 << 60);
+        self.0.word(effect_tag::PERSIST);
         record.hash(&mut self.0);
     }
 
     #[inline]
     pub(crate) fn sets_timer(&mut self, timer: impl Hash, after: &Range<Duration>) {
-        self.0.word(4 << 60 | nanos(after.start));
+        self.0.word(effect_tag::SET_TIMER | nanos(after.start));
         self.0.word(nanos(after.end));
         timer.hash(&mut self.0);
     }
 
     #[inline]
     pub(crate) fn cancels_timer(&mut self, timer: impl Hash) {
-        self.0.word(5 << 60);
+        self.0.word(effect_tag::CANCEL_TIMER);
         timer.hash(&mut self.0);
     }
 
     #[inline]
     pub(crate) fn emits(&mut self, event: &impl Hash) {
-        self.0.word(6 << 60);
+        self.0.word(effect_tag::EVENT);
         event.hash(&mut self.0);
     }
 }

@@ -29,7 +29,7 @@ pub(crate) enum FaultSource {
 
 impl FaultSource {
     /// Returns the key for this source's draws. Seeds depend on these numbers.
-    fn site(self) -> u64 {
+    fn draw_key(self) -> u64 {
         match self {
             FaultSource::Class(FaultKind::Partition) => 1,
             FaultSource::Class(FaultKind::OneWay) => 2,
@@ -140,7 +140,7 @@ impl Nemesis {
         let state = self.state_of(source);
         state.planned += 1;
         let is_first = state.planned == 1;
-        let mut draws = Draws::new(config.seed, Site::Strike, source.site(), state.planned);
+        let mut draws = Draws::new(config.seed, Site::Strike, source.draw_key(), state.planned);
         let at = match when {
             When::Every(pause) => Some(now.after(draws.within(&pause))),
             When::At(moment) if is_first => Some(Time::ZERO.after(moment.of(config.safety))),
@@ -326,11 +326,11 @@ impl Nemesis {
                 let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
                 let victims = target.resolve(preferred_targets, &candidates, &mut draws);
                 let victims = victims.into_iter().flatten().filter(may_fail).collect();
-                by_action(config.nodes, action, Some(target), victims, until, draws)
+                injection_of_action(config.nodes, action, Some(target), victims, until, draws)
             }
             None => {
                 let victims = victims(config, action, matching_node, preferred_targets, &mut draws);
-                by_action(config.nodes, action, None, victims, until, draws)
+                injection_of_action(config.nodes, action, None, victims, until, draws)
             }
         };
         Some(injection.unwrap_or(Injection::NoVictim))
@@ -338,7 +338,7 @@ impl Nemesis {
 }
 
 /// Turns a rule's action into a fault. Returns `None` if it has no victim, or needs more nodes.
-fn by_action(
+fn injection_of_action(
     nodes: u32,
     action: &Action,
     target: Option<&Target>,

@@ -5,7 +5,8 @@ use crate::ConfigError;
 
 impl ConfigError {
     /// Creates an error that has no variant of its own. `Liars` carries it, because only that variant prints its text unchanged.
-    pub(crate) fn other(message: String) -> ConfigError {
+    #[doc(hidden)]
+    pub fn other(message: String) -> ConfigError {
         ConfigError::Liars(message)
     }
 }

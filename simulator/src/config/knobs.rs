@@ -57,8 +57,8 @@ enum Slot<'a> {
     Span(&'a mut Range<Duration>),
     Delay(&'a mut Delay),
     Bandwidth(&'a mut Option<u64>),
-    Nodes(&'a mut Option<u32>),
-    Names(&'a mut Option<Vec<u32>>),
+    NodeCount(&'a mut Option<u32>),
+    NodeList(&'a mut Option<Vec<u32>>),
     Priorities(&'a mut Option<Priorities>),
     Strikes(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. The code that builds the workload validates it.
@@ -98,7 +98,7 @@ const KNOBS: [(&str, Field); 37] = [
     ("disk.slow_sync", |it| Slot::Span(&mut it.disk.slow_sync)),
     ("disk.torn", |it| Slot::Share(&mut it.disk.torn)),
     ("disk.checksums", |it| Slot::Flag(&mut it.disk.checksums)),
-    ("disk.damaged_at_most", |it| Slot::Nodes(&mut it.disk.damaged_at_most)),
+    ("disk.damaged_at_most", |it| Slot::NodeCount(&mut it.disk.damaged_at_most)),
     ("clock.drift_ppm", |it| Slot::U32(&mut it.clock.drift_ppm)),
     ("clock.offset", |it| Slot::Time(&mut it.clock.offset)),
     ("clock.jump", |it| Slot::Time(&mut it.clock.jump)),
@@ -138,10 +138,10 @@ impl Config {
             return Some(field(self));
         }
         Some(match name {
-            "liars.twins" => Slot::Nodes(&mut self.liars.twins),
-            "liars.mutations" => Slot::Nodes(&mut self.liars.mutations),
-            "liars.first" => Slot::Nodes(&mut self.liars.first),
-            "liars.side" => Slot::Names(&mut self.liars.side),
+            "liars.twins" => Slot::NodeCount(&mut self.liars.twins),
+            "liars.mutations" => Slot::NodeCount(&mut self.liars.mutations),
+            "liars.first" => Slot::NodeCount(&mut self.liars.first),
+            "liars.side" => Slot::NodeList(&mut self.liars.side),
             other if let Some(fault) = scheduled_class(other) => {
                 Slot::Strikes(fault, &mut self.nemesis.strikes)
             }
@@ -182,9 +182,9 @@ impl<'a> Slot<'a> {
                 "1ms..5ms, or \"exponential 1ms..2s mean 20ms\", or \"1ms..5ms but 10ms..300ms at 5%\""
             }
             Slot::Bandwidth(_) => "bytes per second, or unlimited",
-            Slot::Nodes(_) => "a number of nodes, or default",
+            Slot::NodeCount(_) => "a number of nodes, or default",
             Slot::Priorities(_) => "none, or \"3 changes in 1000 every 50us..500us\"",
-            Slot::Names(_) => "names of nodes: \"n3 n4\"",
+            Slot::NodeList(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
             Slot::Extra(slot) => slot.syntax(),
             Slot::Strikes(..) => Strikes::SYNTAX,
@@ -203,11 +203,11 @@ impl<'a> Slot<'a> {
             Slot::Bandwidth(slot) => {
                 *slot = if text == "unlimited" { None } else { Some(text.replace('_', "").parse().ok()?) }
             }
-            Slot::Nodes(slot) => *slot = if text == "default" { None } else { Some(text.parse().ok()?) },
+            Slot::NodeCount(slot) => *slot = if text == "default" { None } else { Some(text.parse().ok()?) },
             Slot::Priorities(slot) => {
                 *slot = if text == "none" { None } else { Some(priorities(text)?) };
             }
-            Slot::Names(slot) => *slot = Some(super::lying::node_numbers(text)?),
+            Slot::NodeList(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
             Slot::Extra(slot) => slot.set(text)?,
             Slot::Strikes(fault, strikes) => {

@@ -103,7 +103,7 @@ impl DeviationLog {
         }
     }
 
-    fn time(&mut self, site: Site, at: DrawPlace, drawn: u64, nominal: u64) -> u64 {
+    fn decide_unsigned(&mut self, site: Site, at: DrawPlace, drawn: u64, nominal: u64) -> u64 {
         self.decide(site, at, drawn as i64, nominal as i64).max(0) as u64
     }
 
@@ -116,15 +116,15 @@ impl DeviationLog {
         if self.decide(Site::Loss, at, is_lost.into(), 0) != 0 {
             return Delivery::Lost;
         }
-        let after = self.time(Site::Delay, at, after, self.delay).max(1);
-        let duplicate_after = self.time(Site::Duplication, at, duplicate.unwrap_or(0), 0);
+        let after = self.decide_unsigned(Site::Delay, at, after, self.delay).max(1);
+        let duplicate_after = self.decide_unsigned(Site::Duplication, at, duplicate.unwrap_or(0), 0);
         Delivery::Carried { after, duplicate_after: (duplicate_after > 0).then_some(duplicate_after) }
     }
 
     /// Records that the packet waits for its turn by priority. Its delay is known when it is delivered.
     pub(crate) fn pool(&mut self, packet: PacketId, at: DrawPlace, now: Time, delivery: Delivery) {
         if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
-            self.time(Site::Duplication, at, duplicate, 0);
+            self.decide_unsigned(Site::Duplication, at, duplicate, 0);
         }
         self.hold(packet, at, now);
     }
@@ -132,7 +132,7 @@ impl DeviationLog {
     /// Records the delay of a packet that has waited for its turn by priority.
     pub(crate) fn unpool(&mut self, packet: PacketId, arrives: Time) {
         let Some((at, since)) = self.take_waiting(packet) else { return };
-        self.time(Site::Delay, at, arrives.0 - since.0, self.delay);
+        self.decide_unsigned(Site::Delay, at, arrives.0 - since.0, self.delay);
     }
 
     /// Records that the packet is held on a clogged link, for a time that is not known yet.
@@ -166,16 +166,16 @@ impl DeviationLog {
         let end = nanos(range.end);
         let share = u128::from(end.saturating_sub(start)) * (2 * u128::from(node.0) - 1);
         let nominal = start + (share / u128::from(2 * self.nodes)) as u64;
-        self.time(Site::Timer, at, drawn, nominal)
+        self.decide_unsigned(Site::Timer, at, drawn, nominal)
     }
 
     pub(crate) fn sync(&mut self, at: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
-        self.time(Site::Sync, at, drawn, middle(range))
+        self.decide_unsigned(Site::Sync, at, drawn, middle(range))
     }
 
     /// Decides how many records or outputs survive a crash, up to `max`.
     pub(crate) fn crash(&mut self, at: DrawPlace, drawn: u64, max: u64) -> u64 {
-        self.time(Site::Crash, at, drawn, 0).min(max)
+        self.decide_unsigned(Site::Crash, at, drawn, 0).min(max)
     }
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
@@ -184,7 +184,7 @@ impl DeviationLog {
             (Mode::Record { .. }, 2..) => drift,
             _ => self.decide(Site::Clock, DrawPlace::of_drift(node), drift, 0),
         };
-        (drift, self.time(Site::Clock, DrawPlace::of_node(node, incarnation, 0), offset, 0))
+        (drift, self.decide_unsigned(Site::Clock, DrawPlace::of_node(node, incarnation, 0), offset, 0))
     }
 
     pub(crate) fn request(&mut self, client: ClientId, number: u64, drawn: Delivery) -> Delivery {
@@ -220,7 +220,7 @@ impl DeviationLog {
 
     /// Returns how long a client thinks before a call of the liveness phase, or backs off in any phase.
     pub(crate) fn pause(&mut self, at: DrawPlace, range: &Range<Duration>, drawn: Duration) -> Duration {
-        Duration::from_nanos(self.time(Site::Client, at, nanos(drawn), middle(range)))
+        Duration::from_nanos(self.decide_unsigned(Site::Client, at, nanos(drawn), middle(range)))
     }
 
     pub(crate) fn strikes(&self) -> &[Strike] {

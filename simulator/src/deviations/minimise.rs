@@ -62,35 +62,35 @@ fn shortest(
     run_trial: &mut dyn FnMut(&Config) -> TrialResult,
 ) -> Option<Minimised> {
     let before = config.deviations.as_ref().map_or(0, Vec::len);
-    let mut search = Search { config, run_trial, step_budget, steps: 0, tries: 0 };
-    if !search.fails(&search.config.clone()) {
+    let mut shrinker = Shrinker { config, run_trial, step_budget, steps: 0, tries: 0 };
+    if !shrinker.fails(&shrinker.config.clone()) {
         return None;
     }
     // The run may fail without any deviation, so try that first.
-    search.without(&|_| true);
+    shrinker.try_without(&|_| true);
     loop {
-        let last = search.config.clone();
-        search.shrink_config(smaller);
-        search.remove_groups();
-        search.remove(remove_chunks);
-        if search.deviations().len() <= PAIRS_UP_TO {
-            search.remove(remove_pairs);
+        let last = shrinker.config.clone();
+        shrinker.shrink_config(smaller);
+        shrinker.remove_groups();
+        shrinker.remove(remove_chunks);
+        if shrinker.deviations().len() <= PAIRS_UP_TO {
+            shrinker.remove(remove_pairs);
         }
         // The next two steps copy the list for each candidate, which is slow even if none is tried.
-        if search.is_over() {
+        if shrinker.is_over() {
             break;
         }
-        search.round();
-        search.renumber_calls();
-        if search.config == last || search.is_over() {
+        shrinker.round_values();
+        shrinker.renumber_calls();
+        if shrinker.config == last || shrinker.is_over() {
             break;
         }
     }
-    let is_cut_short = search.is_over();
-    Some(Minimised { config: search.config, before, tries: search.tries, is_cut_short })
+    let is_cut_short = shrinker.is_over();
+    Some(Minimised { config: shrinker.config, before, tries: shrinker.tries, is_cut_short })
 }
 
-struct Search<'a> {
+struct Shrinker<'a> {
     /// The simplest configuration so far whose run fails.
     config: Config,
     run_trial: &'a mut dyn FnMut(&Config) -> TrialResult,
@@ -99,7 +99,7 @@ struct Search<'a> {
     tries: u64,
 }
 
-impl Search<'_> {
+impl Shrinker<'_> {
     fn is_over(&self) -> bool {
         self.steps >= self.step_budget
     }
@@ -122,7 +122,7 @@ impl Search<'_> {
     }
 
     /// Adopts the candidate if its run fails.
-    fn accept(&mut self, candidate: Config) -> bool {
+    fn keep_if_failing(&mut self, candidate: Config) -> bool {
         let fails = candidate != self.config && self.fails(&candidate);
         if fails {
             self.config = candidate;
@@ -138,18 +138,18 @@ impl Search<'_> {
         Config { deviations: Some(deviations), ..self.config.clone() }
     }
 
-    fn without(&mut self, which: &dyn Fn(&Deviation) -> bool) -> bool {
+    fn try_without(&mut self, which: &dyn Fn(&Deviation) -> bool) -> bool {
         let left = self.deviations().iter().filter(|deviation| !which(deviation)).cloned().collect();
-        self.accept(self.with(left))
+        self.keep_if_failing(self.with(left))
     }
 
     /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when clients called.
     fn remove_groups(&mut self) {
-        let mut groups: Vec<u64> = self.deviations().iter().map(group).collect();
+        let mut groups: Vec<u64> = self.deviations().iter().map(removal_rank).collect();
         groups.sort_unstable();
         groups.dedup();
         for wanted in groups {
-            self.without(&|deviation| group(deviation) == wanted);
+            self.try_without(&|deviation| removal_rank(deviation) == wanted);
         }
     }
 
@@ -158,7 +158,7 @@ impl Search<'_> {
         let base = self.config.clone();
         let all = self.deviations().to_vec();
         let indices = (0..all.len() as u32).collect();
-        let mut removal = Removal { search: self, base, all };
+        let mut removal = Removal { shrinker: self, base, all };
         let left = algorithm(indices, &mut removal);
         let config = removal.with(&left);
         self.config = config;
@@ -180,7 +180,7 @@ impl Search<'_> {
             for reduce in reductions {
                 let mut candidate = self.config.clone();
                 reduce(&mut candidate);
-                if !candidate.safety.is_zero() && self.accept(candidate) {
+                if !candidate.safety.is_zero() && self.keep_if_failing(candidate) {
                     continue 'again;
                 }
             }
@@ -194,14 +194,14 @@ impl Search<'_> {
     /// Adopts a smaller cluster, if it works without deviations: some are too small to do anything at all.
     fn smaller_cluster(&mut self, candidate: Config) -> bool {
         if self.deviations().is_empty() {
-            return candidate.nodes >= 3 && self.accept(candidate);
+            return candidate.nodes >= 3 && self.keep_if_failing(candidate);
         }
         let without_deviations = Config { deviations: Some(Vec::new()), ..candidate.clone() };
-        !self.fails(&without_deviations) && self.accept(candidate)
+        !self.fails(&without_deviations) && self.keep_if_failing(candidate)
     }
 
     /// Rounds each value as far as the run still fails.
-    fn round(&mut self) {
+    fn round_values(&mut self) {
         for at in 0..self.deviations().len() {
             while self.simplify_value(at) {}
         }
@@ -225,7 +225,7 @@ impl Search<'_> {
                 let renamed = of_client.iter().zip(1..).fold(deviations, |all, (call, number)| {
                     all.iter().map(|deviation| deviation.renamed(*call, (lower, number))).collect()
                 });
-                if self.accept(self.with(renamed)) {
+                if self.keep_if_failing(self.with(renamed)) {
                     break;
                 }
             }
@@ -239,7 +239,7 @@ impl Search<'_> {
         for plainer in simpler(&self.deviations()[at]) {
             let mut deviations = self.deviations().to_vec();
             deviations[at] = plainer;
-            if self.accept(self.with(deviations)) {
+            if self.keep_if_failing(self.with(deviations)) {
                 return true;
             }
         }
@@ -249,7 +249,7 @@ impl Search<'_> {
 
 /// Tries some of the deviations at a time.
 struct Removal<'s, 'a> {
-    search: &'s mut Search<'a>,
+    shrinker: &'s mut Shrinker<'a>,
     base: Config,
     all: Vec<Deviation>,
 }
@@ -264,15 +264,15 @@ impl Removal<'_, '_> {
 impl Trial for Removal<'_, '_> {
     fn fails(&mut self, indices: &[u32]) -> Option<Vec<u32>> {
         let config = self.with(indices);
-        self.search.fails(&config).then(|| indices.to_vec())
+        self.shrinker.fails(&config).then(|| indices.to_vec())
     }
     fn is_over(&self) -> bool {
-        self.search.is_over()
+        self.shrinker.is_over()
     }
 }
 
 /// Returns the number of a deviation's kind. Kinds that hardly ever matter come first.
-fn group(deviation: &Deviation) -> u64 {
+fn removal_rank(deviation: &Deviation) -> u64 {
     match deviation {
         Deviation::Call(_) => 6,
         Deviation::Draw(Draw { site, .. }) => match site {

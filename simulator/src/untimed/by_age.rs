@@ -8,11 +8,11 @@ use crate::DynObserver;
 
 /// Replaces addresses by content with addresses by age, which can be written to a file.
 pub fn named_by_age<N: Node>(nodes: u32, config: N::Config, actions: &mut [Action<N>]) {
-    let nobody = RefCell::new(());
+    let no_observer = RefCell::new(());
     UntimedCluster::<N, DynObserver<'_, N>>::with_chance(
         nodes,
         config,
-        &nobody,
+        &no_observer,
         RandomChoices::of(&*actions),
     )
     .name_by_age(actions);

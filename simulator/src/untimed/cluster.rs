@@ -16,7 +16,7 @@ use crate::sorted_map::SortedMap;
 
 mod nodes;
 mod timers;
-use timers::Armed;
+use timers::ArmedTimer;
 pub(super) use timers::{Due, have_same_name};
 mod clients;
 mod connections;
@@ -35,7 +35,7 @@ pub struct UntimedCluster<N: Node, O> {
     failure: Option<Failure>,
     now: Time,
     /// How long an action takes.
-    pace: Duration,
+    action_duration: Duration,
     next_step: u64,
     next_packet: u64,
     nodes: Vec<Option<N>>,
@@ -85,18 +85,18 @@ struct NodeHost<N: Node> {
     synced: u64,
     unsynced: VecDeque<N::Record>,
     /// Outputs that wait for records, oldest first.
-    waiting: VecDeque<Waiting>,
-    timers: SortedMap<N::Timer, Armed>,
+    waiting: VecDeque<PendingOutput>,
+    timers: SortedMap<N::Timer, ArmedTimer>,
     /// How often the disk was replaced.
     wipes: u64,
     /// When the node's clock read zero.
-    clock_began: Time,
+    clock_origin: Time,
 }
 
 /// An output that leaves when `after_records` records are durable. `ticket` identifies it in `flights`, and it is effect number `effect`
 /// of the step `cause`.
 #[derive(Clone, Copy)]
-struct Waiting {
+struct PendingOutput {
     link: (Place, Place),
     ticket: u64,
     after_records: u64,
@@ -121,13 +121,13 @@ impl<N: Node> NodeHost<N> {
             waiting: VecDeque::new(),
             timers: SortedMap::default(),
             wipes,
-            clock_began: Time::ZERO,
+            clock_origin: Time::ZERO,
         }
     }
 
     /// Reads the node's clock. If the algorithm states an error `bound`, the clock is off by exactly that much.
     fn clock(&self, id: NodeId, now: Time, bound: Option<Duration>) -> Time {
-        bound.map_or(Time::ZERO.after(now - self.clock_began), |bound| now.skewed(id, bound))
+        bound.map_or(Time::ZERO.after(now - self.clock_origin), |bound| now.skewed(id, bound))
     }
 
     fn written(&self) -> u64 {
@@ -171,7 +171,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             observer,
             failure: None,
             now: Time::ZERO,
-            pace: Duration::from_millis(1),
+            action_duration: Duration::from_millis(1),
             next_step: 0,
             next_packet: 0,
             nodes: down,
@@ -215,7 +215,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             return false;
         }
         let before = self.now;
-        self.now = self.now.after(self.pace);
+        self.now = self.now.after(self.action_duration);
         match action {
             // Pins take no time, so that a list has the same run with and without them.
             Action::ChooseAtStart { .. } => self.now = before,
@@ -232,7 +232,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             },
             Action::Fire { node, timer } => {
                 let Some(timer) = self.armed(*node, timer) else { return false };
-                if let Some(Armed { earliest, .. }) = self.hosts[node_index(*node)].timers.remove(&timer) {
+                if let Some(ArmedTimer { earliest, .. }) = self.hosts[node_index(*node)].timers.remove(&timer)
+                {
                     self.now = self.now.max(earliest);
                     self.handle(*node, None, &Input::Timer(timer));
                 }
@@ -251,7 +252,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Action::Request { client, via, request, arrives } => {
                 self.call(*client, *via, request, *arrives);
             }
-            Action::Retry { client, via, arrives } => self.try_at(*client, *via, *arrives),
+            Action::Retry { client, via, arrives } => self.send_attempt(*client, *via, *arrives),
         }
         self.random_choices.after_action();
         true
@@ -262,13 +263,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Actions with the same time are a nanosecond apart, because checkers read the order of calls and responses from their times.
     #[doc(hidden)]
     pub fn act_at(&mut self, action: &Action<N>, at: Time) -> bool {
-        let (now, pace) = (self.now, self.pace);
+        let (now, action_duration) = (self.now, self.action_duration);
         // The first call follows no response, and so keeps its exact time.
         let is_first_call = self.calls.is_empty() && matches!(action, Action::Request { .. });
-        self.pace = if is_first_call { Duration::ZERO } else { Duration::from_nanos(1) };
-        self.wait_until(at.before(self.pace));
+        self.action_duration = if is_first_call { Duration::ZERO } else { Duration::from_nanos(1) };
+        self.wait_until(at.before(self.action_duration));
         let has_happened = self.act(action);
-        self.pace = pace;
+        self.action_duration = action_duration;
         if !has_happened {
             self.now = now;
         }
@@ -278,7 +279,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns whether the action is enabled.
     pub(super) fn is_enabled(&self, action: &Action<N>) -> bool {
         let is_up = |id: NodeId| self.nodes.get(node_index(id)).is_some_and(Option::is_some);
-        let is_here = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
+        let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         match action {
             Action::Deliver(address) => match (address.to, self.flights.list.find(address)) {
                 (Place::Node(to), Some(_)) => is_up(to),
@@ -293,11 +294,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
             // An old disk may hold the only copy that its node has of some writes, so no further disk can be spared.
             Action::Wipe { .. } if self.old_disk_of.is_some() => false,
-            Action::Boot { node } | Action::Wipe { node } => is_here(*node) && !is_up(*node),
-            Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => is_here(*node),
-            Action::Request { via, .. } => is_here(*via),
+            Action::Boot { node } | Action::Wipe { node } => exists(*node) && !is_up(*node),
+            Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => exists(*node),
+            Action::Request { via, .. } => exists(*via),
             Action::Retry { client, via, .. } => {
-                is_here(*via) && self.clients.get(client).is_some_and(|client| client.open.is_some())
+                exists(*via) && self.clients.get(client).is_some_and(|client| client.open.is_some())
             }
         }
     }
@@ -355,8 +356,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         possible
     }
 
-    pub(super) fn set_pace(&mut self, pace: Duration) {
-        self.pace = pace;
+    pub(super) fn set_action_duration(&mut self, action_duration: Duration) {
+        self.action_duration = action_duration;
     }
 
     pub(super) fn wait_until(&mut self, time: Time) {

@@ -76,7 +76,7 @@ pub(super) struct ActionRecorder<'a, N: Node, O> {
     repeats: Option<Repeat<N>>,
     lost_disks: Option<&'a LostDisks<'a, N>>,
     /// The first ticket that `newly_sent` has not returned.
-    pub(super) unseen: u64,
+    pub(super) first_unseen_ticket: u64,
     done: Vec<Action<N>>,
 }
 
@@ -88,7 +88,7 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         lost_disks: Option<&'a LostDisks<'a, N>>,
     ) -> Self {
         let done = cluster.first_choices();
-        ActionRecorder { cluster, options, repeats, lost_disks, unseen: 0, done }
+        ActionRecorder { cluster, options, repeats, lost_disks, first_unseen_ticket: 0, done }
     }
 
     pub(super) fn into_actions(self) -> Vec<Action<N>> {
@@ -114,7 +114,7 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
     }
 
     /// Fires a timer. Returns whether it was a tick that made the node send nothing, so that the node's own timeout is still ahead.
-    fn is_idle_after(&mut self, node: NodeId, timer: N::Timer) -> bool {
+    fn fire_and_check_idle(&mut self, node: NodeId, timer: N::Timer) -> bool {
         let ticket = self.cluster.flights().next_ticket;
         let timers = self.cluster.tick_and_flush;
         let is_silent =
@@ -179,7 +179,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn newly_sent(&mut self) -> Vec<Address> {
         let flights = self.cluster.flights();
-        flights.since(mem::replace(&mut self.unseen, flights.next_ticket), &|_| true)
+        flights.since(mem::replace(&mut self.first_unseen_ticket, flights.next_ticket), &|_| true)
     }
 
     fn waits_for_disk(&self, address: &Address) -> bool {
@@ -201,16 +201,16 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn deliver(&mut self, mut address: Address) {
         address.again &= self.can_duplicate();
         // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly sent.
-        let skips = address.again && self.unseen == self.cluster.flights().next_ticket;
+        let skips = address.again && self.first_unseen_ticket == self.cluster.flights().next_ticket;
         if self.act(Action::Deliver(address)) && skips {
-            self.unseen += 1;
+            self.first_unseen_ticket += 1;
         }
     }
 
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
         for (index, timer) in self.cluster.armed_at(node).into_iter().enumerate() {
             if chosen(described(index, &timer)) {
-                (0..MAX_TICKS).all(|_| self.is_idle_after(node, timer));
+                (0..MAX_TICKS).all(|_| self.fire_and_check_idle(node, timer));
             }
         }
     }
@@ -219,7 +219,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
         // Fire timers until one is more than a silent tick.
         for _ in 0..MAX_TICKS * group.len() {
             let (_, node, timer) = self.cluster.due_first(&|id| group.contains(&id), Due::WithJitter)?;
-            if !self.is_idle_after(node, timer) {
+            if !self.fire_and_check_idle(node, timer) {
                 return Some(node);
             }
         }

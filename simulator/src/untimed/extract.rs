@@ -26,7 +26,7 @@ pub struct Extract<N: Node> {
     /// For each packet, the index in the list of its last delivery or that of a copy.
     delivered: SortedMap<PacketId, usize>,
     /// The number of each client's latest call, by which a retry is recognised.
-    open: SortedMap<ClientId, u64>,
+    latest_call: SortedMap<ClientId, u64>,
     /// The choices of steps that are still to come. In the trace of real nodes, steps of others may come first.
     chosen: Vec<(NodeId, Vec<u32>)>,
 }
@@ -39,7 +39,7 @@ impl<N: Node> Default for Extract<N> {
             has_booted: Vec::new(),
             original: SortedMap::default(),
             delivered: SortedMap::default(),
-            open: SortedMap::default(),
+            latest_call: SortedMap::default(),
             chosen: Vec::new(),
         }
     }
@@ -107,7 +107,7 @@ impl<N: Node> Extract<N> {
 
     fn called(&mut self, caller: Caller, request: &N::Request) {
         let Caller { client, number, via } = caller;
-        let is_retry = self.open.insert(client, number) == Some(number);
+        let is_retry = self.latest_call.insert(client, number) == Some(number);
         self.actions.push(match is_retry {
             true => Action::Retry { client, via, arrives: false },
             false => Action::Request { client, via, request: request.clone(), arrives: false },

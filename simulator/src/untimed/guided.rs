@@ -12,17 +12,17 @@ use super::walk::{Sighting, WalkSegment, Walker};
 use crate::Draws;
 
 /// The search walks this share of its plans from boot, to find new ways into the state space.
-const FROM_BOOT: f64 = 0.3;
+const FROM_BOOT_SHARE: f64 = 0.3;
 
 /// The search continues from the rarest of this many states.
-const SAMPLE: u32 = 32;
+const SAMPLE_SIZE: u32 = 32;
 
 /// A plan has this many branches of this many moves. They share the cost of reaching their start.
 const BRANCHES: usize = 6;
-const MOVES: u32 = 15;
+const MOVES_PER_BRANCH: u32 = 15;
 
 /// A branch has the style that led to its start with this probability, and otherwise a new one.
-const SAME_STYLE: f64 = 0.4;
+const SAME_STYLE_CHANCE: f64 = 0.4;
 
 /// States that take more segments to reach are not kept.
 const MAX_SEGMENTS: usize = 16;
@@ -110,17 +110,17 @@ impl Guide {
             return None;
         }
         let draws = &mut self.draws;
-        if self.states.is_empty() || draws.chance(FROM_BOOT) {
+        if self.states.is_empty() || draws.chance(FROM_BOOT_SHARE) {
             return Some(Plan { start: Vec::new(), branches: vec![WalkSegment::drawn(draws)] });
         }
-        let sample = (0..SAMPLE).map(|_| draws.below(self.states.len() as u64) as usize);
+        let sample = (0..SAMPLE_SIZE).map(|_| draws.below(self.states.len() as u64) as usize);
         let rarest = sample.min_by_key(|index| self.states[*index].visits)?;
         let state = &mut self.states[rarest];
         state.visits += BRANCHES as u64;
         let last_style = state.walk.last()?.style;
         let branch = |_| {
-            let style = if draws.chance(SAME_STYLE) { last_style } else { draws.bits() };
-            WalkSegment { style, seed: draws.bits(), moves: MOVES }
+            let style = if draws.chance(SAME_STYLE_CHANCE) { last_style } else { draws.bits() };
+            WalkSegment { style, seed: draws.bits(), moves: MOVES_PER_BRANCH }
         };
         Some(Plan { start: state.walk.to_vec(), branches: (0..BRANCHES).map(branch).collect() })
     }

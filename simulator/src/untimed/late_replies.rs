@@ -60,10 +60,10 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let client = cluster.any_client(&mut draws);
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
     let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
-    schedule.collect();
+    schedule.collect_sent();
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
-        let _ = (0..4).any(|_| schedule.cluster.has_failed() || schedule.episode());
+        let _ = (0..4).any(|_| schedule.cluster.has_failed() || schedule.run_episode());
     }
 }
 
@@ -75,13 +75,13 @@ struct Schedule<'a> {
     client: ClientId,
     /// The messages that may be delivered next. The cluster also has all that were lost, and the end of the run delivers those.
     sent: Vec<Address>,
-    held: Vec<Held>,
+    held: Vec<HeldReply>,
 }
 
-struct Held {
+struct HeldReply {
     reply: Address,
     /// The kind of the request that caused the reply.
-    answers: Cow<'static, str>,
+    request_kind: Cow<'static, str>,
     /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for ever.
     is_delivered: bool,
 }
@@ -109,11 +109,11 @@ struct Episode {
 /// The episode.
 impl Schedule<'_> {
     /// Returns whether the asker sent a request.
-    fn episode(&mut self) -> bool {
+    fn run_episode(&mut self) -> bool {
         let all = self.all.clone();
         self.fire_timers(&all, 8);
         if self.draws.chance(0.3) {
-            self.calls(&all, &all, 4);
+            self.make_calls(&all, &all, 4);
         }
         let stimuli = [Stimulus::Call, Stimulus::Timers, Stimulus::Timers, Stimulus::TimersEverywhere];
         let mut stimulus = self.one_of(&stimuli);
@@ -126,7 +126,7 @@ impl Schedule<'_> {
         if self.draws.chance(0.12) {
             stimulus = Stimulus::Restart;
         }
-        let asker = self.node(&all, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
+        let asker = self.pick_node(&all, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
         let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
         let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
         let episode = Episode { asker, stimulus, call, wipes };
@@ -139,7 +139,7 @@ impl Schedule<'_> {
         if stimulus == Stimulus::Restart {
             self.wait_until_joined(asker, &all);
             // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover, it loses them.
-            self.calls_in_a_majority(asker);
+            self.make_calls_in_majority(asker);
         }
         // A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
@@ -152,18 +152,18 @@ impl Schedule<'_> {
         let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all, 0.25) };
         self.allow_redelivery();
         if self.draws.chance(chance) {
-            self.timeouts(group);
+            self.expire_timeouts(group);
         }
         if self.draws.chance(chance) {
             self.hold_replies(asker, &requests, &others);
         }
         if self.draws.chance(chance) {
-            self.calls(&others, group, 6);
+            self.make_calls(&others, group, 6);
         }
         self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all });
         self.ask_again(asker, &repliers);
         if stimulus == Stimulus::Restart {
-            self.calls_in_a_majority(asker);
+            self.make_calls_in_majority(asker);
         }
         true
     }
@@ -174,11 +174,11 @@ impl Schedule<'_> {
         self.sent.clear();
         self.allow_redelivery();
         self.cluster.ask(self.client, asker, &mut episode.call.clone());
-        self.collect();
+        self.collect_sent();
         if stimulus == Stimulus::Call {
             return;
         }
-        self.exchange(group);
+        self.deliver_within(group);
         if stimulus == Stimulus::Restart {
             self.allow_redelivery();
             self.restart(asker, episode.wipes);
@@ -195,7 +195,7 @@ impl Schedule<'_> {
         // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
         self.cluster.fire(asker, &|_| true);
         self.cluster.fire(asker, &|_| true);
-        self.collect();
+        self.collect_sent();
     }
 
     /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
@@ -212,7 +212,7 @@ impl Schedule<'_> {
                 }
                 rounds -= 1;
             }
-            self.hop(&all);
+            self.deliver_one_hop(&all);
         }
         let mut requests = mem::take(&mut self.sent);
         requests.retain(is_request);
@@ -272,7 +272,7 @@ impl Schedule<'_> {
             self.cluster.wipe(node);
         }
         self.cluster.boot(node);
-        self.collect();
+        self.collect_sent();
         is_wiped
     }
 
@@ -283,7 +283,7 @@ impl Schedule<'_> {
             if self.held.iter().any(|held| held.is_delivered && held.reply.to == Place::Node(asker)) {
                 break;
             }
-            self.hop(&all);
+            self.deliver_one_hop(&all);
         }
         let mut side = without(&without(&all, repliers), &[asker]);
         self.draws.shuffle(&mut side);
@@ -292,13 +292,13 @@ impl Schedule<'_> {
         let any = self.draws.below(all.len() as u64);
         side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
         side.push(asker);
-        self.exchange(&side);
+        self.deliver_within(&side);
         let rest = without(&all, &side);
         if self.draws.chance(0.7) {
-            self.timeouts(&rest);
+            self.expire_timeouts(&rest);
         }
-        self.calls(&rest, &rest, 2);
-        self.calls(&[asker], &side, 2);
+        self.make_calls(&rest, &rest, 2);
+        self.make_calls(&[asker], &side, 2);
     }
 }
 
@@ -308,8 +308,8 @@ impl Schedule<'_> {
     fn fire_timers(&mut self, group: &[NodeId], timers: u32) {
         for _ in 0..timers {
             self.cluster.fire_next(group);
-            self.collect();
-            self.exchange(group);
+            self.collect_sent();
+            self.deliver_within(group);
         }
     }
 
@@ -325,42 +325,42 @@ impl Schedule<'_> {
     /// Fires the node's earliest timer.
     fn fire_first(&mut self, node: NodeId) {
         self.cluster.fire(node, &|timer| timer.index == 0);
-        self.collect();
+        self.collect_sent();
     }
 
     /// Lets the group hear nothing for so long that all its timeouts end, and then recover.
-    fn timeouts(&mut self, group: &[NodeId]) {
+    fn expire_timeouts(&mut self, group: &[NodeId]) {
         for node in group.iter().chain(group) {
             self.cluster.fire(*node, &|_| true);
-            self.collect();
+            self.collect_sent();
         }
         self.sent.clear();
         self.fire_timers(group, 4);
     }
 
     /// Makes up to `max` calls, one after the other.
-    fn calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
+    fn make_calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
         for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(max) } {
-            let via = self.node(at, 0.8);
+            let via = self.pick_node(at, 0.8);
             let client =
                 if self.draws.chance(0.8) { self.client } else { self.cluster.any_client(&mut self.draws) };
             self.cluster.ask(client, via, &mut self.draws);
-            self.collect();
-            self.exchange(group);
+            self.collect_sent();
+            self.deliver_within(group);
         }
     }
 
     /// Makes calls in a bare majority that this node belongs to.
-    fn calls_in_a_majority(&mut self, member: NodeId) {
+    fn make_calls_in_majority(&mut self, member: NodeId) {
         let mut group = without(&self.all, &[member]);
         self.draws.shuffle(&mut group);
         group.truncate(majority(self.all.len()) - 1);
         group.push(member);
-        self.calls(&group, &group, 6);
+        self.make_calls(&group, &group, 6);
     }
 
     /// Picks one of the nodes: a preferred target with this probability, if there is one, and otherwise any.
-    fn node(&mut self, nodes: &[NodeId], chance_of_target: f64) -> NodeId {
+    fn pick_node(&mut self, nodes: &[NodeId], chance_of_target: f64) -> NodeId {
         let mut preferred_targets = self.cluster.preferred_targets();
         preferred_targets.retain(|id| nodes.contains(id));
         let among = if self.draws.chance(chance_of_target) && !preferred_targets.is_empty() {
@@ -379,12 +379,12 @@ impl Schedule<'_> {
 /// The network.
 impl Schedule<'_> {
     /// Delivers messages within the group, including those that they cause, for `MAX_HOPS` hops.
-    fn exchange(&mut self, group: &[NodeId]) {
-        (0..MAX_HOPS).for_each(|_| self.hop(group));
+    fn deliver_within(&mut self, group: &[NodeId]) {
+        (0..MAX_HOPS).for_each(|_| self.deliver_one_hop(group));
     }
 
     /// Delivers what the nodes of the group have sent to each other and to clients. The rest is lost.
-    fn hop(&mut self, group: &[NodeId]) {
+    fn deliver_one_hop(&mut self, group: &[NodeId]) {
         for address in mem::take(&mut self.sent) {
             if is_among(address.from, group) && is_among(address.to, group) {
                 self.deliver(address);
@@ -394,27 +394,27 @@ impl Schedule<'_> {
 
     fn deliver(&mut self, address: Address) {
         self.cluster.deliver(address);
-        self.collect();
+        self.collect_sent();
     }
 
     /// Records what the last actions sent, and delivers the held replies that fit it.
-    fn collect(&mut self) {
+    fn collect_sent(&mut self) {
         let new = self.cluster.newly_sent();
         let mut due = Vec::new();
         for held in self.held.iter_mut().filter(|held| !held.is_delivered) {
-            held.is_delivered = new.iter().any(|it| it.from == held.reply.to && it.kind == held.answers);
+            held.is_delivered = new.iter().any(|it| it.from == held.reply.to && it.kind == held.request_kind);
             due.extend(held.is_delivered.then(|| Address { again: true, ..held.reply.clone() }));
         }
         self.sent.extend(new);
         due.into_iter().for_each(|reply| self.deliver(reply));
     }
 
-    fn hold(&mut self, reply: Address, answers: Cow<'static, str>) {
+    fn hold(&mut self, reply: Address, request_kind: Cow<'static, str>) {
         self.held.retain(|held| held.reply != reply);
         if self.held.len() == MAX_HELD {
             self.held.remove(0);
         }
-        self.held.push(Held { reply, answers, is_delivered: false });
+        self.held.push(HeldReply { reply, request_kind, is_delivered: false });
     }
 
     fn allow_redelivery(&mut self) {

@@ -26,7 +26,7 @@ pub struct LivenessCheck<'a, N: Node> {
 
 /// A client that gets no answer asks the next node after this time. Unless every call must be answered, it gives up after a limited
 /// number of attempts, and makes another call.
-const TRIES_FOR: Duration = Duration::from_millis(400);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
 const MAX_TRIES: u32 = 10;
 
 /// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
@@ -36,7 +36,7 @@ const SMALL_CLUSTER: u32 = 9;
 const OVERTIME_FACTOR: u32 = 12;
 
 /// Deliveries take almost no time, so that timers fire in the order of their deadlines.
-const PACE: Duration = Duration::from_nanos(100);
+const ACTION_DURATION: Duration = Duration::from_nanos(100);
 
 /// After this many round trips, the next timer interrupts nodes that never stop sending.
 const MAX_ROUNDS: u32 = 200;
@@ -48,7 +48,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     check: &LivenessCheck<'_, N>,
 ) -> (Liveness, Vec<Action<N>>) {
-    cluster.set_pace(PACE);
+    cluster.set_action_duration(ACTION_DURATION);
     // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
     cluster.random_choices = RandomChoices::seeded(1);
     // The lists are indexed by client id, which starts at 1.
@@ -58,13 +58,13 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
         awaits_every_call: cluster.promise.covers_every_call(true),
         cluster,
         check,
-        called: vec![false; clients],
+        has_new_call: vec![false; clients],
         tries: vec![0; clients],
         redirected_by: vec![Vec::new(); clients],
-        done: Vec::new(),
+        actions: Vec::new(),
     };
     let liveness = phase.run();
-    (liveness, phase.done)
+    (liveness, phase.actions)
 }
 
 struct LivenessPhase<'a, N: Node, O> {
@@ -73,12 +73,12 @@ struct LivenessPhase<'a, N: Node, O> {
     /// Whether clients retry their calls for ever instead of giving up.
     awaits_every_call: bool,
     /// Whether each client has made a new call, by its id.
-    called: Vec<bool>,
+    has_new_call: Vec<bool>,
     /// How often each client has tried its open call again.
     tries: Vec<u32>,
     /// The nodes that have redirected each client in its present try.
     redirected_by: Vec<Vec<NodeId>>,
-    done: Vec<Action<N>>,
+    actions: Vec<Action<N>>,
 }
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
@@ -105,7 +105,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             if self.cluster.violation().is_some() {
                 return Liveness::NotJudged;
             }
-            let waiting = self.waiting();
+            let waiting = self.waiting_clients();
             // `correct` leaves out Byzantine nodes.
             let nodes = self.cluster.nodes().correct();
             let unfinished = nodes.iter().find_map(|(who, node)| Some((who, self.unfinished_work(node)?)));
@@ -144,10 +144,10 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 }
                 None => {
                     self.cluster.wait_until(next_try);
-                    let pause = TRIES_FOR * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
+                    let pause = ATTEMPT_TIMEOUT * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
                     next_try = next_try.after(if is_late { pause * OVERTIME_FACTOR } else { pause });
                     let mut asking = waiting;
-                    if self.awaits_every_call && !self.called.contains(&true) {
+                    if self.awaits_every_call && !self.has_new_call.contains(&true) {
                         // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
                         // answered first, and the new ones then get a deadline of their own.
                         let is_open = |client: &ClientId| self.cluster.asked_last(*client).is_some();
@@ -157,7 +157,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                             end = self.cluster.now().after(within);
                         }
                     }
-                    asking.into_iter().for_each(|client| self.ask(client));
+                    asking.into_iter().for_each(|client| self.retry_or_call(client));
                 }
             }
         }
@@ -170,13 +170,14 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     }
 
     fn act(&mut self, action: Action<N>) -> bool {
-        self.cluster.act_and_record(action, &mut self.done)
+        self.cluster.act_and_record(action, &mut self.actions)
     }
 
     /// Returns the clients that have no answer yet, or have not made a new call.
-    fn waiting(&self) -> Vec<ClientId> {
+    fn waiting_clients(&self) -> Vec<ClientId> {
         // `asked_last` is the node at which the client has an open call, if it has one.
-        let waits = |id: &ClientId| self.cluster.asked_last(*id).is_some() || !self.called[id.0 as usize];
+        let waits =
+            |id: &ClientId| self.cluster.asked_last(*id).is_some() || !self.has_new_call[id.0 as usize];
         (1..=self.check.clients).map(ClientId).filter(waits).collect()
     }
 
@@ -190,7 +191,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             }
             for address in round {
                 if !self.act(Action::Deliver(address.clone())) && matches!(address.to, Place::Client(_)) {
-                    let retry = self.redirected(&address);
+                    let retry = self.retry_after_redirect(&address);
                     self.cluster.act(&Action::Drop(address));
                     retry.map(|retry| self.act(retry));
                 }
@@ -200,7 +201,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
     /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
     /// each node only once in a try.
-    fn redirected(&mut self, address: &Address) -> Option<Action<N>> {
+    fn retry_after_redirect(&mut self, address: &Address) -> Option<Action<N>> {
         let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(hint))) =
             (address.to, self.cluster.content(address).filter(|_| self.cluster.follows_redirects)?)
         else {
@@ -213,7 +214,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     }
 
     /// Retries the client's open call at the next node, or makes a new call.
-    fn ask(&mut self, client: ClientId) {
+    fn retry_or_call(&mut self, client: ClientId) {
         let nodes = self.cluster.size() as u32;
         let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
@@ -228,7 +229,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             return;
         }
         *tries = 0;
-        self.called[client.0 as usize] = true;
+        self.has_new_call[client.0 as usize] = true;
         let (caller, nth) = self.cluster.next_call(client);
         let mut draws = Draws::new(0, Site::Workload, caller.0.into(), nth);
         let request = (self.check.request)(caller, nth, &mut draws);

@@ -10,7 +10,7 @@ use super::interning::{InternedAction, Interner};
 use super::judge::with_last_action;
 use super::random_choices::with_choices_pinned;
 use super::removal::{remove_chunks, remove_pairs, shortest_prefix, shortest_suffix};
-use super::rounds::{Part, remove_rounds};
+use super::rounds::{ActionRole, remove_rounds};
 use super::runner::TypedRunner;
 use super::shrinker::Shrinker;
 use super::simplify;
@@ -53,7 +53,8 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let actions = &with_choices_pinned(judge, failing.nodes, RandomChoices::of(&actions), actions);
     let repeated = reused_responses(judge, failing.nodes, actions);
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &repeated);
-    let runner = TypedRunner { judge, interner, sessions: OnceCell::new(), answered: OnceCell::new() };
+    let runner =
+        TypedRunner { judge, interner, original_requests: OnceCell::new(), answered: OnceCell::new() };
     let mut shrinker = Shrinker::new(&runner, wanted, budget);
     let (nodes, actions) = shortest(&mut shrinker, failing.nodes, &actions)?;
     let is_cut_short = shrinker.is_over();
@@ -143,7 +144,7 @@ fn shortest(
         shrinker.shorten(nodes, &mut actions, &|list, trial| remove_chunks(list, trial));
         shrinker.shorten(nodes, &mut actions, &|list, trial| {
             let actions = trial.actions;
-            remove_rounds(list, &|index| part(&actions[index as usize]), trial)
+            remove_rounds(list, &|index| role_of(&actions[index as usize]), trial)
         });
         remove_with_consequences(shrinker, nodes, &mut actions);
         if actions.len() <= PAIRS_UP_TO {
@@ -160,10 +161,10 @@ fn shortest(
     }
 }
 
-fn part(action: &InternedAction) -> Part<'_> {
+fn role_of(action: &InternedAction) -> ActionRole<'_> {
     match action {
-        Action::Request { .. } => Part::Call,
-        Action::Deliver(address) => Part::Delivery(address),
-        _ => Part::Neither,
+        Action::Request { .. } => ActionRole::Call,
+        Action::Deliver(address) => ActionRole::Delivery(address),
+        _ => ActionRole::Neither,
     }
 }

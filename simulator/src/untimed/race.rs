@@ -43,7 +43,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let restart_chance = if draws.chance(0.5) { 0.7 } else { 0.0 };
     let mut rival = rivals[0];
     let mut race = Race { cluster, draws, rivals, voters, held: Vec::new() };
-    race.collect();
+    race.collect_sent();
     for turn in 0..TURNS {
         if race.cluster.has_failed() {
             break;
@@ -98,7 +98,7 @@ impl Race<'_> {
                 self.cluster.ask(client, rival, &mut self.draws);
             }
         }
-        self.collect();
+        self.collect_sent();
         self.take_messages_of(rival)
     }
 
@@ -123,18 +123,18 @@ impl Race<'_> {
             if !self.cluster.is_spared(voter) {
                 self.cluster.crash(voter, MAX_LOST_RECORDS);
                 self.cluster.boot(voter);
-                self.collect();
+                self.collect_sent();
             }
         }
     }
 
     fn deliver(&mut self, address: Address) {
         self.cluster.deliver(address);
-        self.collect();
+        self.collect_sent();
     }
 
     /// Holds the new messages between nodes. Answers to clients, and a node's messages to itself, arrive at once.
-    fn collect(&mut self) {
+    fn collect_sent(&mut self) {
         for _ in 0..MAX_LOCAL_HOPS {
             let sent = self.cluster.newly_sent();
             if sent.is_empty() {

@@ -138,8 +138,8 @@ pub(super) fn with_choices_pinned<N: Node>(
     random_choices: RandomChoices,
     actions: Vec<Action<N>>,
 ) -> Vec<Action<N>> {
-    let nobody = RefCell::new(());
-    let mut cluster = judge.world(nodes, &nobody, random_choices);
+    let no_observer = RefCell::new(());
+    let mut cluster = judge.world(nodes, &no_observer, random_choices);
     let mut list = cluster.first_choices();
     for action in actions {
         if let Action::Choose { .. } | Action::ChooseAtStart { .. } = action {

@@ -23,8 +23,8 @@ impl<F: FnMut(&[u32]) -> Option<Vec<u32>>> Trial for F {
 pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut length = 16;
     while length < list.len() {
-        if let Some(used) = trial.fails(&list[list.len() - length..]) {
-            return used;
+        if let Some(executed) = trial.fails(&list[list.len() - length..]) {
+            return executed;
         }
         length *= 2;
     }
@@ -39,7 +39,7 @@ pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32>
     while fails - holds > 1 {
         let middle = holds.midpoint(fails);
         match trial.fails(&list[..middle]) {
-            Some(used) => (fails, best) = (middle, used),
+            Some(executed) => (fails, best) = (middle, executed),
             None => holds = middle,
         }
     }
@@ -56,7 +56,7 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
             let end = (at + size).min(list.len());
             let without = [&list[..at], &list[end..]].concat();
             match trial.fails(&without) {
-                Some(used) => list = used,
+                Some(executed) => list = executed,
                 None => at = end,
             }
         }
@@ -79,8 +79,8 @@ pub(crate) fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32
                 let mut without = list.clone();
                 without.remove(second);
                 without.remove(first);
-                if let Some(used) = trial.fails(&without) {
-                    list = used;
+                if let Some(executed) = trial.fails(&without) {
+                    list = executed;
                     continue 'again;
                 }
             }

@@ -1,15 +1,14 @@
-//! Removes calls together with their messages. A log goes to a follower entry by entry, in a burst of rounds: a message and its reply
-//! each. A call can only be removed together with one round of every burst that carried its entry.
+//! A pass of the shrinker that removes a call together with the messages that replicate it.
 //!
-//! This is a pass of the shrinker. A list has indices of actions, and `Trial::fails` returns the executed ones if the run still fails. A
-//! burst is two or more consecutive rounds of the same message kinds between the same two ends.
+//! A log goes to a follower entry by entry, in rounds of a message and its reply. A burst is two or more consecutive rounds of the same
+//! message kinds between the same two ends. A call can only be removed together with one round of every burst that carried its entry.
 use std::collections::BTreeMap;
 
 use super::Address;
 use super::removal::Trial;
 
 /// The role of an action in a round.
-pub(super) enum Part<'a> {
+pub(super) enum ActionRole<'a> {
     Call,
     Delivery(&'a Address),
     Neither,
@@ -18,32 +17,33 @@ pub(super) enum Part<'a> {
 /// Removes calls with their rounds, and then rounds alone.
 pub(super) fn remove_rounds<'a>(
     mut list: Vec<u32>,
-    part: &dyn Fn(u32) -> Part<'a>,
+    role_of: &dyn Fn(u32) -> ActionRole<'a>,
     trial: &mut dyn Trial,
 ) -> Vec<u32> {
     let mut at = 0;
     // The last index is behind all calls. There, rounds are removed alone.
     while at <= list.len() && !trial.is_over() {
         let call = list.get(at).copied();
-        if call.is_some_and(|call| !matches!(part(call), Part::Call)) {
+        if call.is_some_and(|call| !matches!(role_of(call), ActionRole::Call)) {
             at += 1;
             continue;
         }
-        let rounds = one_of_each_burst(&list, part, call);
+        let rounds = one_of_each_burst(&list, role_of, call);
         let mut fewer = None;
-        for chosen in choices(rounds.len()) {
+        for chosen in burst_subsets(rounds.len()) {
             // There may be a million choices, so check the shrinking limit here too.
             if fewer.is_some() || trial.is_over() {
                 break;
             }
-            let mut gone: Vec<u32> = chosen.into_iter().flat_map(|burst| rounds[burst]).chain(call).collect();
-            gone.sort_unstable();
-            let is_left = |index: &u32| gone.binary_search(index).is_err();
+            let mut removed: Vec<u32> =
+                chosen.into_iter().flat_map(|burst| rounds[burst]).chain(call).collect();
+            removed.sort_unstable();
+            let is_left = |index: &u32| removed.binary_search(index).is_err();
             let without: Vec<u32> = list.iter().copied().filter(is_left).collect();
             fewer = trial.fails(&without);
         }
         match fewer {
-            Some(used) => list = used,
+            Some(executed) => list = executed,
             None => at += 1,
         }
     }
@@ -51,10 +51,14 @@ pub(super) fn remove_rounds<'a>(
 }
 
 /// Returns the first round of each burst that comes after the call, or the first of all. Bursts are in the order of these rounds.
-fn one_of_each_burst<'a>(list: &[u32], part: &dyn Fn(u32) -> Part<'a>, call: Option<u32>) -> Vec<[u32; 2]> {
+fn one_of_each_burst<'a>(
+    list: &[u32],
+    role_of: &dyn Fn(u32) -> ActionRole<'a>,
+    call: Option<u32>,
+) -> Vec<[u32; 2]> {
     let mut between: BTreeMap<_, Vec<(u32, &Address)>> = BTreeMap::new();
     for &index in list {
-        if let Part::Delivery(address) = part(index) {
+        if let ActionRole::Delivery(address) = role_of(index) {
             let ends = (address.from.min(address.to), address.from.max(address.to));
             between.entry(ends).or_default().push((index, address));
         }
@@ -64,14 +68,14 @@ fn one_of_each_burst<'a>(list: &[u32], part: &dyn Fn(u32) -> Part<'a>, call: Opt
     for deliveries in between.values() {
         let mut at = 0;
         while at + 3 < deliveries.len() {
-            let there = deliveries[at].1;
-            let back = deliveries[at + 1].1;
+            let request = deliveries[at].1;
+            let reply = deliveries[at + 1].1;
             let burst: Vec<[u32; 2]> = deliveries[at..]
                 .chunks_exact(2)
-                .take_while(|round| is_same(round[0].1, there) && is_same(round[1].1, back))
+                .take_while(|round| is_same(round[0].1, request) && is_same(round[1].1, reply))
                 .map(|round| [round[0].0, round[1].0])
                 .collect();
-            if there.from == back.from || burst.len() < 2 {
+            if request.from == reply.from || burst.len() < 2 {
                 at += 1;
                 continue;
             }
@@ -84,7 +88,7 @@ fn one_of_each_burst<'a>(list: &[u32], part: &dyn Fn(u32) -> Part<'a>, call: Opt
 }
 
 /// Returns the sets of bursts of which a round is removed: neighbours, longest first, and then all but one.
-fn choices(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
+fn burst_subsets(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
     let neighbours = (1..=bursts)
         .rev()
         .flat_map(move |count| (0..=bursts - count).map(move |from| (from..from + count).collect()));
@@ -103,10 +107,10 @@ mod tests {
 
     #[test]
     fn neighbours_come_first_and_the_most_of_them() {
-        let all: Vec<_> = choices(3).collect();
+        let all: Vec<_> = burst_subsets(3).collect();
         assert_eq!(all[..3], [vec![0, 1, 2], vec![0, 1], vec![1, 2]]);
         assert_eq!(all[3..], [vec![0], vec![1], vec![2], vec![0, 2]]);
-        assert_eq!(choices(0).count(), 0);
+        assert_eq!(burst_subsets(0).count(), 0);
     }
 
     /// Four calls, each with a round n1 – n2; later each has a round n2 – n3: as many of each as of the others.
@@ -116,12 +120,12 @@ mod tests {
         let [a, b] = [lane(1, 2, "Append"), lane(2, 1, "Reply")];
         let [c, d] = [lane(2, 3, "Append"), lane(3, 2, "Reply")];
         // 0 to 11: call, there, back, four times over; 12 to 19: there and back.
-        let part = |index: u32| match (index, index % 3, index % 2) {
-            (..12, 0, _) => Part::Call,
-            (..12, 1, _) => Part::Delivery(&a),
-            (..12, _, _) => Part::Delivery(&b),
-            (_, _, 0) => Part::Delivery(&c),
-            _ => Part::Delivery(&d),
+        let role_of = |index: u32| match (index, index % 3, index % 2) {
+            (..12, 0, _) => ActionRole::Call,
+            (..12, 1, _) => ActionRole::Delivery(&a),
+            (..12, _, _) => ActionRole::Delivery(&b),
+            (_, _, 0) => ActionRole::Delivery(&c),
+            _ => ActionRole::Delivery(&d),
         };
         let mut trial = |list: &[u32]| {
             let count = |is: &dyn Fn(u32) -> bool| list.iter().filter(|index| is(**index)).count();
@@ -136,7 +140,7 @@ mod tests {
         };
         let all: Vec<u32> = (0..20).collect();
         assert_eq!(remove_pairs(remove_chunks(all.clone(), &mut trial), &mut trial).len(), 20);
-        assert_eq!(remove_rounds(all, &part, &mut trial).len(), 5);
+        assert_eq!(remove_rounds(all, &role_of, &mut trial).len(), 5);
     }
 
     /// 200 bursts between 400 nodes have 20,000 choices of neighbours.
@@ -146,9 +150,9 @@ mod tests {
         let lanes: Vec<Address> =
             (1..=200).flat_map(|pair| [lane(2 * pair - 1, 2 * pair), lane(2 * pair, 2 * pair - 1)]).collect();
         // Two rounds make a burst.
-        let part = |index: u32| Part::Delivery(&lanes[(index / 4 * 2 + index % 2) as usize]);
+        let role_of = |index: u32| ActionRole::Delivery(&lanes[(index / 4 * 2 + index % 2) as usize]);
         let mut trial = LimitedTrial { budget: 50, late: 0 };
-        assert_eq!(remove_rounds((0..800).collect(), &part, &mut trial).len(), 800);
+        assert_eq!(remove_rounds((0..800).collect(), &role_of, &mut trial).len(), 800);
         assert_eq!((trial.budget, trial.late), (0, 0));
     }
 }

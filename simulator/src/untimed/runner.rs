@@ -37,7 +37,7 @@ pub(super) trait Runner {
 
 pub(super) struct Run {
     /// The indices of the actions that could happen.
-    pub(super) used: Vec<u32>,
+    pub(super) executed: Vec<u32>,
     pub(super) failure: Option<Failure>,
 }
 
@@ -46,14 +46,14 @@ pub(super) struct TypedRunner<'a, N: Node, J> {
     pub(super) judge: &'a J,
     pub(super) interner: Interner<N>,
     /// What each client asked in the first list that was run, which is the one to be shrunk.
-    pub(super) sessions: OnceCell<Vec<Vec<N::Request>>>,
+    pub(super) original_requests: OnceCell<Vec<Vec<N::Request>>>,
     /// A call of that list whose answer some request repeats.
     pub(super) answered: OnceCell<Option<ClientCall<N>>>,
 }
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Returns whether the requests of each client are those with which some client began in the original list.
-    fn is_in_order(&self, calls: &[ClientCall<N>]) -> bool {
+    fn keeps_request_order(&self, calls: &[ClientCall<N>]) -> bool {
         // Some clients' requests make sense only after their earlier ones, such as a release after an acquire. A list that drops an
         // earlier one could fail for a reason that the original run did not have.
         if !self.judge.asks_in_order() {
@@ -67,16 +67,16 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
                 clients.push(call.client);
                 asked.push(Vec::new());
             }
-            asked[index].push(self.without_answer(&call.request, calls));
+            asked[index].push(self.with_fixed_response(&call.request, calls));
         }
-        let original = self.sessions.get_or_init(|| asked.clone());
+        let original = self.original_requests.get_or_init(|| asked.clone());
         asked.iter().all(|asked| original.iter().any(|original| original.starts_with(asked)))
     }
 }
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Replaces a reused response by a fixed one, so that requests which differ only in it are equal.
-    fn without_answer(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
+    fn with_fixed_response(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
         // `repeat` inserts an earlier call's response into a request, such as a lock's token.
         let Some(repeat) = self.judge.repeats() else { return request.clone() };
         let answered = self.answered.get_or_init(|| {
@@ -136,8 +136,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         needs_final_checks: bool,
     ) -> Run {
         let watch = RefCell::new(self.judge.watch());
-        let (mut used, indices) = pins_at_start(actions, indices);
-        let mut cluster = self.cluster(nodes, first_boot_choices(actions, &used), &watch);
+        let (mut executed, indices) = pins_at_start(actions, indices);
+        let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &watch);
         // The pin of the next action counts as used only if a node chooses in that action.
         let mut pin = None;
         for index in indices {
@@ -157,8 +157,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
             if let Action::Choose { .. } = actions[index as usize] {
                 pin = Some(index);
             } else if happens {
-                used.extend(pin.take().filter(|_| cluster.has_chosen()));
-                used.push(index);
+                executed.extend(pin.take().filter(|_| cluster.has_chosen()));
+                executed.push(index);
             } else {
                 pin = None;
                 cluster.random_choices.after_action();
@@ -168,13 +168,13 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
             }
         }
         // `judge.end` may run the cluster on with further calls, which are in no list, so check the order before it.
-        let is_in_order = self.is_in_order(cluster.calls());
+        let keeps_request_order = self.keeps_request_order(cluster.calls());
         let failure = if needs_final_checks {
             self.judge.end(&mut cluster).map(Failure::from)
         } else {
             cluster.failure().cloned()
         };
-        Run { used, failure: failure.filter(|_| is_in_order) }
+        Run { executed, failure: failure.filter(|_| keeps_request_order) }
     }
 
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]) {
@@ -190,7 +190,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     }
 
     fn senders(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Option<u32>> {
-        let packets = RefCell::new(Packets::default());
+        let packets = RefCell::new(PacketOrigins::default());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &packets);
         packets.borrow_mut().action_of_step.resize(cluster.steps() as usize, None);
         let mut senders = Vec::new();
@@ -230,7 +230,7 @@ fn first_boot_choices(actions: &[InternedAction], indices: &[u32]) -> RandomChoi
 
 /// In which step each packet was sent.
 #[derive(Default)]
-struct Packets {
+struct PacketOrigins {
     /// By the number of the packet.
     sent_in: Vec<Option<u64>>,
     /// The last packet that arrived: in which step it did, and in which it was sent.
@@ -239,7 +239,7 @@ struct Packets {
     action_of_step: Vec<Option<u32>>,
 }
 
-impl Packets {
+impl PacketOrigins {
     fn sent(&mut self, packet: PacketId, step: Option<u64>) {
         let number = packet.0 as usize;
         if self.sent_in.len() <= number {
@@ -260,7 +260,7 @@ impl Packets {
     }
 }
 
-impl<N: Node> Observer<N> for Packets {
+impl<N: Node> Observer<N> for PacketOrigins {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         match &step.what {
             StepKind::Sent { packet, cause, .. } => self.sent(*packet, Some(*cause)),

@@ -27,7 +27,7 @@ pub(super) struct Shrinker<'a> {
 /// A list that ended in the wanted violation.
 pub(super) struct Failed {
     /// The indices of the actions that were executed before the violation.
-    pub(super) used: Vec<u32>,
+    pub(super) executed: Vec<u32>,
     pub(super) failure: Failure,
 }
 
@@ -46,14 +46,14 @@ impl<'a> Shrinker<'a> {
         nodes: u32,
         actions: &[InternedAction],
     ) -> Option<Vec<InternedAction>> {
-        let used = match self.run(nodes, actions) {
-            Some(failed) => failed.used,
+        let executed = match self.run(nodes, actions) {
+            Some(failed) => failed.executed,
             None => {
                 self.needs_final_checks = true;
-                self.run(nodes, actions)?.used
+                self.run(nodes, actions)?.executed
             }
         };
-        Some(picked(actions, &used))
+        Some(picked(actions, &executed))
     }
 
     /// Makes the final run, even if the budget is spent.
@@ -69,8 +69,8 @@ impl<'a> Shrinker<'a> {
         list: &mut Vec<InternedAction>,
         candidate: Vec<InternedAction>,
     ) -> bool {
-        let Some(Failed { used, .. }) = self.run(nodes, &candidate) else { return false };
-        *list = picked(&candidate, &used);
+        let Some(Failed { executed, .. }) = self.run(nodes, &candidate) else { return false };
+        *list = picked(&candidate, &executed);
         true
     }
 
@@ -81,7 +81,8 @@ impl<'a> Shrinker<'a> {
         list: &mut Vec<InternedAction>,
         candidate: Vec<InternedAction>,
     ) -> bool {
-        let fails = self.run(nodes, &candidate).is_some_and(|failed| failed.used.len() == candidate.len());
+        let fails =
+            self.run(nodes, &candidate).is_some_and(|failed| failed.executed.len() == candidate.len());
         if fails {
             *list = candidate;
         }
@@ -102,14 +103,14 @@ impl<'a> Shrinker<'a> {
             return None;
         }
         self.tries += 1;
-        let Run { used, failure } = self.runner.run(nodes, actions, indices, self.needs_final_checks);
-        self.carried_out += used.len() as u64;
+        let Run { executed, failure } = self.runner.run(nodes, actions, indices, self.needs_final_checks);
+        self.carried_out += executed.len() as u64;
         let failure = failure.filter(|failure| failure.is_same(&self.wanted));
-        self.length = failure.as_ref().map(|_| used.len()).or(self.length);
+        self.length = failure.as_ref().map(|_| executed.len()).or(self.length);
         if self.length.is_some_and(|length| !goes_on(Progress { tries: self.tries, length })) {
             self.budget = 0;
         }
-        Some(Failed { used, failure: failure? })
+        Some(Failed { executed, failure: failure? })
     }
 
     /// Removes actions by an algorithm that works on lists of indices.
@@ -187,7 +188,7 @@ impl Trial<'_, '_> {
 impl removal::Trial for Trial<'_, '_> {
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>> {
         let indices = &mut list.iter().copied();
-        self.shrinker.run_some(self.nodes, self.actions, indices).map(|failed| failed.used)
+        self.shrinker.run_some(self.nodes, self.actions, indices).map(|failed| failed.executed)
     }
     fn is_over(&self) -> bool {
         self.shrinker.is_over()

@@ -21,7 +21,7 @@ mod style;
 use style::{Stimulus, Style};
 
 mod network;
-use network::{Held, Packet};
+use network::{HeldMessages, Packet};
 
 mod features;
 use features::Features;
@@ -67,13 +67,13 @@ pub struct Walker {
     /// The partition is between these nodes, usually a majority, and the rest.
     side: Vec<NodeId>,
     /// The messages that are delivered next.
-    fresh: Vec<Packet>,
-    held: Held,
+    deliverable: Vec<Packet>,
+    held: HeldMessages,
     /// The previous stimulus, and the node that took it.
     last: Option<(Stimulus, NodeId)>,
     features: Features,
     /// The first ticket of a packet that the walk has not seen.
-    unseen: u64,
+    first_unseen_ticket: u64,
 }
 
 impl Walker {
@@ -92,9 +92,9 @@ impl Walker {
         lost_disks: Option<&LostDisks<'_, N>>,
     ) -> Vec<Action<N>> {
         let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
-        recorder.unseen = self.unseen;
+        recorder.first_unseen_ticket = self.first_unseen_ticket;
         self.walk_in(&mut recorder, segments);
-        self.unseen = recorder.unseen;
+        self.first_unseen_ticket = recorder.first_unseen_ticket;
         recorder.into_actions()
     }
 
@@ -112,7 +112,7 @@ impl Walker {
             let style = Style::of(segment.style);
             let mut walk =
                 Walk { cluster, walker: self, all: &all, style, draws, pending: Default::default() };
-            walk.collect();
+            walk.collect_sent();
             for _ in 0..segment.moves {
                 if walk.cluster.has_failed() || walk.cluster.steps() > last_step {
                     break;
@@ -131,12 +131,12 @@ struct Walk<'a> {
     all: &'a [NodeId],
     style: Style,
     draws: Draws,
-    pending: network::Pending,
+    pending: network::PendingFaults,
 }
 
 impl Walk<'_> {
     fn make_move(&mut self) {
-        self.pending = network::Pending::of_a_move();
+        self.pending = network::PendingFaults::of_a_move();
         // Bursts build what single stimuli rarely do: a long tail of uncommitted entries, or a jump over several terms.
         let burst =
             self.walker.last.filter(|(it, _)| it.comes_in_bursts() && self.draws.chance(self.style.burst));
@@ -178,9 +178,9 @@ impl Walk<'_> {
     }
 
     fn draw_stimulus(&mut self) -> Option<(Stimulus, NodeId)> {
-        let has_last_words = self.walker.held.has_last_words() && self.draws.chance(0.25);
+        let has_pre_crash = self.walker.held.has_pre_crash() && self.draws.chance(0.25);
         let stimulus =
-            if has_last_words { Stimulus::LastWords } else { self.style.stimulus(&mut self.draws) };
+            if has_pre_crash { Stimulus::PreCrashMessage } else { self.style.stimulus(&mut self.draws) };
         let mut leaders = self.cluster.preferred_targets();
         let at_leader = match stimulus {
             Stimulus::Call | Stimulus::Retry => 0.8,
@@ -221,7 +221,7 @@ impl Walk<'_> {
                 self.after_step(node, &"retry");
             }
             Stimulus::OldMessage => return self.deliver_old(),
-            Stimulus::LastWords => return self.deliver_last_words(),
+            Stimulus::PreCrashMessage => return self.deliver_pre_crash(),
             Stimulus::Resume => {
                 if self.draws.chance(0.5) {
                     self.repartition();
@@ -249,7 +249,7 @@ impl Walk<'_> {
                 self.cluster.fire(other, &|timer| timer.kind == missed.kind);
                 self.after_step(other, &missed.kind);
             }
-            self.hold_fresh();
+            self.hold_deliverable();
         }
         for _ in 0..=self.draws.below(2) {
             self.cluster.fire(node, &|_| true);
@@ -270,7 +270,7 @@ impl Walk<'_> {
         let client = self.cluster.idle_client(&mut self.draws);
         self.cluster.ask(client, node, &mut self.draws);
         self.after_step(node, &"call");
-        let answer = self.walker.fresh.last().filter(|it| it.address.to == Place::Client(client));
+        let answer = self.walker.deliverable.last().filter(|it| it.address.to == Place::Client(client));
         let Some(hint) = answer.and_then(|it| self.cluster.redirect(&it.address)) else { return node };
         self.cluster.retry(client, hint, true);
         self.after_step(hint, &"call");
@@ -296,13 +296,15 @@ impl Walk<'_> {
         self.walker.features.restarted(node, wipes);
 
         // A node that is stuck in its recovery would block all further faults, so most styles leave the recovery alone.
-        let is_calm = self.style.calm_recovery;
-        let outer = mem::replace(&mut self.pending, network::Pending::of_a_recovery(is_calm));
+        let is_network_healthy = self.style.healthy_recovery;
+        let outer =
+            mem::replace(&mut self.pending, network::PendingFaults::of_a_recovery(is_network_healthy));
         self.after_step(node, &("boot", wipes));
-        let group = if is_calm || self.draws.chance(0.5) { self.all.to_vec() } else { self.side_of(node) };
+        let group =
+            if is_network_healthy || self.draws.chance(0.5) { self.all.to_vec() } else { self.side_of(node) };
         self.deliver_within(&group);
         for _ in 0..MAX_RECOVERY_TIMERS {
-            if !is_calm || self.cluster.has_joined(node) {
+            if !is_network_healthy || self.cluster.has_joined(node) {
                 break;
             }
             self.fire_next(&group);
@@ -312,5 +314,5 @@ impl Walk<'_> {
     }
 }
 
-/// A calm recovery waits for at most this many timers.
+/// A recovery in a healthy network waits for at most this many timers.
 const MAX_RECOVERY_TIMERS: u32 = 12;

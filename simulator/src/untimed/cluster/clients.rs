@@ -33,7 +33,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             reached: false,
         });
         self.clients.insert(name, Client { id, number: number + 1, open });
-        self.try_at(name, via, arrives);
+        self.send_attempt(name, via, arrives);
     }
 
     /// A client that gives up is replaced by one whose number has the same remainder modulo the number of nodes. Some algorithms give each
@@ -74,7 +74,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         Client { id, number: 0, open: None }
     }
 
-    pub(super) fn try_at(&mut self, name: ClientId, via: NodeId, arrives: bool) {
+    pub(super) fn send_attempt(&mut self, name: ClientId, via: NodeId, arrives: bool) {
         let Some(Client { id, number, open: Some((call, asked_last)) }) = self.clients.get_mut(&name) else {
             return;
         };
@@ -87,7 +87,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let input = Input::Request(caller, request);
         let is_up = self.nodes[node_index(via)].is_some();
         if arrives && is_up {
-            self.reached(&input);
+            self.mark_call_reached(&input);
             self.handle(via, Some(packet), &input);
         } else {
             let digest = digest(&input);
@@ -97,7 +97,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Records that a copy of a request has arrived at a node, so that its call may take effect.
-    pub(super) fn reached(&mut self, input: &Input<N>) {
+    pub(super) fn mark_call_reached(&mut self, input: &Input<N>) {
         let Input::Request(caller, _) = input else { return };
         let is_this =
             |call: &&mut ClientCall<N>| (call.client, call.number) == (caller.client, caller.number);

@@ -22,8 +22,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     pub(in crate::untimed) fn connection(&self, address: &Address) -> Option<(NodeId, NodeId)> {
         self.notice.as_ref()?;
         let (Place::Node(from), Place::Node(to)) = (address.from, address.to) else { return None };
-        let is_here = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
-        (from != to && is_here(from) && is_here(to)).then_some((from, to))
+        let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
+        (from != to && exists(from) && exists(to)).then_some((from, to))
     }
 
     /// Returns the addresses of the notices that this node can get, one for each connection.
@@ -73,7 +73,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 self.handle(to, None, &notice);
             }
             if left > 0 {
-                self.now = self.now.after(self.pace);
+                self.now = self.now.after(self.action_duration);
             }
         }
     }

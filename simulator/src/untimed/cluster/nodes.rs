@@ -9,7 +9,7 @@ use synod_protocol::{
     StepKind, failure::Failure,
 };
 
-use super::{Armed, NodeHost, UntimedCluster, Waiting, node_index};
+use super::{ArmedTimer, NodeHost, PendingOutput, UntimedCluster, node_index};
 use crate::assertion::{describe_input, inside_node};
 use crate::untimed::Address;
 use crate::untimed::flights::{Content, Flight, digest};
@@ -45,7 +45,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             } else {
                 self.flights.add(link, flight.kind, flight.digest, Some(twin), content.clone());
             }
-            self.mark_newest(link, flight.disk);
+            self.set_sender_disk(link, flight.disk);
         }
         match (address.to, content) {
             (Place::Node(to), Content::Input(input)) if self.is_fenced(to, flight.disk, &input) => {
@@ -53,7 +53,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             }
             (Place::Node(to), Content::Input(input)) => {
                 // If this is a request, its call may take effect from now on.
-                self.reached(&input);
+                self.mark_call_reached(&input);
                 self.handle(to, Some(packet), &input);
             }
             (Place::Client(name), Content::Answer(caller, Answer::Done(response))) => {
@@ -98,7 +98,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let host = &mut self.hosts[node_index(id)];
         // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading to tell the disks apart.
         if host.wipes > 0 {
-            host.clock_began = self.now;
+            host.clock_origin = self.now;
         }
         let records = host.synced;
         let durable = host.durable.clone();
@@ -163,7 +163,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                     } else {
                         self.output(id, cause, number, to, kind, content);
                     }
-                    self.mark_newest((Place::Node(id), to), disk);
+                    self.set_sender_disk((Place::Node(id), to), disk);
                 }
                 Effect::Reply(caller, answer) => {
                     // A node that is a client of other nodes has no name in the list.
@@ -174,7 +174,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
                     let drawn = Draws::new(0, Site::Timer, cause, number.into()).within(&after);
-                    let armed = Armed { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
+                    let armed =
+                        ArmedTimer { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
                     host.timers.insert(timer, armed);
                 }
                 Effect::CancelTimer(timer) => {
@@ -204,16 +205,16 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let ticket = self.flights.add(link, kind, digest(&content), None, content);
         let host = &mut self.hosts[node_index(id)];
         let after_records = host.written();
-        host.waiting.push_back(Waiting { link, ticket, after_records, cause, effect });
+        host.waiting.push_back(PendingOutput { link, ticket, after_records, cause, effect });
     }
 
     /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
     /// keep their order, so that one can only leave after those before it.
-    fn release_outputs(&mut self, id: NodeId, leaves: &dyn Fn(&Waiting) -> bool) {
+    fn release_outputs(&mut self, id: NodeId, leaves: &dyn Fn(&PendingOutput) -> bool) {
         while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
-            let Waiting { link, ticket, cause, effect, .. } = output;
+            let PendingOutput { link, ticket, cause, effect, .. } = output;
             if let Some(flight) = self.flights.list.get_mut(link, ticket) {
                 flight.packet = Some(packet);
                 let flight = *flight;
@@ -258,7 +259,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let host = &mut self.hosts[node_index(id)];
         host.unsynced.clear();
         host.timers.clear();
-        for Waiting { link, ticket, .. } in std::mem::take(&mut host.waiting) {
+        for PendingOutput { link, ticket, .. } in std::mem::take(&mut host.waiting) {
             self.flights.take(link, ticket);
         }
         self.nodes[node_index(id)] = None;

@@ -40,7 +40,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Notes the sender's disk on the message that was added last, because the message may outlast that disk.
-    pub(super) fn mark_newest(&mut self, link: Link, disk: u64) {
+    pub(super) fn set_sender_disk(&mut self, link: Link, disk: u64) {
         let list = &mut self.flights.list;
         if disk > 0
             && let Some(flight) = list.get_mut(link, list.next_ticket - 1)

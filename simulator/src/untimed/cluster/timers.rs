@@ -6,7 +6,7 @@ use synod_protocol::{Node, NodeId, Observer, Time};
 use super::{UntimedCluster, node_index};
 
 #[derive(Clone, Copy)]
-pub(super) struct Armed {
+pub(super) struct ArmedTimer {
     /// The start of the timer's range. A list of actions fires it then.
     pub(super) earliest: Time,
     /// A moment that is drawn from the range, for the fault-free end of a run: an algorithm may rely on this jitter.

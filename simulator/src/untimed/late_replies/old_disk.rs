@@ -32,7 +32,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let (all, client) = (cluster.ids(), cluster.any_client(&mut draws));
     let old = NodeId(all.len() as u32 + 1);
     let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
-    schedule.collect();
+    schedule.collect_sent();
     let Some(mut new) = schedule.replace_a_disk(None) else { return };
     // The disk that returns need not be its node's first.
     if schedule.draws.chance(0.2) {
@@ -42,7 +42,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     if !schedule.cluster.is_up(old) {
         return;
     }
-    schedule.collect();
+    schedule.collect_sent();
     for _ in 0..schedule.one_of(&[0, 1, 2, 3, 4]) {
         schedule.split(old, new);
     }
@@ -56,13 +56,13 @@ impl Schedule<'_> {
     fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
         let all = self.all.clone();
         self.fire_timers(&all, 3 * all.len() as u32);
-        self.calls(&all, &all, 3);
+        self.make_calls(&all, &all, 3);
         let mut victims = wanted.map_or(all.clone(), |node| vec![node]);
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
             return None;
         }
-        let victim = self.node(&victims, 0.3);
+        let victim = self.pick_node(&victims, 0.3);
         self.restart(victim, true);
         let mut group = without(&all, &[victim]);
         self.draws.shuffle(&mut group);
@@ -76,8 +76,8 @@ impl Schedule<'_> {
             // The admission may stop at any message.
             for _ in 0..self.draws.below(8) {
                 self.cluster.fire_next(&group);
-                self.collect();
-                (0..self.draws.below(5)).for_each(|_| self.hop(&group));
+                self.collect_sent();
+                (0..self.draws.below(5)).for_each(|_| self.deliver_one_hop(&group));
             }
         }
         Some(victim)
@@ -98,11 +98,11 @@ impl Schedule<'_> {
                 self.restart(node, false);
             }
             if self.draws.chance(0.4) {
-                self.timeouts(side);
+                self.expire_timeouts(side);
             }
             let rounds = self.one_of(&[0, 2, 4]);
             self.fire_timers(side, rounds * side.len() as u32);
-            self.calls(side, side, 5);
+            self.make_calls(side, side, 5);
         }
     }
 }

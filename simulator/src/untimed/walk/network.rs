@@ -47,18 +47,18 @@ fn node(place: Place) -> Option<NodeId> {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Held {
+pub(super) struct HeldMessages {
     /// The messages of each kind, oldest first.
     kinds: Vec<(u64, Vec<Packet>)>,
     /// The messages that nodes sent right before they crashed, oldest first.
-    last_words: Vec<Packet>,
+    pre_crash: Vec<Packet>,
     /// Pairs of a kind of request and a kind of reply. A reply is whatever a node sent back when it got the request.
     replies: Vec<(u64, u64)>,
 }
 
-impl Held {
-    pub(super) fn has_last_words(&self) -> bool {
-        !self.last_words.is_empty()
+impl HeldMessages {
+    pub(super) fn has_pre_crash(&self) -> bool {
+        !self.pre_crash.is_empty()
     }
 
     fn of_kind(&self, kind: u64) -> &[Packet] {
@@ -81,24 +81,24 @@ impl Held {
 
 /// The faults that the latest steps have triggered, and how many more the move may have.
 #[derive(Default)]
-pub(super) struct Pending {
-    /// A node that crashes next, and the step whose messages are its last words.
+pub(super) struct PendingFaults {
+    /// A node that crashes next, and the last step in which it sent messages.
     crash: Option<(NodeId, u64)>,
     crashes_left: u32,
     /// The nodes that have sent a message, with its kind.
     requests: Vec<(NodeId, u64)>,
     stale_replies_left: u32,
     /// Whether no message is held, apart from those that cross the partition.
-    is_calm: bool,
+    is_network_healthy: bool,
 }
 
-impl Pending {
-    pub(super) fn of_a_move() -> Pending {
-        Pending { crashes_left: 2, stale_replies_left: 3, ..Pending::default() }
+impl PendingFaults {
+    pub(super) fn of_a_move() -> PendingFaults {
+        PendingFaults { crashes_left: 2, stale_replies_left: 3, ..PendingFaults::default() }
     }
 
-    pub(super) fn of_a_recovery(is_calm: bool) -> Pending {
-        Pending { stale_replies_left: 2, is_calm, ..Pending::default() }
+    pub(super) fn of_a_recovery(is_network_healthy: bool) -> PendingFaults {
+        PendingFaults { stale_replies_left: 2, is_network_healthy, ..PendingFaults::default() }
     }
 }
 
@@ -107,9 +107,9 @@ impl Walk<'_> {
     /// Takes note of what a node has just done, and draws the faults that this triggers.
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
-        let first = self.walker.fresh.len();
-        self.collect();
-        let Some(sent) = self.walker.fresh.get(first..).filter(|sent| !sent.is_empty()) else { return };
+        let first = self.walker.deliverable.len();
+        self.collect_sent();
+        let Some(sent) = self.walker.deliverable.get(first..).filter(|sent| !sent.is_empty()) else { return };
         if self.style.stale_replies > 0.0 {
             self.pending.requests.extend(sent.iter().map(|packet| (node, packet.kind)));
             self.pending.requests.dedup();
@@ -118,12 +118,12 @@ impl Walk<'_> {
         if crashes || self.draws.chance(self.style.crash_after_send) {
             self.pending.crash = Some((node, self.cluster.steps()));
         }
-        if !self.pending.is_calm {
+        if !self.pending.is_network_healthy {
             self.limit_broadcast(node, first, self.style.pause);
         }
     }
 
-    pub(super) fn collect(&mut self) {
+    pub(super) fn collect_sent(&mut self) {
         let step = Some(self.cluster.steps());
         for address in self.cluster.newly_sent() {
             let sender_age = self.walker.features.age(node(address.from));
@@ -132,17 +132,18 @@ impl Walk<'_> {
             // A request is in flight only if it is meant to arrive late.
             match packet.address.from {
                 Place::Client(_) => self.hold(packet),
-                _ => self.walker.fresh.push(packet),
+                _ => self.walker.deliverable.push(packet),
             }
         }
     }
 
-    /// Holds some of the fresh messages from index `first` on, if they are a broadcast.
+    /// Holds some of the deliverable messages from index `first` on, if they are a broadcast.
     fn limit_broadcast(&mut self, sender: NodeId, first: usize, pause: f64) {
         if pause == 0.0 && self.style.bare_majority == 0.0 {
             return;
         }
-        let mut peers: Vec<_> = self.walker.fresh[first..].iter().filter_map(Packet::receiver).collect();
+        let mut peers: Vec<_> =
+            self.walker.deliverable[first..].iter().filter_map(Packet::receiver).collect();
         peers.retain(|id| *id != sender);
         peers.sort_unstable();
         peers.dedup();
@@ -160,7 +161,7 @@ impl Walk<'_> {
         self.draws.shuffle(&mut peers);
         let missed = peers.get(reached..).unwrap_or_default();
         let is_missed = |packet: &mut Packet| packet.receiver().is_some_and(|id| missed.contains(&id));
-        for packet in self.walker.fresh.extract_if(first.., is_missed) {
+        for packet in self.walker.deliverable.extract_if(first.., is_missed) {
             // A broadcast that has reached its majority needs no resuming.
             self.walker
                 .held
@@ -173,15 +174,15 @@ impl Walk<'_> {
             && self.pending.crashes_left > 0
         {
             self.pending.crashes_left -= 1;
-            let mut others = mem::take(&mut self.walker.fresh);
-            if self.draws.chance(self.style.hold_last_words) {
+            let mut others = mem::take(&mut self.walker.deliverable);
+            if self.draws.chance(self.style.hold_pre_crash) {
                 for packet in others.extract_if(.., |it| it.step == Some(step) && it.receiver().is_some()) {
-                    self.walker.held.last_words.push(packet.clone());
+                    self.walker.held.pre_crash.push(packet.clone());
                     self.hold(packet);
                 }
             }
             self.restart(node, true);
-            self.walker.fresh.extend(others);
+            self.walker.deliverable.extend(others);
         }
         while let Some((node, request)) = self.pending.requests.pop() {
             if self.pending.stale_replies_left > 0 && self.draws.chance(self.style.stale_replies) {
@@ -203,18 +204,18 @@ impl Walk<'_> {
 
 /// Deliveries.
 impl Walk<'_> {
-    /// Delivers the fresh messages within the group, and those that they cause, until the group is silent.
+    /// Delivers the new messages within the group, and those that they cause, until the group is silent.
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
         let is_inside = |place| node(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
         let mut next_move = Vec::new();
         self.inject_pending_faults();
         for _ in 0..MAX_HOPS {
-            if self.walker.fresh.is_empty() || deliveries > MAX_DELIVERIES {
+            if self.walker.deliverable.is_empty() || deliveries > MAX_DELIVERIES {
                 break;
             }
-            self.draws.shuffle(&mut self.walker.fresh);
-            for packet in mem::take(&mut self.walker.fresh) {
+            self.draws.shuffle(&mut self.walker.deliverable);
+            for packet in mem::take(&mut self.walker.deliverable) {
                 let Address { from, to, .. } = packet.address;
                 let is_slow = self.is_slow(&packet);
                 if from == to && is_slow {
@@ -226,17 +227,17 @@ impl Walk<'_> {
                     self.hold(packet);
                 } else {
                     deliveries += 1;
-                    self.deliver_fresh(packet);
+                    self.deliver_new(packet);
                     self.inject_pending_faults();
                 }
             }
         }
-        self.hold_fresh();
-        self.walker.fresh.extend(next_move);
+        self.hold_deliverable();
+        self.walker.deliverable.extend(next_move);
     }
 
     fn is_slow(&mut self, packet: &Packet) -> bool {
-        if self.pending.is_calm || packet.receiver().is_none() {
+        if self.pending.is_network_healthy || packet.receiver().is_none() {
             return false;
         }
         let waits_for_disk = self.style.slow_disks > 0.0 && self.cluster.waits_for_disk(&packet.address);
@@ -247,10 +248,10 @@ impl Walk<'_> {
         })
     }
 
-    /// Holds the fresh messages between nodes. A node's messages to itself stay fresh, because it may not work without them.
-    pub(super) fn hold_fresh(&mut self) {
+    /// Holds the deliverable messages between nodes. A node's messages to itself stay deliverable, because it may not work without them.
+    pub(super) fn hold_deliverable(&mut self) {
         let is_between_nodes = |it: &mut Packet| it.receiver().is_some() && it.address.from != it.address.to;
-        for packet in self.walker.fresh.extract_if(.., is_between_nodes) {
+        for packet in self.walker.deliverable.extract_if(.., is_between_nodes) {
             self.walker.held.add(packet, &mut self.draws);
         }
     }
@@ -259,7 +260,7 @@ impl Walk<'_> {
         self.walker.held.add(packet, &mut self.draws);
     }
 
-    fn deliver_fresh(&mut self, packet: Packet) {
+    fn deliver_new(&mut self, packet: Packet) {
         let Address { from, to, .. } = packet.address;
         if from == to || packet.receiver().is_none() {
             return self.deliver(&packet, false);
@@ -286,9 +287,10 @@ impl Walk<'_> {
         let features = &self.walker.features;
         let sender_since = features.age(node(packet.address.from)).since(packet.sender_age);
         let receiver_since = features.age(Some(receiver)).since(packet.receiver_age);
-        let first = self.walker.fresh.len();
+        let first = self.walker.deliverable.len();
         self.after_step(receiver, &(packet.kind, sender_since, receiver_since));
-        for reply in self.walker.fresh[first..].iter().filter(|it| it.address.to == packet.address.from) {
+        for reply in self.walker.deliverable[first..].iter().filter(|it| it.address.to == packet.address.from)
+        {
             if !self.walker.held.replies.contains(&(packet.kind, reply.kind)) {
                 self.walker.held.replies.push((packet.kind, reply.kind));
             }
@@ -311,26 +313,26 @@ impl Walk<'_> {
         receiver
     }
 
-    pub(super) fn deliver_last_words(&mut self) -> Option<NodeId> {
-        let packets = &mut self.walker.held.last_words;
+    pub(super) fn deliver_pre_crash(&mut self) -> Option<NodeId> {
+        let packets = &mut self.walker.held.pre_crash;
         let newer = self.draws.below(packets.len().min(6) as u64) as usize;
         let packet = packets.remove(packets.len().checked_sub(newer + 1)?);
         self.deliver(&packet, true);
         packet.receiver()
     }
 
-    /// Makes the held messages of a recent step fresh again, and returns their sender.
+    /// Makes the held messages of a recent step deliverable again, and returns their sender.
     pub(super) fn resume(&mut self) -> Option<NodeId> {
         let held = self.walker.held.kinds.iter().flat_map(|(_, packets)| packets);
         let mut steps: Vec<u64> = held.filter_map(|packet| packet.step).collect();
         steps.sort_unstable();
         steps.dedup();
         let step = Some(steps[recent(steps.len(), 4, &mut self.draws)?]);
-        let first = self.walker.fresh.len();
+        let first = self.walker.deliverable.len();
         for (_, packets) in &mut self.walker.held.kinds {
-            self.walker.fresh.extend(packets.extract_if(.., |packet| packet.step == step));
+            self.walker.deliverable.extend(packets.extract_if(.., |packet| packet.step == step));
         }
-        let Address { from, to, .. } = self.walker.fresh[first].address;
+        let Address { from, to, .. } = self.walker.deliverable[first].address;
         let sender = node(from).or(node(to))?;
         self.limit_broadcast(sender, first, 0.0);
         Some(sender)

@@ -20,7 +20,7 @@ pub(super) enum Stimulus {
     /// A held message arrives, from either side.
     OldMessage,
     /// A message arrives that its sender sent right before a crash.
-    LastWords,
+    PreCrashMessage,
     /// The held messages of one recent step go on.
     Resume,
     Crash,
@@ -85,11 +85,11 @@ pub(super) struct Style {
     /// A node crashes right after it changes its role and sends.
     pub(super) crash_after_new_role: f64,
     /// The messages that a node sent right before such a crash are held.
-    pub(super) hold_last_words: f64,
+    pub(super) hold_pre_crash: f64,
     /// Whether crashes lose the disk, where the algorithm tolerates that.
     pub(super) wipes: bool,
     /// Whether a restarted node recovers in a healthy network.
-    pub(super) calm_recovery: bool,
+    pub(super) healthy_recovery: bool,
 }
 
 impl Style {
@@ -130,9 +130,9 @@ impl Style {
             overtaking: 0.0,
             crash_after_send: 0.0,
             crash_after_new_role: 0.0,
-            hold_last_words: 0.0,
+            hold_pre_crash: 0.0,
             wipes: draws.chance(0.3),
-            calm_recovery: true,
+            healthy_recovery: true,
         }
     }
 
@@ -206,7 +206,7 @@ fn amnesia(plain: Style, draws: &mut Draws) -> Style {
         isolate_leader: 0.0,
         stale_replies: one_of(draws, &[0.0, 1.0]),
         crash_after_new_role: 0.9,
-        hold_last_words: 1.0,
+        hold_pre_crash: 1.0,
         wipes: true,
         ..plain
     }
@@ -218,8 +218,8 @@ fn crashes_after_sends(plain: Style, draws: &mut Draws) -> Style {
         pause: one_of(draws, &[0.0, 0.3]),
         crash_after_send: one_of(draws, &[0.05, 0.2]),
         crash_after_new_role: one_of(draws, &[0.0, 0.3, 0.9]),
-        hold_last_words: one_of(draws, &[0.0, 0.0, 0.5]),
-        calm_recovery: draws.chance(0.5),
+        hold_pre_crash: one_of(draws, &[0.0, 0.0, 0.5]),
+        healthy_recovery: draws.chance(0.5),
         ..plain
     }
 }
@@ -273,7 +273,7 @@ fn shifting_majorities(plain: Style, draws: &mut Draws) -> Style {
         bare_majority: 0.9,
         pause: one_of(draws, &[0.15, 0.35, 0.35]),
         overtaking: one_of(draws, &[0.0, 0.3]),
-        calm_recovery: draws.chance(0.5),
+        healthy_recovery: draws.chance(0.5),
         ..plain
     }
 }
