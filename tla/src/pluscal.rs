@@ -1,4 +1,4 @@
-//! Both engines read only the translation of a PlusCal algorithm, so a verdict says nothing about later edits of the algorithm.
+//! Warns that a PlusCal algorithm may have changed since its translation to TLA+, which is all that either engine reads.
 use std::{fs, path::Path};
 
 use crate::{TlaError, cfg, translate::imports};

@@ -1,4 +1,4 @@
-//! Explains a misfit in the words of the spec. The explanation never decides a verdict.
+//! Explains why the spec does not allow a line of a log, in the spec's own words. The explanation never decides a verdict.
 //!
 //! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
 //! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
@@ -11,7 +11,7 @@ use super::{
     line::Line,
     narrow::{FALSE, assigned, formula_of, parts},
     questions::Questions,
-    stepper::{Possible, Stepper, properties},
+    stepper::{PossibleState, Stepper, properties},
 };
 use crate::{
     eval::{Evaluator, State},
@@ -29,11 +29,11 @@ use crate::{
 const MAX_VISITS: usize = 300_000;
 
 /// Explains why none of the states allows a line. `quoted` is the spec with its source text.
-pub(super) fn of_line(
+pub(super) fn explain_line(
     stepper: &mut Stepper<'_>,
     quoted: &Translated,
     line: &Line,
-    before: &[Possible],
+    before: &[PossibleState],
 ) -> Misfit {
     let formula =
         stepper.evaluator.compile(|it| formula_of(line.action.as_deref(), quoted, &stepper.questions, it));
@@ -42,7 +42,7 @@ pub(super) fn of_line(
         search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
         search.evaluator.machine.load(state);
         search.state = state.to_vec();
-        search.walk(&formula, Place::default(), &[], Progress::default());
+        search.walk(&formula, Context::default(), &[], Progress::default());
     }
     let unexplained = || (Progress::default(), Vec::new(), search.state);
     let (progress, mut details, state) = search.best.unwrap_or_else(unexplained);
@@ -62,31 +62,32 @@ pub(super) fn of_line(
 }
 
 /// Explains the violation of a property. Each of the states has violated one.
-pub(super) fn of_property(
+pub(super) fn explain_violation(
     stepper: &mut Stepper<'_>,
     quoted: &Translated,
     line: &Line,
-    all: &[Possible],
+    all: &[PossibleState],
 ) -> Misfit {
     let formulas = properties(&quoted.spec);
-    let is_certain =
-        |index: usize| all.iter().all(|it| it.breaches.keys().any(|it| formulas[*it].0 == formulas[index].0));
-    let first = all[0].breaches.iter().min_by_key(|(index, _)| !is_certain(**index));
-    let (&index, breach) = first.expect("each state has a breach");
+    let is_certain = |index: usize| {
+        all.iter().all(|it| it.violations.keys().any(|it| formulas[*it].0 == formulas[index].0))
+    };
+    let first = all[0].violations.iter().min_by_key(|(index, _)| !is_certain(**index));
+    let (&index, violation) = first.expect("each state has a breach");
     let (name, formula, _) = formulas[index];
     let mut search = Search::new(stepper, quoted, line);
-    search.evaluator.machine.load(breach.before.as_ref().unwrap_or(&breach.state));
-    search.evaluator.machine.load_next(breach.before.as_ref().and(Some(&breach.state)));
-    let details = search.false_part(formula, Place::default());
-    let why = if is_certain(index) && breach.line == line.number {
+    search.evaluator.machine.load(violation.before.as_ref().unwrap_or(&violation.state));
+    search.evaluator.machine.load_next(violation.before.as_ref().and(Some(&violation.state)));
+    let details = search.false_part(formula, Context::default());
+    let why = if is_certain(index) && violation.line == line.number {
         format!("{name} is violated after {line}")
     } else {
         format!(
             "every behaviour that fits the log up to {line} violates a property, such as {name} at line {}",
-            breach.line
+            violation.line
         )
     };
-    Misfit { line: line.number, why, details, state: named(quoted, &breach.state) }
+    Misfit { line: line.number, why, details, state: named(quoted, &violation.state) }
 }
 
 /// A path is better if it reached the end with fewer wrong variables, or else entered the action, or else had more true conjuncts.
@@ -99,7 +100,7 @@ struct Progress {
 
 /// The surroundings of a formula.
 #[derive(Clone, Default)]
-struct Place<'a> {
+struct Context<'a> {
     /// The innermost definition and source text.
     definition: Option<&'a str>,
     quote: Option<&'a Quote>,
@@ -109,16 +110,16 @@ struct Place<'a> {
     logged: Option<&'a Json>,
 }
 
-impl<'a> Place<'a> {
+impl<'a> Context<'a> {
     fn within(self, quote: &'a Quote) -> Self {
-        Place { definition: quote.definition.as_deref().or(self.definition), quote: Some(quote), ..self }
+        Context { definition: quote.definition.as_deref().or(self.definition), quote: Some(quote), ..self }
     }
 
-    fn blamed(&self, values: Option<String>) -> Vec<String> {
+    fn describe_false(&self, values: Option<String>) -> Vec<String> {
         let Some(Quote { text, place, .. }) = self.quote else { return Vec::new() };
         let definition = self.definition.map(|it| format!(" in {it}")).unwrap_or_default();
         let values = values.filter(|it| it != text).map(|it| format!(", which is {it}")).unwrap_or_default();
-        let bound = self.bound.iter().map(|(name, it)| format!("with {} = {}", written(name), brief(it)));
+        let bound = self.bound.iter().map(|(name, it)| format!("with {} = {}", source_name(name), brief(it)));
         let logged = self.logged.map(|it| format!("the log has {}", brief(it)));
         iter::once(format!("false{definition}: {text}{values} ({place})"))
             .chain(bound)
@@ -128,7 +129,7 @@ impl<'a> Place<'a> {
 }
 
 /// The conjuncts that are still to come, the next one last.
-type Rest<'a> = [(&'a Expr, Place<'a>)];
+type Rest<'a> = [(&'a Expr, Context<'a>)];
 
 struct Search<'a, 'm> {
     evaluator: &'a mut Evaluator<'m>,
@@ -146,7 +147,7 @@ impl<'a, 'm> Search<'a, 'm> {
         Search { evaluator, questions, model, line, state: Vec::new(), visits: 0, best: None }
     }
 
-    fn walk(&mut self, formula: &'a Expr, place: Place<'a>, rest: &Rest<'a>, progress: Progress) {
+    fn walk(&mut self, formula: &'a Expr, place: Context<'a>, rest: &Rest<'a>, progress: Progress) {
         self.visits += 1;
         match formula {
             _ if self.visits > MAX_VISITS => {}
@@ -155,29 +156,33 @@ impl<'a, 'm> Search<'a, 'm> {
             Expr::And(one, other) => {
                 self.walk(one, place.clone(), &[rest, &[(other, place)]].concat(), progress)
             }
-            Expr::Or(one, other) if self.acts(formula) => {
+            Expr::Or(one, other) if self.is_action(formula) => {
                 self.walk(one, place.clone(), rest, progress);
                 self.walk(other, place, rest, progress);
             }
             // `narrow` has removed the branch without the action, so the condition is to blame.
-            Expr::If(condition, ..) if self.arm(formula) == Some(&FALSE) => self.offer(progress, |it| {
-                if it.is_false(condition) {
-                    return it.false_part(condition, place);
-                }
-                place.blamed(it.operands(condition).map(|values| format!("IF {values} THEN another step")))
-            }),
-            Expr::If(..) | Expr::Case(_) if let Some(arm) = self.arm(formula) => {
-                self.walk(arm, Place { logged: self.pin(formula).0, ..place }, rest, progress);
+            Expr::If(condition, ..) if self.chosen_arm(formula) == Some(&FALSE) => {
+                self.keep_if_best(progress, |it| {
+                    if it.is_false(condition) {
+                        return it.false_part(condition, place);
+                    }
+                    place.describe_false(
+                        it.operands(condition).map(|values| format!("IF {values} THEN another step")),
+                    )
+                })
             }
-            Expr::Exists(name, set, body) if self.acts(body) => {
+            Expr::If(..) | Expr::Case(_) if let Some(arm) = self.chosen_arm(formula) => {
+                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..place }, rest, progress);
+            }
+            Expr::Exists(name, set, body) if self.is_action(body) => {
                 let Ok(values) = self.evaluator.value(set) else { return };
                 if values.items().is_empty() {
-                    self.offer(progress, |it| it.outside(name, set));
+                    self.keep_if_best(progress, |it| it.explain_empty_bound(name, set));
                 }
                 for value in values.items() {
                     self.evaluator.define(name, value.clone());
                     let mut place = place.clone();
-                    place.bound.extend(self.pin(set).0.is_none().then(|| (name, value.clone())));
+                    place.bound.extend(self.pinned_value(set).0.is_none().then(|| (name, value.clone())));
                     self.walk(body, place, rest, Progress { passed: progress.passed + 1, ..progress });
                 }
             }
@@ -188,31 +193,31 @@ impl<'a, 'm> Search<'a, 'm> {
             Expr::Pick(pick) if let Some(slot) = self.unassigned(&pick[0]) => {
                 let Ok(values) = self.evaluator.value(&pick[1]) else { return };
                 if values.items().is_empty() {
-                    self.offer(progress, |_| place.blamed(None));
+                    self.keep_if_best(progress, |_| place.describe_false(None));
                 }
                 self.assign(slot, values.items(), rest, progress);
             }
-            Expr::Host(_, arguments) if self.is_false(formula) => self.offer(progress, |it| {
+            Expr::Host(_, arguments) if self.is_false(formula) => self.keep_if_best(progress, |it| {
                 let values: Vec<_> =
-                    arguments.iter().map(|each| it.shown(each).unwrap_or("?".into())).collect();
+                    arguments.iter().map(|each| it.value_text(each).unwrap_or("?".into())).collect();
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
-            Expr::Host(..) => self.go_on(rest, Progress { has_entered: true, ..progress }),
-            _ if self.is_false(formula) => self.offer(progress, |it| it.false_part(formula, place)),
-            _ => self.go_on(rest, progress),
+            Expr::Host(..) => self.walk_rest(rest, Progress { has_entered: true, ..progress }),
+            _ if self.is_false(formula) => self.keep_if_best(progress, |it| it.false_part(formula, place)),
+            _ => self.walk_rest(rest, progress),
         }
     }
 
     fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, progress: Progress) {
         for value in values {
             self.evaluator.machine.slots[slot] = Some(value.clone());
-            self.go_on(rest, progress);
+            self.walk_rest(rest, progress);
         }
         self.evaluator.machine.slots[slot] = None;
     }
 
     /// Continues after a true conjunct. At the end of the path, the new state is compared with the line.
-    fn go_on(&mut self, rest: &Rest<'a>, progress: Progress) {
+    fn walk_rest(&mut self, rest: &Rest<'a>, progress: Progress) {
         if let [rest @ .., (next, place)] = rest {
             return self.walk(
                 next,
@@ -227,18 +232,18 @@ impl<'a, 'm> Search<'a, 'm> {
         };
         let all: Vec<_> = self.line.state.iter().filter_map(differing).collect();
         if !all.is_empty() {
-            self.offer(Progress { differences: Some(Reverse(all.len())), ..progress }, |_| all);
+            self.keep_if_best(Progress { differences: Some(Reverse(all.len())), ..progress }, |_| all);
         }
     }
 
-    fn offer(&mut self, progress: Progress, details: impl FnOnce(&mut Self) -> Vec<String>) {
+    fn keep_if_best(&mut self, progress: Progress, details: impl FnOnce(&mut Self) -> Vec<String>) {
         if self.best.as_ref().is_none_or(|(best, ..)| progress > *best) {
             self.best = Some((progress, details(self), self.state.clone()));
         }
     }
 
     /// Describes the smallest part that makes a false formula false.
-    fn false_part(&mut self, formula: &'a Expr, mut place: Place<'a>) -> Vec<String> {
+    fn false_part(&mut self, formula: &'a Expr, mut place: Context<'a>) -> Vec<String> {
         let part = match formula.unshared() {
             Expr::Quoted(quote, body) => return self.false_part(body, place.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
@@ -249,12 +254,12 @@ impl<'a, 'm> Search<'a, 'm> {
                 self.evaluator.define(name, value);
                 body
             }
-            choice @ (Expr::If(..) | Expr::Case(_)) if let Some(arm) = self.arm(choice) => arm,
+            choice @ (Expr::If(..) | Expr::Case(_)) if let Some(arm) = self.chosen_arm(choice) => arm,
             Expr::Forall(name, set, body) if let Some(value) = self.counterexample(name, set, body) => {
                 place.bound.push((name, value));
                 body
             }
-            other => return place.blamed(self.operands(other)),
+            other => return place.describe_false(self.operands(other)),
         };
         self.false_part(part, place)
     }
@@ -262,11 +267,11 @@ impl<'a, 'm> Search<'a, 'm> {
     /// Writes a condition with the values of its operands.
     fn operands(&mut self, condition: &Expr) -> Option<String> {
         if let Some((left, sign, right)) = sides(condition.unshared()) {
-            return Some(format!("{} {sign} {}", self.shown(left)?, self.shown(right)?));
+            return Some(format!("{} {sign} {}", self.value_text(left)?, self.value_text(right)?));
         }
         match condition.unshared() {
             Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::Opaque(inner) => self.operands(inner),
-            Expr::HasShape(it, Shape::Nat) => Some(format!(r"{} \in Nat", self.shown(it)?)),
+            Expr::HasShape(it, Shape::Nat) => Some(format!(r"{} \in Nat", self.value_text(it)?)),
             Expr::Not(inner) => Some(format!("~({})", self.operands(inner)?)),
             Expr::Or(one, other) => Some(format!(r"{} \/ {}", self.operands(one)?, self.operands(other)?)),
             _ => None,
@@ -284,14 +289,14 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Describes a quantifier that has no value for its name.
-    fn outside(&mut self, name: &Name, set: &'a Expr) -> Vec<String> {
+    fn explain_empty_bound(&mut self, name: &Name, set: &'a Expr) -> Vec<String> {
         let Some(bound) = self.model.bounds.get(name) else { return Vec::new() };
         let Some(Quote { text, place, .. }) = &bound.quote else { return Vec::new() };
-        let name = written(name);
-        let (logged, set) = self.pin(set);
+        let name = source_name(name);
+        let (logged, set) = self.pinned_value(set);
         let set = match set.unshared() {
             Expr::Implicit(..) => None,
-            _ => self.shown(set),
+            _ => self.value_text(set),
         };
         let element = logged.map_or(name.into(), brief);
         let mut all = vec![format!(
@@ -305,17 +310,17 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Returns the logged value to which `narrow` has pinned a set or a choice, and the original expression.
-    fn pin(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
+    fn pinned_value(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
         match expr {
             Expr::If(condition, _, otherwise) if let Expr::Host(question, _) = **condition => {
-                let (later, original) = self.pin(otherwise);
+                let (later, original) = self.pinned_value(otherwise);
                 (self.questions.logged(question, self.line).or(later), original)
             }
             _ => (None, expr),
         }
     }
 
-    fn arm(&mut self, choice: &'a Expr) -> Option<&'a Expr> {
+    fn chosen_arm(&mut self, choice: &'a Expr) -> Option<&'a Expr> {
         match choice {
             Expr::If(condition, one, other) => {
                 Some(if self.evaluator.holds(condition).ok()? { one } else { other })
@@ -326,11 +331,11 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Returns whether a formula assigns a variable or contains the logged action. Any other formula is a guard, and is judged whole.
-    fn acts(&self, formula: &Expr) -> bool {
+    fn is_action(&self, formula: &Expr) -> bool {
         match formula {
             Expr::Host(..) | Expr::Pick(_) => true,
             Expr::Eq(left, _) => self.unassigned(left).is_some(),
-            _ => parts(formula).into_iter().any(|it| self.acts(it)),
+            _ => parts(formula).into_iter().any(|it| self.is_action(it)),
         }
     }
 
@@ -344,7 +349,7 @@ impl<'a, 'm> Search<'a, 'm> {
         matches!(self.evaluator.holds(formula), Ok(false))
     }
 
-    fn shown(&mut self, expr: &Expr) -> Option<String> {
+    fn value_text(&mut self, expr: &Expr) -> Option<String> {
         self.evaluator.value(expr).ok().as_ref().map(brief)
     }
 }
@@ -385,6 +390,6 @@ fn named(model: &Translated, state: &State) -> Vec<(String, String)> {
 }
 
 /// Removes the number that makes a bound name unique.
-fn written(name: &str) -> &str {
+fn source_name(name: &str) -> &str {
     name.split('$').next().unwrap_or(name)
 }

@@ -1,4 +1,4 @@
-//! Checks the members of a line against the names that the spec has.
+//! Parses one line of a log, and checks its action and variables against the names that the spec has.
 use std::{collections::BTreeMap, fmt};
 
 use serde_json::Value as Json;

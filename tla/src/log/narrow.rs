@@ -25,7 +25,7 @@ pub(super) fn formula_of(
 ) -> Expr {
     let narrowing = Narrowing { action, model, questions };
     let formula = match action {
-        Some(_) => model.spec.next.as_ref().and_then(|it| narrowing.occurring(it)),
+        Some(_) => model.spec.next.as_ref().and_then(|it| narrowing.restricted_to_action(it)),
         None => model.spec.init.clone(),
     };
     narrowing.pinned(&formula.unwrap_or(FALSE), compiler)
@@ -76,26 +76,28 @@ struct Narrowing<'a> {
 
 impl Narrowing<'_> {
     /// Restricts a formula to the steps in which the action occurs. Returns `None` if there are none.
-    fn occurring(&self, formula: &Expr) -> Option<Expr> {
+    fn restricted_to_action(&self, formula: &Expr) -> Option<Expr> {
         let either =
             |both: [Option<Expr>; 2]| both.into_iter().flatten().reduce(|a, b| Expr::Or(a.into(), b.into()));
         match formula {
             Expr::Action(label, _) if self.model.actions[label.action].title().as_deref() == self.action => {
                 Some(self.with_arguments(label, formula.clone()))
             }
-            Expr::Or(one, other) => either([self.occurring(one), self.occurring(other)]),
+            Expr::Or(one, other) => {
+                either([self.restricted_to_action(one), self.restricted_to_action(other)])
+            }
             Expr::And(one, other) => either([
-                self.occurring(one).map(|it| and(it, (**other).clone())),
-                self.occurring(other).map(|it| and((**one).clone(), it)),
+                self.restricted_to_action(one).map(|it| and(it, (**other).clone())),
+                self.restricted_to_action(other).map(|it| and((**one).clone(), it)),
             ]),
             Expr::Forall(name, set, body) => {
-                let once = Expr::Exists(name.clone(), set.clone(), self.occurring(body)?.into());
+                let once = Expr::Exists(name.clone(), set.clone(), self.restricted_to_action(body)?.into());
                 Some(and(formula.clone(), once))
             }
             _ => {
                 let mut occurs = false;
                 let narrowed = with_parts(formula, &mut |it| {
-                    self.occurring(it).inspect(|_| occurs = true).unwrap_or(FALSE)
+                    self.restricted_to_action(it).inspect(|_| occurs = true).unwrap_or(FALSE)
                 });
                 occurs.then_some(narrowed)
             }

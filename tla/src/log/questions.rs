@@ -1,4 +1,4 @@
-//! Answers the questions that a narrowed action asks about the current line. An action is thus compiled once for all its lines.
+//! Lets a compiled action read the current line of the log, so that each action is compiled once for all its lines.
 use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;

@@ -19,13 +19,13 @@ use crate::{
 
 /// A state that fits the log so far, with the first violation of each property on the way to it.
 #[derive(Clone)]
-pub(super) struct Possible {
+pub(super) struct PossibleState {
     pub(super) state: State,
     /// The keys are indices into [`properties`].
-    pub(super) breaches: BTreeMap<usize, Rc<Breach>>,
+    pub(super) violations: BTreeMap<usize, Rc<PropertyViolation>>,
 }
 
-pub(super) struct Breach {
+pub(super) struct PropertyViolation {
     pub(super) line: u64,
     /// The state before the step, if the property is about steps.
     pub(super) before: Option<State>,
@@ -33,37 +33,37 @@ pub(super) struct Breach {
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Subject {
+pub(super) enum PropertyKind {
     States,
     InitialStates,
     Steps,
 }
 
 /// Lists the conjuncts of the safety properties.
-pub(super) fn properties(spec: &Spec) -> Vec<(&Name, &Expr, Subject)> {
+pub(super) fn properties(spec: &Spec) -> Vec<(&Name, &Expr, PropertyKind)> {
     let all = [
-        (&spec.invariants, Subject::States),
-        (&spec.of_initial_states, Subject::InitialStates),
-        (&spec.of_steps, Subject::Steps),
+        (&spec.invariants, PropertyKind::States),
+        (&spec.of_initial_states, PropertyKind::InitialStates),
+        (&spec.of_steps, PropertyKind::Steps),
     ];
     all.into_iter()
-        .flat_map(|(named, subject)| named.iter().map(move |(name, it)| (name, it, subject)))
+        .flat_map(|(named, property_kind)| named.iter().map(move |(name, it)| (name, it, property_kind)))
         .collect()
 }
 
 /// Distinct possible states in the order of their discovery, which makes reports repeatable.
 #[derive(Default)]
-struct Found {
-    all: Vec<Possible>,
+struct StateSet {
+    all: Vec<PossibleState>,
     seen: HashSet<(State, Vec<usize>)>,
     /// An estimate of the memory that the states do not share.
     bytes: usize,
 }
 
-impl Found {
-    fn add(&mut self, new: Possible) {
+impl StateSet {
+    fn add(&mut self, new: PossibleState) {
         let bytes: usize = new.state.iter().map(Value::own_bytes).sum();
-        if self.seen.insert((new.state.clone(), new.breaches.keys().copied().collect())) {
+        if self.seen.insert((new.state.clone(), new.violations.keys().copied().collect())) {
             self.all.push(new);
             self.bytes += bytes;
         }
@@ -74,7 +74,7 @@ pub(super) struct Stepper<'a> {
     pub(super) evaluator: Evaluator<'a>,
     pub(super) questions: Rc<Questions>,
     relations: BTreeMap<Option<String>, Relation>,
-    properties: Vec<(&'a Name, Test, Subject)>,
+    properties: Vec<(&'a Name, Test, PropertyKind)>,
     max_states: usize,
     pub(super) most_states: usize,
     /// For each action of the translation, whether a step that fits a line went through it.
@@ -106,8 +106,9 @@ impl<'a> Stepper<'a> {
                 Err(fault) => return Err(fault.unwrap_or(at.refuse("an ASSUME this large")).into()),
             }
         }
-        let compile =
-            |(name, formula, subject)| (name, evaluator.compile(|it| it.cached_test(formula)), subject);
+        let compile = |(name, formula, property_kind)| {
+            (name, evaluator.compile(|it| it.cached_test(formula)), property_kind)
+        };
         Ok(Stepper {
             properties: properties(&model.spec).into_iter().map(compile).collect(),
             evaluator,
@@ -124,8 +125,12 @@ impl<'a> Stepper<'a> {
     }
 
     /// Returns the states that are possible after a line.
-    pub(super) fn after(&mut self, line: &Rc<Line>, before: &[Possible]) -> Result<Vec<Possible>, LogError> {
-        let mut found = Found::default();
+    pub(super) fn after(
+        &mut self,
+        line: &Rc<Line>,
+        before: &[PossibleState],
+    ) -> Result<Vec<PossibleState>, LogError> {
+        let mut found = StateSet::default();
         match line.action {
             None => self.step(line, None, &mut found)?,
             Some(_) => before.iter().try_for_each(|it| self.step(line, Some(it), &mut found))?,
@@ -138,15 +143,15 @@ impl<'a> Stepper<'a> {
         &mut self,
         actions: &[String],
         number: u64,
-        states: Vec<Possible>,
-    ) -> Result<Vec<Possible>, LogError> {
+        states: Vec<PossibleState>,
+    ) -> Result<Vec<PossibleState>, LogError> {
         if actions.is_empty() {
             return Ok(states);
         }
         let line =
             |action: &String| Rc::new(Line { number, action: Some(action.clone()), ..Line::default() });
         let lines: Vec<_> = actions.iter().map(line).collect();
-        let mut found = Found::default();
+        let mut found = StateSet::default();
         states.into_iter().for_each(|it| found.add(it));
         let mut done = 0;
         while let Some(from) = found.all.get(done).cloned() {
@@ -167,7 +172,12 @@ impl<'a> Stepper<'a> {
         never_fired(&whole.sites, &has_fired, &model.actions)
     }
 
-    fn step(&mut self, line: &Rc<Line>, from: Option<&Possible>, found: &mut Found) -> Result<(), LogError> {
+    fn step(
+        &mut self,
+        line: &Rc<Line>,
+        from: Option<&PossibleState>,
+        found: &mut StateSet,
+    ) -> Result<(), LogError> {
         for state in self.successors(line, from.map(|it| &it.state))? {
             found.add(self.checked(state, from, line.number));
         }
@@ -236,13 +246,13 @@ impl<'a> Stepper<'a> {
     }
 
     /// Checks the properties in a new state, and on the step to it.
-    fn checked(&mut self, state: State, from: Option<&Possible>, line: u64) -> Possible {
+    fn checked(&mut self, state: State, from: Option<&PossibleState>, line: u64) -> PossibleState {
         let Evaluator { model, machine, .. } = &mut self.evaluator;
-        let mut breaches = from.map(|it| it.breaches.clone()).unwrap_or_default();
-        for (index, (name, test, subject)) in self.properties.iter().enumerate() {
-            let before = match (subject, from) {
-                (Subject::Steps, Some(from)) => Some(&from.state),
-                (Subject::States, _) | (Subject::InitialStates, None) => None,
+        let mut violations = from.map(|it| it.violations.clone()).unwrap_or_default();
+        for (index, (name, test, property_kind)) in self.properties.iter().enumerate() {
+            let before = match (property_kind, from) {
+                (PropertyKind::Steps, Some(from)) => Some(&from.state),
+                (PropertyKind::States, _) | (PropertyKind::InitialStates, None) => None,
                 _ => continue,
             };
             machine.load(before.unwrap_or(&state));
@@ -250,8 +260,9 @@ impl<'a> Stepper<'a> {
             match test(machine) {
                 Ok(true) => {}
                 Ok(false) => {
-                    let breach = || Rc::new(Breach { line, before: before.cloned(), state: state.clone() });
-                    breaches.entry(index).or_insert_with(breach);
+                    let violation =
+                        || Rc::new(PropertyViolation { line, before: before.cloned(), state: state.clone() });
+                    violations.entry(index).or_insert_with(violation);
                 }
                 Err(stop) => {
                     let at = model.places.get(*name).unwrap_or(&model.at);
@@ -261,10 +272,10 @@ impl<'a> Stepper<'a> {
                 }
             }
         }
-        Possible { state, breaches }
+        PossibleState { state, violations }
     }
 
-    fn too_many(&self, line: &Line, all: &[Possible]) -> LogError {
+    fn too_many(&self, line: &Line, all: &[PossibleState]) -> LogError {
         let differs = |index: &usize| all.iter().any(|it| it.state[*index] != all[0].state[*index]);
         let variables = &self.evaluator.model.spec.vars;
         let open: Vec<_> = (0..variables.len()).filter(differs).map(|it| &*variables[it]).collect();

@@ -1,11 +1,11 @@
-//! Runs a log through the stepper, and decides what the result proves.
+//! Follows a log through the possible states of its spec, line by line, and decides what the result proves.
 use std::{mem, rc::Rc};
 
 use super::{
     LogError, LogOptions, LogReport, Misfit, blame,
     input::{EXAMPLE, Objects},
     line::{Line, Vocabulary},
-    stepper::{Possible, Stepper, properties},
+    stepper::{PossibleState, Stepper, properties},
 };
 use crate::{
     Module, PropertyVerdict, Status, TlaError,
@@ -39,7 +39,7 @@ pub(super) fn of_log(
         match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
             None => run.skipped.get_or_insert((number, 0)).1 += 1,
             Some(line) => {
-                if let Some(misfit) = run.take(line.into())? {
+                if let Some(misfit) = run.check_line(line.into())? {
                     return Ok(run.report(Some(misfit)));
                 }
             }
@@ -54,7 +54,7 @@ struct Run<'a> {
     stepper: Stepper<'a>,
     unlogged: Vec<String>,
     /// There are no states before the first line, and after one that the spec does not allow.
-    possible: Vec<Possible>,
+    possible: Vec<PossibleState>,
     steps: u64,
     /// Whether a step has said more than that the next-state relation was taken.
     constrains: bool,
@@ -68,7 +68,7 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    fn take(&mut self, line: Rc<Line>) -> Result<Option<Misfit>, LogError> {
+    fn check_line(&mut self, line: Rc<Line>) -> Result<Option<Misfit>, LogError> {
         let number = line.number;
         self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
         if line.action.is_none() && !self.possible.is_empty() {
@@ -77,13 +77,13 @@ impl Run<'_> {
         }
         if line.action.is_some()
             && self.possible.is_empty()
-            && let Some(misfit) = self.take(Line { number, ..Line::default() }.into())?
+            && let Some(misfit) = self.check_line(Line { number, ..Line::default() }.into())?
         {
             return Ok(Some(misfit));
         }
         let before = self.stepper.closure(&self.unlogged, number, mem::take(&mut self.possible))?;
         self.possible = self.stepper.after(&line, &before)?;
-        if self.possible.iter().all(|it| !it.breaches.is_empty()) {
+        if self.possible.iter().all(|it| !it.violations.is_empty()) {
             return self.misfit(&line, &before).map(Some);
         }
         self.has_values |= !line.state.is_empty() || line.arguments.as_ref().is_some_and(|it| !it.is_empty());
@@ -103,23 +103,23 @@ impl Run<'_> {
     }
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
-    fn misfit(&mut self, line: &Line, before: &[Possible]) -> Result<Misfit, LogError> {
+    fn misfit(&mut self, line: &Line, before: &[PossibleState]) -> Result<Misfit, LogError> {
         let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { has_quotes: true })?;
         Ok(match self.stepper.failure.clone() {
             _ if !self.possible.is_empty() => {
-                blame::of_property(&mut self.stepper, &quoted, line, &self.possible)
+                blame::explain_violation(&mut self.stepper, &quoted, line, &self.possible)
             }
             Some((at, why)) if at == line.number => return Err(LogError::Evaluation { line: at, why }),
             _ if line.action.is_none() && line.state.is_empty() => {
                 return Err(self.model.at.mistake("no state satisfies the initial predicate").into());
             }
-            _ => blame::of_line(&mut self.stepper, &quoted, line, before),
+            _ => blame::explain_line(&mut self.stepper, &quoted, line, before),
         })
     }
 
     fn report(&self, misfit: Option<Misfit>) -> LogReport {
         let status = match &misfit {
-            Some(_) => self.doubt().map_or(Status::Violated, Status::NotChecked),
+            Some(_) => self.why_inconclusive().map_or(Status::Violated, Status::NotChecked),
             None if self.steps == 0 => {
                 Status::NotChecked(format!("the log has no step; a line looks like {EXAMPLE}"))
             }
@@ -166,7 +166,7 @@ impl Run<'_> {
     }
 
     /// Returns a reason why the spec may allow more than the stepper has found.
-    fn doubt(&self) -> Option<String> {
+    fn why_inconclusive(&self) -> Option<String> {
         let failure = self.stepper.failure.as_ref().filter(|(line, _)| *line > self.last_full_state);
         failure.map(failure_text).or_else(|| {
             let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_full_state)?;
@@ -179,9 +179,10 @@ impl Run<'_> {
 
     fn status_of(&self, property: &Name, of_log: &Status, misfit: Option<&Misfit>) -> Status {
         let all = properties(&self.model.spec);
-        let breach =
-            |it: &Possible| Some(it.breaches.iter().find(|(index, _)| all[**index].0 == property)?.1.line);
-        let lines: Vec<_> = self.possible.iter().filter_map(breach).collect();
+        let violation = |it: &PossibleState| {
+            Some(it.violations.iter().find(|(index, _)| all[**index].0 == property)?.1.line)
+        };
+        let lines: Vec<_> = self.possible.iter().filter_map(violation).collect();
         if *of_log == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
             return Status::Violated;
         }

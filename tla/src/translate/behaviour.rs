@@ -1,7 +1,6 @@
 //! Puts a model together from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). An entry is an index into the
-//! symbol table `Names`.
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
 use std::{mem, sync::Arc};
 
 use super::{
@@ -10,7 +9,7 @@ use super::{
     config::{Config, Replacement, name_of},
     did_you_mean,
     lower::{Context, Level, Lowering, Role},
-    scope::{Meaning, Names, Scope},
+    scope::{Meaning, Scope, SymbolTable},
     syntax::{Form, Module, Node, UnitKind},
 };
 use crate::expr::{Expr, Name};
@@ -21,7 +20,7 @@ pub(super) fn translate(
     config: &Config,
     purpose: Purpose<'_>,
 ) -> Result<Translated, SpecError> {
-    let model = with_kinds(modules, root, config, purpose, false)?;
+    let model = translate_once(modules, root, config, purpose, false)?;
     // This engine ignores `SYMMETRY` and `VIEW`, so it cannot check the comparisons that TLC makes for them.
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
         _ if !model.mixes_kinds => Ok(model),
@@ -29,41 +28,43 @@ pub(super) fn translate(
             .at
             .refuse(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
         // The formulas before the first conflict need guards too.
-        None => with_kinds(modules, root, config, purpose, true),
+        None => translate_once(modules, root, config, purpose, true),
     }
 }
 
 /// Translates the model once. If it finds that values of different kinds may be compared, the caller repeats it with `are_mixed`, which
 /// adds run-time checks.
-fn with_kinds(
+fn translate_once(
     modules: &Modules,
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
     are_mixed: bool,
 ) -> Result<Translated, SpecError> {
-    let (names, scope) = Names::of(modules, &root.name)?;
+    let (names, scope) = SymbolTable::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
     lowering.mixes_kinds = are_mixed;
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
-    let cx = Context { scope, is_primed: false, role: Role::Value, enabling: None };
+    let cx = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = Translated::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
         purpose,
         &root.at,
     );
     for (node, scope) in lowering.names.assumptions.clone() {
-        model.assumptions.push((node.at.clone(), lowering.up_to(Level::Constant, node, cx.within(scope))?));
+        model
+            .assumptions
+            .push((node.at.clone(), lowering.formula_up_to(Level::Constant, node, cx.within(scope))?));
     }
     match (&config.specification, &config.init, &config.next) {
         (Some(node), None, None) => {
             let formula = lowering.formula(node, cx.with(Role::Init))?;
-            specify(&mut model.spec, formula).ok_or_else(|| node.at.refuse(NO_SPECIFICATION))?;
+            split_specification(&mut model.spec, formula).ok_or_else(|| node.at.refuse(NO_SPECIFICATION))?;
         }
         (None, Some(init), Some(next)) => {
-            model.spec.init = Some(lowering.up_to(Level::State, init, cx.with(Role::Init))?);
-            model.spec.next = Some(lowering.up_to(Level::Action, next, cx.with(Role::Next))?);
+            model.spec.init = Some(lowering.formula_up_to(Level::State, init, cx.with(Role::Init))?);
+            model.spec.next = Some(lowering.formula_up_to(Level::Action, next, cx.with(Role::Next))?);
         }
         // TLC checks only the assumptions of such a module.
         (None, None, None)
@@ -72,17 +73,17 @@ fn with_kinds(
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
-    // `primed` collects the actions that were translated. A property that shares one with the specification is listed in `about_actions`,
-    // so that mutation testing changes both together.
+    // A property that shares an action with the specification is listed in `about_actions`, so that mutation testing changes both
+    // together.
     let own = mem::take(&mut lowering.primed_bodies);
     let about_actions = |lowering: &mut Lowering<'_>, node| {
         (!mem::take(&mut lowering.primed_bodies).is_disjoint(&own)).then(|| name_of(node).into())
     };
     for node in &config.invariants {
         let name = name_of(node);
-        let invariant = lowering.up_to(Level::State, node, cx);
+        let invariant = lowering.formula_up_to(Level::State, node, cx);
         model.about_actions.extend(about_actions(&mut lowering, node));
-        let level = lowering.names.lookup(scope, name).map(|it| lowering.names.entries[it].leveled.level);
+        let level = lowering.names.lookup(scope, name).map(|it| lowering.names.symbols[it].level_info.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
             return Err(node.at.mistake(format!(
                 "{name} is a temporal formula, not an invariant; write `PROPERTY {name}`"
@@ -91,10 +92,12 @@ fn with_kinds(
         model.spec.invariants.push((name.into(), invariant?));
     }
     for node in &config.constraints {
-        model.constraints.push((name_of(node).into(), lowering.up_to(Level::State, node, cx)?));
+        model.constraints.push((name_of(node).into(), lowering.formula_up_to(Level::State, node, cx)?));
     }
     for node in &config.action_constraints {
-        model.action_constraints.push((name_of(node).into(), lowering.up_to(Level::Action, node, cx)?));
+        model
+            .action_constraints
+            .push((name_of(node).into(), lowering.formula_up_to(Level::Action, node, cx)?));
     }
     for (section, node) in &config.ignored {
         lowering.names.find(&node.at, scope, name_of(node))?;
@@ -121,8 +124,8 @@ fn with_kinds(
     }
     if let Purpose::Trace { wanted, .. } = purpose {
         for name in wanted {
-            let Some(entry) = lowering.names.lookup(scope, name) else { continue };
-            let (body, _) = lowering.call(entry, &[], cx.with(Role::Next))?;
+            let Some(symbol) = lowering.names.lookup(scope, name) else { continue };
+            let (body, _) = lowering.call(symbol, &[], cx.with(Role::Next))?;
             model.wanted.insert((*name).into(), body);
         }
     }
@@ -147,8 +150,8 @@ fn with_kinds(
             .chain(&config.action_constraints)
     };
     for node in checked().chain(&config.init).chain(&config.specification) {
-        let entry = lowering.names.find(&node.at, scope, name_of(node))?;
-        if let Meaning::Defined { definition, .. } = lowering.names.entries[entry].meaning {
+        let symbol = lowering.names.find(&node.at, scope, name_of(node))?;
+        if let Meaning::Defined { definition, .. } = lowering.names.symbols[symbol].meaning {
             model.places.insert(name_of(node).into(), definition.body.at.clone());
             if !checked().any(|it| std::ptr::eq(it, node)) {
                 model.at = definition.body.at.clone();
@@ -162,7 +165,7 @@ const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_va
 
 impl<'a> Lowering<'a> {
     /// Translates a formula whose TLA+ level (constant, state, action or temporal) may be at most `level`.
-    fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
+    fn formula_up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         self.level = Level::Constant;
         self.at = &node.at;
         let formula = self.formula(node, cx)?;
@@ -175,9 +178,9 @@ impl<'a> Lowering<'a> {
     }
 }
 
-/// Returns the entries that the cfg replaces. Every constant must be among them.
+/// Returns the symbols that the cfg replaces. Every constant must be among them.
 fn replacements<'a>(
-    names: &Names<'a>,
+    names: &SymbolTable<'a>,
     scope: Scope,
     config: &'a Config,
     purpose: Purpose<'_>,
@@ -203,11 +206,11 @@ fn replacements<'a>(
             Replacement::Definition(other) if is_set(other) => {
                 return Err(at.refuse("a chain of replacements"));
             }
-            Replacement::Definition(other) => &names.entries[names.find(at, scope, other)?].arities,
+            Replacement::Definition(other) => &names.symbols[names.find(at, scope, other)?].arities,
         };
-        let entry = names.find(at, scope, name)?;
-        if names.entries[entry].arities != arities
-            || matches!(names.entries[entry].meaning, Meaning::Variable(_))
+        let symbol = names.find(at, scope, name)?;
+        if names.symbols[symbol].arities != arities
+            || matches!(names.symbols[symbol].meaning, Meaning::Variable(_))
         {
             return Err(at.refuse(format!("this replacement of {name}")));
         }
@@ -215,19 +218,19 @@ fn replacements<'a>(
             return Err(at.refuse(format!("a replacement of {name}, which is part of the language")));
         }
         if let (Meaning::Constant(_), Replacement::Definition(other)) =
-            (&names.entries[entry].meaning, replacement)
+            (&names.symbols[symbol].meaning, replacement)
             && arities.is_empty()
-            && names.entries[names.find(at, scope, other)?].leveled.level > Level::Constant
+            && names.symbols[names.find(at, scope, other)?].level_info.level > Level::Constant
         {
             return Err(at.refuse(format!("{other}, which is not constant, for the constant {name}")));
         }
-        all.push((entry, replacement));
+        all.push((symbol, replacement));
     }
     Ok(all)
 }
 
 /// Splits a SPECIFICATION into its parts. Returns `None` if its shape is not supported.
-fn specify(spec: &mut Spec, formula: Expr) -> Option<()> {
+fn split_specification(spec: &mut Spec, formula: Expr) -> Option<()> {
     let mut parts = vec![formula];
     let mut init = Vec::new();
     while let Some(part) = parts.pop() {

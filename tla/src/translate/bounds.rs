@@ -17,10 +17,10 @@ impl<'a> Lowering<'a> {
     /// Translates the set of a bound name, and returns the kind of its elements.
     pub(super) fn bounding_set(&mut self, name: &Name, node: &'a Node, cx: Context) -> Lowered {
         if !self.purpose.is_log() || cx.role == Role::Value {
-            return self.set(node, cx);
+            return self.lower_set(node, cx);
         }
         let outer = std::mem::take(&mut self.level);
-        let (set, kind) = self.set(node, cx)?;
+        let (set, kind) = self.lower_set(node, cx)?;
         let is_constant = self.level == Level::Constant;
         self.level = self.level.max(outer);
         let test = self.member(&Expr::Var(name.clone()), set.clone());

@@ -32,12 +32,12 @@ pub(super) fn opaque(expr: Expr) -> Expr {
 }
 
 /// Builds an expression with the value of `test`, which fails if any of `needed` cannot be evaluated.
-pub(super) fn after(needed: Vec<Expr>, test: Expr) -> Expr {
+pub(super) fn after_evaluating(needed: Vec<Expr>, test: Expr) -> Expr {
     if needed.is_empty() { test } else { and([Expr::Defined(needed), test]) }
 }
 
 /// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this refusal.
-pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &SpecError) -> Expr {
+pub(super) fn guarded(condition: Expr, then: Expr, refusal: &SpecError) -> Expr {
     if_else(condition, then, Expr::Fail(refusal.clone().into()))
 }
 

@@ -1,6 +1,4 @@
-//! The parser of cfg files.
-//!
-//! A cfg is TLC's model configuration.
+//! The parser of cfg files, which are TLC's model configurations.
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
@@ -82,7 +80,7 @@ impl Config {
                     config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
                     // Any other sign after a value would continue an expression, as in `1..3`.
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
-                    let is_expression = parser.ahead(0).sort == TokenKind::Sign && !ends;
+                    let is_expression = parser.ahead(0).kind == TokenKind::Sign && !ends;
                     let Some(value) = value.filter(|_| !is_expression) else {
                         return Err(at.mistake(format!(
                             "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
@@ -152,7 +150,7 @@ fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
         return Ok(Literal::Set(elements.into_iter().collect()));
     }
     let token = parser.ahead(0);
-    let value = match (token.sort, &*token.text) {
+    let value = match (token.kind, &*token.text) {
         (TokenKind::Number, digits) => {
             Literal::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a 32-bit number"))?.into())
         }

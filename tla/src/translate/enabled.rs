@@ -2,10 +2,6 @@
 //!
 //! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
 //! Systems, §17.8). With `done <- FALSE`, `ENABLED (done' = TRUE)` is true. Each such variable gets a primed name of its own here.
-//!
-//! An entry is an index into the symbol table `Names`; those from `declared` on are arguments, bound names and `LET` definitions. An
-//! instance `keeps_variables` if each of its variables stands for the root module's variable of the same name. `refuse` leaves a case to
-//! TLC.
 use super::{
     SpecError,
     build::{and, call1, call2},
@@ -17,11 +13,11 @@ use crate::expr::{Expr, Name};
 
 /// The innermost `ENABLED` around an expression.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) struct Enabling {
+pub(super) struct EnabledScope {
     /// The instance whose module it is written in. `None`: the root module, or one that this extends.
     instance: Option<usize>,
-    /// The entries from this one on were made within it.
-    first_entry: usize,
+    /// The symbols from this one on were made within it.
+    first_symbol: usize,
     /// Whether the expression came in as an argument, or by a `LET` outside. TLC substitutes in such an expression first.
     is_from_outside: bool,
 }
@@ -35,8 +31,9 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Expr, SpecError> {
         let instance = self.names.instance_at(cx.scope);
-        let enabling = Enabling { instance, first_entry: self.names.entries.len(), is_from_outside: false };
-        let cx = Context { enabling: Some(enabling), ..cx };
+        let enabled_scope =
+            EnabledScope { instance, first_symbol: self.names.symbols.len(), is_from_outside: false };
+        let cx = Context { enabled_scope: Some(enabled_scope), ..cx };
         let mut conjuncts = vec![self.formula(action, cx.with(Role::Next))?];
         if let Some(subscript) = subscript {
             conjuncts.push(call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
@@ -66,44 +63,51 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Box<[Expr; 3]>, SpecError> {
         let action = self.formula(action, cx)?;
-        Ok([action, self.any(subscript, cx)?.0, self.primed(subscript, cx)?.0].into())
+        Ok([action, self.lower_any(subscript, cx)?.0, self.primed(subscript, cx)?.0].into())
     }
 
     /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
-    pub(super) fn entering(&self, entry: usize, mut cx: Context) -> Context {
-        if let Some(enabling) = &mut cx.enabling {
-            enabling.is_from_outside |= (self.module_entries..enabling.first_entry).contains(&entry);
+    pub(super) fn entering(&self, symbol: usize, mut cx: Context) -> Context {
+        if let Some(enabled_scope) = &mut cx.enabled_scope {
+            enabled_scope.is_from_outside |=
+                (self.module_symbols..enabled_scope.first_symbol).contains(&symbol);
         }
         cx
     }
 
     /// Translates a variable of an instantiated module.
-    pub(super) fn substituted(&mut self, entry: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
+    pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
         let Substitution { name, instance, value } = variable;
-        let Some(enabling) = cx.enabling.filter(|_| cx.is_primed) else { return self.call(value, &[], cx) };
+        let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
+            return self.call(value, &[], cx);
+        };
         // The order of `ENABLED` and a substitution does not matter if that changes nothing.
-        if self.names.is_within(instance, enabling.instance) || self.names.keeps_variables(Some(instance)) {
+        if self.names.is_within(instance, enabled_scope.instance)
+            || self.names.keeps_variables(Some(instance))
+        {
             return self.call(value, &[], cx);
         }
-        if enabling.instance != Some(instance) || enabling.is_from_outside {
-            return Err(self.passed_in());
+        if enabled_scope.instance != Some(instance) || enabled_scope.is_from_outside {
+            return Err(self.passed_action_error());
         }
         // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
         let (_, kind) = self.call(value, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
-        Ok((Expr::Prime(Name::from(format!("{name}${entry}"))), kind))
+        Ok((Expr::Prime(Name::from(format!("{name}${symbol}"))), kind))
     }
 
     /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there
     /// only through an argument.
     pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), SpecError> {
-        match cx.enabling {
-            Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => Err(self.passed_in()),
+        match cx.enabled_scope {
+            Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => {
+                Err(self.passed_action_error())
+            }
             _ => Ok(()),
         }
     }
 
-    fn passed_in(&self) -> SpecError {
+    fn passed_action_error(&self) -> SpecError {
         self.at.refuse("an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable")
     }
 }

@@ -1,7 +1,6 @@
-//! The parser of expressions, with SANY's rules of precedence and indentation.
+//! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the TLA+ tools.
 //!
-//! SANY is the parser of the TLA+ tools. A sign is an operator, bracket or keyword, and `self.bullet` is the column of the innermost
-//! bulleted list.
+//! A sign is an operator, bracket or keyword.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -131,13 +130,13 @@ impl Parser<'_> {
         let mut length = 1;
         if self.is_ahead(1, "(") {
             length = 2;
-            while self.ahead(length).sort == TokenKind::Name || self.is_ahead(length, ",") {
+            while self.ahead(length).kind == TokenKind::Name || self.is_ahead(length, ",") {
                 length += 1;
             }
             length += usize::from(self.is_ahead(length, ")"));
         }
         let is_label =
-            self.peek().is_some_and(|name| name.sort == TokenKind::Name) && self.is_ahead(length, "::");
+            self.peek().is_some_and(|name| name.kind == TokenKind::Name) && self.is_ahead(length, "::");
         if is_label {
             self.next += length + 1;
         }
@@ -173,13 +172,13 @@ impl Parser<'_> {
 
     fn bulleted(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
         let column = self.ahead(0).column;
-        let outer = mem::replace(&mut self.bullet, column);
+        let outer = mem::replace(&mut self.bullet_column, column);
         let mut items = Vec::new();
         while self.is_ahead(0, bullet) && self.ahead(0).column == column {
             self.next += 1;
             items.push(self.expression()?);
         }
-        self.bullet = outer;
+        self.bullet_column = outer;
         Ok(Form::Builtin(bullet, items))
     }
 
@@ -187,15 +186,18 @@ impl Parser<'_> {
     fn open_ended(&mut self) -> Result<Option<Form>, SpecError> {
         Ok(Some(if self.take("IF") {
             let condition = self.expression()?;
-            Form::Builtin("IF", vec![condition, self.after("THEN")?, self.after("ELSE")?])
+            Form::Builtin(
+                "IF",
+                vec![condition, self.expression_after("THEN")?, self.expression_after("ELSE")?],
+            )
         } else if self.take("CASE") {
-            let mut arms = vec![self.expression()?, self.after("->")?];
+            let mut arms = vec![self.expression()?, self.expression_after("->")?];
             // Guards and values alternate. `OTHER` has no guard, so it makes the length odd and ends the list.
             while arms.len().is_multiple_of(2) && self.take("[]") {
                 if !self.take("OTHER") {
                     arms.push(self.expression()?);
                 }
-                arms.push(self.after("->")?);
+                arms.push(self.expression_after("->")?);
             }
             Form::Builtin("CASE", arms)
         } else if self.take("LET") {
@@ -209,11 +211,11 @@ impl Parser<'_> {
             if let Some(unit) = other {
                 return Err(unit.at.refuse("a LET with anything other than definitions"));
             }
-            Form::Let(units, Box::new(self.after("IN")?))
+            Form::Let(units, Box::new(self.expression_after("IN")?))
         } else if self.take("LAMBDA") {
-            Form::Lambda(self.list(Self::parameter)?, Box::new(self.after(":")?))
+            Form::Lambda(self.list(Self::parameter)?, Box::new(self.expression_after(":")?))
         } else if let Some(sign) = [r"\A", r"\E", "CHOOSE"].into_iter().find(|sign| self.take(sign)) {
-            Form::Binding(sign, self.binders()?, Box::new(self.after(":")?))
+            Form::Binding(sign, self.binders()?, Box::new(self.expression_after(":")?))
         } else {
             return Ok(None);
         }))
@@ -252,7 +254,7 @@ impl Parser<'_> {
     fn primary(&mut self) -> Result<Node, SpecError> {
         let at = self.place();
         let token = self.peek().ok_or_else(|| self.unexpected(""))?;
-        if token.sort == TokenKind::Name {
+        if token.kind == TokenKind::Name {
             let path = self.path()?;
             let mut arguments = Vec::new();
             if self.take("(") {
@@ -262,7 +264,7 @@ impl Parser<'_> {
             return Ok(Node::new(at, Form::Call(path, arguments)));
         }
         self.next += 1;
-        let form = match (token.sort, &*token.text) {
+        let form = match (token.kind, &*token.text) {
             (TokenKind::Text, text) => Form::Text(text.into()),
             (TokenKind::Number, digits) => {
                 let number = digits
@@ -271,7 +273,7 @@ impl Parser<'_> {
                 Form::Number(number.into())
             }
             (_, "@") => Form::Call(vec!["@".into()], Vec::new()),
-            (_, "(") => Form::Builtin("(", vec![self.before(")")?]),
+            (_, "(") => Form::Builtin("(", vec![self.expression_before(")")?]),
             (_, "{") => self.braces()?,
             (_, "[") => self.brackets()?,
             (_, "<<") => {
@@ -289,7 +291,7 @@ impl Parser<'_> {
                 self.expect("(")?;
                 Form::Builtin(
                     if fairness == "WF_" { "WF_" } else { "SF_" },
-                    vec![self.before(")")?, subscript],
+                    vec![self.expression_before(")")?, subscript],
                 )
             }
             _ => {
@@ -342,7 +344,7 @@ impl Parser<'_> {
             return Ok(Form::Builtin("{", Vec::new()));
         }
         if let Some(binders) = self.binders_before(":") {
-            return Ok(Form::Binding("filter", binders, Box::new(self.before("}")?)));
+            return Ok(Form::Binding("filter", binders, Box::new(self.expression_before("}")?)));
         }
         let mut items = self.list(Self::expression)?;
         let form = match items.len() == 1 && self.take(":") {
@@ -355,19 +357,19 @@ impl Parser<'_> {
 
     fn brackets(&mut self) -> Result<Form, SpecError> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
-            let fields = self.list(|parser| Ok((parser.name()?, parser.after(sign)?)))?;
+            let fields = self.list(|parser| Ok((parser.name()?, parser.expression_after(sign)?)))?;
             self.expect("]")?;
             return Ok(Form::Record(sign == ":", fields));
         }
         if let Some(binders) = self.binders_before("|->") {
-            return Ok(Form::Binding("function", binders, Box::new(self.before("]")?)));
+            return Ok(Form::Binding("function", binders, Box::new(self.expression_before("]")?)));
         }
         let first = self.expression()?;
         if self.take("]_") {
             return Ok(Form::Builtin("[A]_v", vec![first, self.subscript()?]));
         }
         if self.take("->") {
-            return Ok(Form::Builtin("->", vec![first, self.before("]")?]));
+            return Ok(Form::Builtin("->", vec![first, self.expression_before("]")?]));
         }
         self.expect("EXCEPT")?;
         let updates = self.list(|parser| {
@@ -376,7 +378,7 @@ impl Parser<'_> {
             while !parser.is("=") {
                 path.push(parser.selector()?);
             }
-            Ok((path, parser.after("=")?))
+            Ok((path, parser.expression_after("=")?))
         })?;
         self.expect("]")?;
         Ok(Form::Except(Box::new(first), updates))
@@ -384,11 +386,11 @@ impl Parser<'_> {
 
     /// Reads binders and this sign if they come next. Otherwise it reads nothing.
     fn binders_before(&mut self, sign: &str) -> Option<Vec<Binder>> {
-        let before = (self.next, self.bullet, self.depth);
+        let before = (self.next, self.bullet_column, self.depth);
         let binders =
             self.binders().ok().filter(|all| all.iter().all(|it| it.set.is_some()) && self.take(sign));
         if binders.is_none() {
-            (self.next, self.bullet, self.depth) = before;
+            (self.next, self.bullet_column, self.depth) = before;
         }
         binders
     }
@@ -416,18 +418,18 @@ impl Parser<'_> {
     }
 
     fn operator(&self, table: &Table) -> Option<Operator> {
-        let token = self.peek().filter(|token| token.sort == TokenKind::Sign)?;
+        let token = self.peek().filter(|token| token.kind == TokenKind::Sign)?;
         table.get(&*token.text).copied()
     }
 
     /// Reads this sign, and returns the expression after it.
-    fn after(&mut self, sign: &str) -> Result<Node, SpecError> {
+    fn expression_after(&mut self, sign: &str) -> Result<Node, SpecError> {
         self.expect(sign)?;
         self.expression()
     }
 
     /// Returns the next expression, and reads this sign after it.
-    fn before(&mut self, sign: &str) -> Result<Node, SpecError> {
+    fn expression_before(&mut self, sign: &str) -> Result<Node, SpecError> {
         let node = self.expression()?;
         self.expect(sign)?;
         Ok(node)

@@ -1,15 +1,13 @@
-//! The substitutions of an `INSTANCE`.
+//! Resolves each `INSTANCE`: which expressions stand for the constants and variables of its module, and which definitions it provides.
 //!
-//! An entry is an index into the symbol table `Names`, and an instance is an index into `instances`, where `None` is the root module.
-//! `Exports` are the names that a module provides, with their entries. `Leveled` is an expression's TLA+ level, and `limit` rejects one
-//! that is too high.
+//! Instances are numbered, and `None` stands for the root module.
 use std::{collections::BTreeMap, iter};
 
 use super::{
     Location, SpecError, did_you_mean,
-    levels::Leveled,
+    levels::LevelInfo,
     lower::Level,
-    scope::{Exports, Meaning, Names, Scope, Substitution},
+    scope::{Exports, Meaning, Scope, Substitution, SymbolTable},
     syntax::{Form, Node, Unit, UnitKind},
 };
 
@@ -27,16 +25,16 @@ type Instantiation<'a> = (usize, &'a [(String, Node)], Scope);
 
 /// A root module or an `INSTANCE`, with the modules that it extends. These share their declarations.
 #[derive(Default)]
-pub(super) struct Family<'a> {
+pub(super) struct ModuleGroup<'a> {
     pub(super) instance: Option<Instantiation<'a>>,
     pub(super) read: BTreeMap<&'a str, Exports<'a>>,
     declared: Vec<&'a str>,
     has_variables: bool,
     /// The levels of the substitutions for constants.
-    constants: Vec<Leveled>,
+    constants: Vec<LevelInfo>,
 }
 
-impl<'a> Names<'a> {
+impl<'a> SymbolTable<'a> {
     /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides.
     pub(super) fn instance(
         &mut self,
@@ -48,17 +46,18 @@ impl<'a> Names<'a> {
     ) -> Result<Exports<'a>, SpecError> {
         let number = self.instances.len();
         self.instances.push(Instance { outer, name: None, has_parameters: false, keeps_variables: true });
-        let mut family = Family { instance: Some((number, with, scope)), ..Family::default() };
-        let mut exports = self.exports(module, &mut family)?;
-        if let Some((name, _)) = with.iter().find(|(name, _)| !family.declared.contains(&&**name)) {
-            let hint = did_you_mean(name, family.declared);
+        let mut module_group =
+            ModuleGroup { instance: Some((number, with, scope)), ..ModuleGroup::default() };
+        let mut exports = self.exports(module, &mut module_group)?;
+        if let Some((name, _)) = with.iter().find(|(name, _)| !module_group.declared.contains(&&**name)) {
+            let hint = did_you_mean(name, module_group.declared);
             return Err(at.mistake(format!("{module} has no constant or variable `{name}`{hint}")));
         }
-        self.instances[number].has_parameters = !family.declared.is_empty();
-        if family.has_variables {
-            self.limit(at, &family.constants, Level::Constant)?;
+        self.instances[number].has_parameters = !module_group.declared.is_empty();
+        if module_group.has_variables {
+            self.require_level(at, &module_group.constants, Level::Constant)?;
         }
-        exports.retain(|(name, _)| !family.declared.contains(name));
+        exports.retain(|(name, _)| !module_group.declared.contains(name));
         Ok(exports)
     }
 
@@ -68,29 +67,29 @@ impl<'a> Names<'a> {
         unit: &'a Unit,
         name: &'a str,
         arity: usize,
-        family: &mut Family<'a>,
+        module_group: &mut ModuleGroup<'a>,
     ) -> Result<Exports<'a>, SpecError> {
-        family.declared.push(name);
+        module_group.declared.push(name);
         let is_variable = matches!(unit.what, UnitKind::Variable(_));
-        let Some((instance, with, outer)) = family.instance else {
+        let Some((instance, with, outer)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
-            let entry = self.entry(meaning, vec![0; arity]);
+            let symbol = self.add_symbol(meaning, vec![0; arity]);
             if is_variable {
                 self.variables.push(name);
-                self.entries[entry].leveled = Leveled::of(Level::State);
+                self.symbols[symbol].level_info = LevelInfo::of(Level::State);
             } else {
                 self.constants.push((&unit.at, name));
             }
-            return Ok(vec![(name, entry)]);
+            return Ok(vec![(name, symbol)]);
         };
         let value = match with.iter().find(|(replaced, _)| replaced == name) {
             Some((_, node)) => {
-                let leveled = self.check_argument(node, arity, outer)?;
-                let entry = self.entry(Meaning::Argument(node, outer), vec![0; arity]);
-                self.entries[entry].leveled = leveled;
-                entry
+                let level_info = self.check_argument(node, arity, outer)?;
+                let symbol = self.add_symbol(Meaning::Argument(node, outer), vec![0; arity]);
+                self.symbols[symbol].level_info = level_info;
+                symbol
             }
-            None => self.lookup(outer, name).filter(|it| self.entries[*it].arities.len() == arity).ok_or_else(|| {
+            None => self.lookup(outer, name).filter(|it| self.symbols[*it].arities.len() == arity).ok_or_else(|| {
                 let misspelled = with.iter().map(|(it, node)| (it, node, did_you_mean(it, [name]))).find(|(.., hint)| !hint.is_empty());
                 match misspelled {
                     Some((it, node, hint)) => node.at.mistake(format!("this INSTANCE substitutes for `{it}`, and not for `{name}`{hint}")),
@@ -98,45 +97,51 @@ impl<'a> Names<'a> {
                 }
             })?,
         };
-        self.note_level(unit, value, family)?;
+        self.note_level(unit, value, module_group)?;
         if !is_variable {
             return Ok(vec![(name, value)]);
         }
         self.instances[instance].keeps_variables &= self.is_variable(value, name);
-        let entry = self.entry(Meaning::Substituted(Substitution { name, instance, value }), Vec::new());
-        self.entries[entry].leveled = self.entries[value].leveled.clone();
-        Ok(vec![(name, entry)])
+        let symbol =
+            self.add_symbol(Meaning::Substituted(Substitution { name, instance, value }), Vec::new());
+        self.symbols[symbol].level_info = self.symbols[value].level_info.clone();
+        Ok(vec![(name, symbol)])
     }
 
     /// Checks that a variable's substitute is at most a state function. For a constant it only records the level, which must be constant
     /// if the module turns out to have variables.
-    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), SpecError> {
-        let leveled = self.entries[entry].leveled.clone();
+    fn note_level(
+        &mut self,
+        unit: &Unit,
+        symbol: usize,
+        module_group: &mut ModuleGroup<'a>,
+    ) -> Result<(), SpecError> {
+        let level_info = self.symbols[symbol].level_info.clone();
         if matches!(unit.what, UnitKind::Variable(_)) {
-            family.has_variables = true;
-            self.limit(&unit.at, &[leveled], Level::State)?;
+            module_group.has_variables = true;
+            self.require_level(&unit.at, &[level_info], Level::State)?;
         } else {
-            family.constants.push(Leveled::of(leveled.level));
+            module_group.constants.push(LevelInfo::of(level_info.level));
         }
         Ok(())
     }
 
-    /// Returns whether this entry is nothing but the root module's variable of this name.
-    fn is_variable(&self, entry: usize, name: &str) -> bool {
-        match &self.entries[entry].meaning {
+    /// Returns whether this symbol is nothing but the root module's variable of this name.
+    fn is_variable(&self, symbol: usize, name: &str) -> bool {
+        match &self.symbols[symbol].meaning {
             Meaning::Variable(other) => *other == name,
             Meaning::Substituted(it) => self.instances[it.instance].keeps_variables && it.name == name,
             Meaning::Argument(Node { at, form: Form::Call(path, _), .. }, scope) => {
-                self.resolve(at, *scope, path).is_ok_and(|entry| self.is_variable(entry, name))
+                self.resolve(at, *scope, path).is_ok_and(|symbol| self.is_variable(symbol, name))
             }
             _ => false,
         }
     }
 
-    /// Returns the instance whose module this scope is in. Every module gets its own entry for `TRUE`, so looking that name up identifies
+    /// Returns the instance whose module this scope is in. Every module gets its own symbol for `TRUE`, so looking that name up identifies
     /// the module.
     pub(super) fn instance_at(&self, scope: Scope) -> Option<usize> {
-        self.entries[self.lookup(scope, "TRUE")?].instance
+        self.symbols[self.lookup(scope, "TRUE")?].instance
     }
 
     /// Returns the prefix by which the root module names this instance's definitions, such as `R!`.
@@ -159,7 +164,7 @@ impl<'a> Names<'a> {
 
     /// A definition of a module without constants and variables means the same, however the module is imported.
     pub(super) fn is_same_definition(&self, one: usize, other: usize) -> bool {
-        let plain = |entry: usize| match (&self.entries[entry].meaning, self.entries[entry].instance) {
+        let plain = |symbol: usize| match (&self.symbols[symbol].meaning, self.symbols[symbol].instance) {
             (_, Some(instance)) if self.instances[instance].has_parameters => None,
             (Meaning::Defined { definition, .. }, _) => Some(std::ptr::from_ref(*definition)),
             _ => None,

@@ -3,7 +3,7 @@
 //! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are pushed down to the variables.
 //! Only recursive definitions remain calls.
 //!
-//! An entry is an index into the symbol table `Names`, and a `Kind` is an inferred type.
+//! A `Kind` is an inferred type.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -14,10 +14,10 @@ use super::{
     Action, Bound, Location, Purpose, Ranks, SpecError,
     build::{and, call2, int, opaque},
     config::Replacement,
-    enabled::Enabling,
+    enabled::EnabledScope,
     kinds::{Kind, Kinds},
     recursion::Recursion,
-    scope::{Meaning, Names, Scope},
+    scope::{Meaning, Scope, SymbolTable},
     sharing::Usage,
     syntax::{Definition, Form, Node, Parameter, Unit},
 };
@@ -51,7 +51,7 @@ pub(super) struct Context {
     pub(super) is_primed: bool,
     pub(super) role: Role,
     /// This is set inside an `ENABLED`.
-    pub(super) enabling: Option<Enabling>,
+    pub(super) enabled_scope: Option<EnabledScope>,
 }
 
 impl Context {
@@ -80,7 +80,7 @@ const MAX_DEPTH: usize = 1_000;
 
 /// The state of lowering one model. This file handles names and calls, and its siblings add the methods for the other syntax.
 pub(super) struct Lowering<'a> {
-    pub(super) names: Names<'a>,
+    pub(super) names: SymbolTable<'a>,
     pub(super) kinds: Kinds,
     pub(super) mixes_kinds: bool,
     pub(super) ranks: Ranks,
@@ -96,10 +96,10 @@ pub(super) struct Lowering<'a> {
     is_in_action: bool,
     /// The bodies of the definitions with primes that have been used so far.
     pub(super) primed_bodies: BTreeSet<*const Node>,
-    /// The number of entries that the modules have. Later ones are arguments, bound names and `LET` definitions.
-    pub(super) module_entries: usize,
+    /// The number of symbols that the modules have. Later ones are arguments, bound names and `LET` definitions.
+    pub(super) module_symbols: usize,
     root: Scope,
-    /// The entries that the cfg gives a value (`=`) or another definition (`<-`).
+    /// The symbols that the cfg gives a value (`=`) or another definition (`<-`).
     replacements: Vec<(usize, &'a Replacement)>,
     variable_kinds: BTreeMap<&'a str, Kind>,
     pub(super) recursions: Vec<Recursion>,
@@ -114,14 +114,14 @@ pub(super) struct Lowering<'a> {
 
 impl<'a> Lowering<'a> {
     pub(super) fn new(
-        names: Names<'a>,
+        names: SymbolTable<'a>,
         root: Scope,
         replacements: Vec<(usize, &'a Replacement)>,
         purpose: Purpose<'a>,
         at: &'a Location,
     ) -> Self {
         Lowering {
-            module_entries: names.entries.len(),
+            module_symbols: names.symbols.len(),
             names,
             kinds: Kinds::new(),
             mixes_kinds: false,
@@ -159,16 +159,19 @@ impl<'a> Lowering<'a> {
             Form::Number(number) => (int(*number), Kind::NUMBER),
             Form::Text(text) => (Expr::Lit(Literal::Str(Name::from(&**text))), Kind::TEXT),
             Form::Call(path, arguments) => {
-                let entry = self.names.resolve(&node.at, cx.scope, path)?;
-                let first = self.names.entries.len();
-                let mut argument = |node| self.names.entry(Meaning::Argument(node, cx.scope), Vec::new());
+                let symbol = self.names.resolve(&node.at, cx.scope, path)?;
+                let first = self.names.symbols.len();
+                let mut argument =
+                    |node| self.names.add_symbol(Meaning::Argument(node, cx.scope), Vec::new());
                 let arguments: Vec<_> = arguments.iter().map(&mut argument).collect();
                 // A standard or recursive operator uses each argument once anyway.
-                match self.names.entries[entry].meaning {
+                match self.names.symbols[symbol].meaning {
                     Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
-                        self.call(entry, &arguments, cx)?
+                        self.call(symbol, &arguments, cx)?
                     }
-                    _ => self.sharing(first..first + arguments.len(), |it| it.call(entry, &arguments, cx))?,
+                    _ => {
+                        self.sharing(first..first + arguments.len(), |it| it.call(symbol, &arguments, cx))?
+                    }
                 }
             }
             Form::Builtin(sign, operands) => self.builtin(sign, operands, cx)?,
@@ -189,15 +192,15 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates a node that is evaluated to a value of this kind.
-    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, SpecError> {
+    pub(super) fn lower_value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
         self.unify(term.kind, kind);
         Ok(term.expr)
     }
 
-    /// Translates the use of a name. The arguments are entries, too.
-    pub(super) fn call(&mut self, entry: usize, arguments: &[usize], cx: Context) -> Lowered {
-        if let Some(replacement) = self.replacement(entry)? {
+    /// Translates the use of a name. The arguments are symbols, too.
+    pub(super) fn call(&mut self, symbol: usize, arguments: &[usize], cx: Context) -> Lowered {
+        if let Some(replacement) = self.replacement(symbol)? {
             return match replacement {
                 Replacement::Value(value) => Ok((Expr::Lit(value.clone()), self.kind_of(value)?)),
                 Replacement::Definition(name) => {
@@ -205,15 +208,15 @@ impl<'a> Lowering<'a> {
                 }
             };
         }
-        if let Meaning::Defined { definition, .. } = self.names.entries[entry].meaning {
+        if let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning {
             self.used_by_actions.extend(self.is_in_action.then_some(&*definition.name));
-            if self.names.entries[entry].leveled.level == Level::Action {
+            if self.names.symbols[symbol].level_info.level == Level::Action {
                 self.primed_bodies.insert(&definition.body);
             }
         }
-        let cx = self.entering(entry, cx);
-        match self.names.entries[entry].meaning.clone() {
-            Meaning::Substituted(variable) => self.substituted(entry, variable, cx),
+        let cx = self.entering(symbol, cx);
+        match self.names.symbols[symbol].meaning.clone() {
+            Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
                 self.may_prime_root_variable(cx)?;
                 let kind = *self.variable_kinds.entry(name).or_insert_with(|| self.kinds.unknown());
@@ -239,28 +242,28 @@ impl<'a> Lowering<'a> {
                 Form::Call(path, _) if !arguments.is_empty() => {
                     self.call(self.names.resolve(&node.at, scope, path)?, arguments, cx)
                 }
-                _ => self.share(entry, node, cx.within(scope)),
+                _ => self.share(symbol, node, cx.within(scope)),
             },
             Meaning::Defined { definition, scope, is_recursive } => {
                 let (expr, kind) = match &definition.body.form {
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
                         let (name, domain, key, _) = self.as_one_binder(binders, cx.within(scope))?;
                         let (body, value) =
-                            self.apply_recursive(entry, (Expr::Var(name.clone()), key), cx)?;
+                            self.apply_recursive(symbol, (Expr::Var(name.clone()), key), cx)?;
                         (Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value))
                     }
-                    _ if is_recursive => self.call_recursive(entry, definition, arguments, cx)?,
-                    _ if arguments.is_empty() => self.share(entry, &definition.body, cx.within(scope))?,
+                    _ if is_recursive => self.call_recursive(symbol, definition, arguments, cx)?,
+                    _ if arguments.is_empty() => self.share(symbol, &definition.body, cx.within(scope))?,
                     _ => {
                         self.inline(&definition.parameters, arguments, &definition.body, cx.within(scope))?
                     }
                 };
                 let is_constant =
-                    self.level == Level::Constant && arguments.is_empty() && entry < self.module_entries;
+                    self.level == Level::Constant && arguments.is_empty() && symbol < self.module_symbols;
                 match cx.role {
                     // TLC computes a constant definition before the search, so it does not branch within one.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model() => {
-                        self.call(entry, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
+                        self.call(symbol, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
                     }
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || self.purpose.is_log() => {
@@ -273,7 +276,7 @@ impl<'a> Lowering<'a> {
                     _ => Ok((expr, kind)),
                 }
             }
-            Meaning::Announced | Meaning::Formal | Meaning::Instance(_) => {
+            Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
                 Err(self.at.refuse("a name without a value"))
             }
         }
@@ -293,15 +296,15 @@ impl<'a> Lowering<'a> {
         self.lower(body, cx.within(scope)).map(|term| (term.expr, term.kind))
     }
 
-    /// Returns the cfg's replacement for this entry.
-    pub(super) fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, SpecError> {
-        let it = &self.names.entries[entry];
-        let is_same = |other: usize| match (&it.meaning, &self.names.entries[other].meaning) {
+    /// Returns the cfg's replacement for this symbol.
+    pub(super) fn replacement(&self, symbol: usize) -> Result<Option<&'a Replacement>, SpecError> {
+        let it = &self.names.symbols[symbol];
+        let is_same = |other: usize| match (&it.meaning, &self.names.symbols[other].meaning) {
             (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
             (Meaning::Defined { definition: one, .. }, Meaning::Defined { definition: other, .. }) => {
                 std::ptr::eq(*one, *other)
             }
-            _ => entry == other,
+            _ => symbol == other,
         };
         match self.replacements.iter().find(|(other, _)| is_same(*other)) {
             Some(_) if it.instance.is_some() => {
@@ -318,7 +321,7 @@ impl<'a> Lowering<'a> {
         arguments: &[usize],
         cx: Context,
     ) -> Option<Vec<Expr>> {
-        if cx.enabling.is_some() || action.parameters.iter().any(|it| it.arity > 0) {
+        if cx.enabled_scope.is_some() || action.parameters.iter().any(|it| it.arity > 0) {
             return None;
         }
         let before = (self.level, self.at, self.depth, self.is_in_action);
@@ -332,9 +335,9 @@ impl<'a> Lowering<'a> {
 
     /// Translates a `LET`.
     fn lower_let(&mut self, units: &'a [Unit], body: &'a Node, cx: Context) -> Lowered {
-        let first = self.names.entries.len();
+        let first = self.names.symbols.len();
         let scope = units.iter().try_fold(cx.scope, |scope, unit| self.names.define(unit, scope))?;
-        self.sharing(first..self.names.entries.len(), |it| it.inline(&[], &[], body, cx.within(scope)))
+        self.sharing(first..self.names.symbols.len(), |it| it.inline(&[], &[], body, cx.within(scope)))
     }
 
     /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
@@ -349,7 +352,7 @@ impl<'a> Lowering<'a> {
             }
         }
         let (after, kind) = self.primed(node, cx)?;
-        let before = self.value(node, kind, cx)?;
+        let before = self.lower_value(node, kind, cx)?;
         // As a value, a tuple is compared whole, which fails if one of its variables has no next value yet.
         let is_whole = cx.role == Role::Value && self.purpose.is_model();
         Ok(if is_whole { opaque(call2(Expr::Eq, after, before)) } else { equal(&after, &before) })
@@ -360,7 +363,7 @@ impl<'a> Lowering<'a> {
             return Err(self.at.refuse("a prime on a primed expression"));
         }
         let kind = self.kinds.unknown();
-        Ok((self.value(node, kind, Context { is_primed: true, ..cx })?, kind))
+        Ok((self.lower_value(node, kind, Context { is_primed: true, ..cx })?, kind))
     }
 
     /// Returns whether the current line is an unchanged one of a spec of this crate, also in an edited copy. TLC evaluates those lines

@@ -1,9 +1,8 @@
 //! Tests of membership, which follow the structure of a set so that it need not be built.
 //!
-//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. `or_fail(condition, value, error)`
-//! adds a run-time check, and `after(parts, test)` forces the evaluation of `parts`.
+//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs.
 use super::{
-    build::{after, and, call1, call2, int, or_fail, truth},
+    build::{after_evaluating, and, call1, call2, guarded, int, truth},
     lower::Lowering,
 };
 use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
@@ -11,7 +10,7 @@ use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
 impl Lowering<'_> {
     /// Translates `element \in set`, with the element computed once.
     pub(super) fn membership(&mut self, element: Expr, set: Expr) -> Expr {
-        after(self.operands_of(&set), self.member_once(element, set))
+        after_evaluating(self.operands_of(&set), self.member_once(element, set))
     }
 
     fn member_once(&mut self, element: Expr, set: Expr) -> Expr {
@@ -110,7 +109,7 @@ impl Lowering<'_> {
                 let shape = self.shaped(shape, is_comparable, "a set of records");
                 if self.mixes_kinds {
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
-                    return after(vec![shape], self.has_mixed_fields(it, fields));
+                    return after_evaluating(vec![shape], self.has_mixed_fields(it, fields));
                 }
                 let field = |(name, set)| self.member_once(at(Expr::Lit(Literal::Str(name))), set);
                 and([shape].into_iter().chain(fields.into_iter().map(field)))
@@ -124,7 +123,7 @@ impl Lowering<'_> {
             return shape;
         }
         let refusal = self.at.refuse(format!("a value of another shape in a test of membership in {what}"));
-        call2(Expr::Or, shape, or_fail(is_comparable, truth(false), &refusal))
+        call2(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
     }
 
     /// Builds `\A key \in DOMAIN it : it[key] \in values`.
@@ -156,7 +155,11 @@ impl Lowering<'_> {
             ])
         };
         let tests: Vec<_> = fields.into_iter().map(test).collect();
-        and([is_record, has_size, after(if is_ordered { Vec::new() } else { tests.clone() }, and(tests))])
+        and([
+            is_record,
+            has_size,
+            after_evaluating(if is_ordered { Vec::new() } else { tests.clone() }, and(tests)),
+        ])
     }
 }
 

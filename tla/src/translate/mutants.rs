@@ -2,9 +2,8 @@
 //!
 //! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and `\/` keep their shape.
 //!
-//! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and drop an assignment. `change`
-//! adds those that alter an assigned value (a `Piece`), and `States` has the enum-like constants that it may swap. Spans are ranges of
-//! token indices.
+//! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and drop an assignment. The
+//! module `values` adds those that alter an assigned value. Spans are ranges of token indices.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -20,7 +19,7 @@ use super::{
 };
 
 mod values;
-use values::{Piece, States, name_of};
+use values::{AssignedValue, EnumValues, name_of};
 
 const FLIPS: [(&str, &str); 4] = [("=", "#"), (r"\in", r"\notin"), ("<", ">"), ("<=", ">=")];
 
@@ -91,10 +90,10 @@ impl Parsed {
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
             let mut found = Vec::new();
-            let states = &States::of(&self.0, &module.name);
+            let enum_values = &EnumValues::of(&self.0, &module.name);
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
-                Finder { module, text: &text, definition, actions, states, found: &mut found }
+                MutantFinder { module, text: &text, definition, actions, enum_values, found: &mut found }
                     .define(definition, body);
             }
             found.sort_by_key(|mutant| mutant.line);
@@ -114,29 +113,29 @@ fn definitions(module: &Module) -> impl Iterator<Item = (&str, &Node)> {
 /// Returns whether a formula may give a variable its next value, itself or by one of these definitions.
 fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     let tokens = &module.tokens;
-    node.span.clone().any(|at| match tokens[at].sort {
+    node.span.clone().any(|at| match tokens[at].kind {
         TokenKind::Name => actions.contains(&*tokens[at].text) && tokens[at - 1].text != ".",
         TokenKind::Sign if tokens[at].text == "'" => ["=", r"\in"].contains(&&*tokens[at + 1].text),
-        sort => sort == TokenKind::Sign && tokens[at].text == "UNCHANGED",
+        kind => kind == TokenKind::Sign && tokens[at].text == "UNCHANGED",
     })
 }
 
-struct Finder<'a, 'b> {
+struct MutantFinder<'a, 'b> {
     module: &'a Module,
     text: &'a str,
     definition: &'a str,
     actions: BTreeSet<&'a str>,
-    states: &'b States<'a>,
+    enum_values: &'b EnumValues<'a>,
     found: &'b mut Vec<Mutant>,
 }
 
-impl<'a> Finder<'a, '_> {
+impl<'a> MutantFinder<'a, '_> {
     fn define(&mut self, name: &'a str, body: &'a Node) {
         // A single token or a listed set is a constant of the spec, and not what a step computes.
         let is_constant = body.span.len() <= 1
             || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
         if !is_constant && !is_action(self.module, body, &self.actions) {
-            self.change(Piece::new(body, name, body));
+            self.mutate_value(AssignedValue::new(body, name, body));
         }
         self.visit(body);
     }
@@ -149,20 +148,20 @@ impl<'a> Finder<'a, '_> {
                 for it in conjuncts {
                     let is_list = matches!(it.form, Form::Builtin(r"/\", _));
                     if !is_list && !is_action(self.module, it, &self.actions) {
-                        self.add(&it.span, it.span.clone(), "TRUE");
+                        self.add_mutant(&it.span, it.span.clone(), "TRUE");
                     }
                     self.visit(it);
                 }
                 return;
             }
-            Form::Builtin(sign, operands) => self.compare(node, sign, operands),
+            Form::Builtin(sign, operands) => self.mutate_comparison(node, sign, operands),
             Form::Call(path, _) if self.actions.contains(&*path[0]) => {
-                self.change(Piece::new(node, "", node))
+                self.mutate_value(AssignedValue::new(node, "", node))
             }
-            Form::Call(path, operands) => self.compare(node, &path[0], operands),
+            Form::Call(path, operands) => self.mutate_comparison(node, &path[0], operands),
             Form::Binding(sign, binders, body) => {
                 if *sign == r"\A" && !is_action(self.module, body, &self.actions) {
-                    self.add(&node.span, node.span.start..node.span.start + 1, r"\E");
+                    self.add_mutant(&node.span, node.span.start..node.span.start + 1, r"\E");
                 }
                 let sets = binders.iter().filter_map(|it| it.set.as_ref());
                 sets.filter(|_| *sign == r"\E").for_each(|set| self.widen(set));
@@ -180,18 +179,18 @@ impl<'a> Finder<'a, '_> {
     }
 
     /// Flips a comparison. Drops an assignment so that its variable still has a value, and changes the value that it assigns.
-    fn compare(&mut self, node: &Node, sign: &str, operands: &'a [Node]) {
+    fn mutate_comparison(&mut self, node: &Node, sign: &str, operands: &'a [Node]) {
         let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == sign);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
-            let written = self.written(left.span.clone());
-            let value = self.written(right.span.clone());
+            let written = self.source_text(left.span.clone());
+            let value = self.source_text(right.span.clone());
             match written.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&sign)) {
                 Some(variable) if variable == value => {}
                 Some(variable) => {
-                    self.add(&node.span, node.span.clone(), &format!("UNCHANGED {variable}"));
-                    self.change(Piece::new(right, name_of(left), node));
+                    self.add_mutant(&node.span, node.span.clone(), &format!("UNCHANGED {variable}"));
+                    self.mutate_value(AssignedValue::new(right, name_of(left), node));
                 }
-                None => self.add(&node.span, left.span.end..left.span.end + 1, flipped),
+                None => self.add_mutant(&node.span, left.span.end..left.span.end + 1, flipped),
             }
         }
     }
@@ -205,21 +204,21 @@ impl<'a> Finder<'a, '_> {
             _ => None,
         };
         if let Some(whole) = whole {
-            self.add(&set.span, set.span.clone(), &self.written(whole.span.clone()));
+            self.add_mutant(&set.span, set.span.clone(), &self.source_text(whole.span.clone()));
         }
     }
 
     /// Adds the mutant that replaces the tokens `replaced` with `by`. Its name quotes the enclosing tokens `shown`.
-    fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
+    fn add_mutant(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
         if replaced.is_empty() {
             return;
         }
-        let left = self.written(shown.start..replaced.start);
-        let right = self.written(replaced.end..shown.end);
+        let left = self.source_text(shown.start..replaced.start);
+        let right = self.source_text(replaced.end..shown.end);
         let space = |is_tight: bool| if is_tight { "" } else { " " };
         let ahead = space(left.ends_with(['(', '{', '[']) || by.is_empty());
         let behind = space(right.starts_with([']', ')', '}', ',']));
-        let before = self.written(shown.clone());
+        let before = self.source_text(shown.clone());
         let after = format!("{left}{ahead}{by}{behind}{right}").trim().to_owned();
         if before == after {
             return;
@@ -242,12 +241,12 @@ impl<'a> Finder<'a, '_> {
     }
 
     /// Returns the tokens as the author spelled them, on one line and without comments.
-    fn written(&self, span: Range<usize>) -> String {
+    fn source_text(&self, span: Range<usize>) -> String {
         let tokens = &self.module.tokens;
-        let piece = |at: usize| {
+        let part = |at: usize| {
             let is_apart = at > span.start && tokens[at - 1].bytes.end < tokens[at].bytes.start;
             [if is_apart { " " } else { "" }, &self.text[tokens[at].bytes.clone()]]
         };
-        span.clone().flat_map(piece).collect()
+        span.clone().flat_map(part).collect()
     }
 }

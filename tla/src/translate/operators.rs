@@ -1,15 +1,11 @@
-//! The operators that the engine supports. Any other one is refused.
+//! Translates the operators of TLA+ and of its standard modules, and refuses those that the engine does not support.
 //!
-//! `value` lowers a node of a given kind, `any` one of any kind, and `set` a set, with the kind of its elements. The `Role` says whether
-//! a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
-//!
-//! `or_fail(condition, value, error)` adds a run-time check, `after(parts, test)` forces the evaluation of `parts`, and `opaque` keeps
-//! the evaluator from treating an expression specially, for example as an assignment. `purpose.is_model()` distinguishes model checking,
-//! which must fail wherever TLC does, from trace validation.
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`), and `opaque` keeps the evaluator
+//! from taking an expression for an assignment. A model check must fail wherever TLC does, so it gets more guards than trace validation.
 use super::{
     SpecError,
     actions::is_group,
-    build::{after, and, applied, call1, call2, if_else, int, opaque, or_fail, truth},
+    build::{after_evaluating, and, applied, call1, call2, guarded, if_else, int, opaque, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
@@ -41,7 +37,7 @@ impl<'a> Lowering<'a> {
             },
             ("'", [inner]) => self.primed(inner, cx),
             ("IF", [condition, then, otherwise]) => {
-                let condition = self.value(condition, Kind::BOOLEAN, cx)?;
+                let condition = self.lower_value(condition, Kind::BOOLEAN, cx)?;
                 let then = self.lower(then, cx)?;
                 let otherwise = self.lower(otherwise, cx)?;
                 self.unify(then.kind, otherwise.kind);
@@ -60,7 +56,7 @@ impl<'a> Lowering<'a> {
                 let mut arms = Vec::new();
                 for arm in operands.chunks(2) {
                     let guard = if let [guard, _] = arm {
-                        self.value(guard, Kind::BOOLEAN, cx)?
+                        self.lower_value(guard, Kind::BOOLEAN, cx)?
                     } else {
                         truth(true)
                     };
@@ -74,23 +70,24 @@ impl<'a> Lowering<'a> {
             }
             ("{", _) => {
                 let kind = self.kinds.unknown();
-                let items = operands.iter().map(|it| self.value(it, kind, cx)).collect::<Result<_, _>>()?;
+                let items =
+                    operands.iter().map(|it| self.lower_value(it, kind, cx)).collect::<Result<_, _>>()?;
                 Ok((Expr::SetEnum(items), self.kinds.set(kind)))
             }
             ("<<", _) => {
                 let (items, kinds): (_, Vec<_>) =
-                    operands.iter().map(|it| self.any(it, cx)).collect::<Result<_, _>>()?;
+                    operands.iter().map(|it| self.lower_any(it, cx)).collect::<Result<_, _>>()?;
                 Ok((Expr::TupleLit(items), self.kinds.tuple(&kinds)))
             }
             (r"\X", _) => {
                 let (sets, kinds): (_, Vec<_>) =
-                    operands.iter().map(|it| self.set(it, cx)).collect::<Result<_, _>>()?;
+                    operands.iter().map(|it| self.lower_set(it, cx)).collect::<Result<_, _>>()?;
                 let tuple = self.kinds.tuple(&kinds);
                 Ok((self.implicit(ImplicitSet::Tuples(sets)), self.kinds.set(tuple)))
             }
             ("->", [keys, values]) => {
-                let (keys, key) = self.set(keys, cx)?;
-                let (values, value) = self.set(values, cx)?;
+                let (keys, key) = self.lower_set(keys, cx)?;
+                let (values, value) = self.lower_set(values, cx)?;
                 let function = self.kinds.function(key, value);
                 Ok((self.implicit(ImplicitSet::Functions(keys, values)), self.kinds.set(function)))
             }
@@ -100,17 +97,17 @@ impl<'a> Lowering<'a> {
                     r"\cap" => Expr::Intersect,
                     _ => Expr::SetMinus,
                 };
-                let (one, element) = self.set(one, cx)?;
+                let (one, element) = self.lower_set(one, cx)?;
                 let kind = self.kinds.set(element);
-                Ok((call2(operator, one, self.value(other, kind, cx)?), kind))
+                Ok((call2(operator, one, self.lower_value(other, kind, cx)?), kind))
             }
             ("SUBSET", [base]) => {
-                let (base, element) = self.set(base, cx)?;
+                let (base, element) = self.lower_set(base, cx)?;
                 let subset = self.kinds.set(element);
                 Ok((self.implicit(ImplicitSet::Subsets(base)), self.kinds.set(subset)))
             }
             ("UNION", [sets]) => {
-                let (sets, set) = self.set(sets, cx)?;
+                let (sets, set) = self.lower_set(sets, cx)?;
                 let element = self.kinds.unknown();
                 let kind = self.kinds.set(element);
                 self.unify(set, kind);
@@ -122,17 +119,17 @@ impl<'a> Lowering<'a> {
                 // TLC computes the values of a function that is not recursive, also if only its domain is needed.
                 let is_computed =
                     self.purpose.is_model() && self.recursive_function(function, cx.scope).is_none();
-                let function = self.value(function, kind, cx)?;
+                let function = self.lower_value(function, kind, cx)?;
                 let function = if is_computed { opaque(function) } else { function };
                 Ok((call1(Expr::Domain, function), self.kinds.set(key)))
             }
             ("apply" | ".", [function, key]) => {
-                if let Some(entry) = self.recursive_function(function, cx.scope) {
-                    let key = self.any(key, cx)?;
-                    return self.apply_recursive(entry, key, cx);
+                if let Some(symbol) = self.recursive_function(function, cx.scope) {
+                    let key = self.lower_any(key, cx)?;
+                    return self.apply_recursive(symbol, key, cx);
                 }
-                let (function, kind) = self.any(function, cx)?;
-                let (key, kind) = self.key(kind, key, cx)?;
+                let (function, kind) = self.lower_any(function, cx)?;
+                let (key, kind) = self.lower_key(kind, key, cx)?;
                 Ok((applied(function, key), kind))
             }
             _ => Ok((self.logic(sign, operands, cx)?, Kind::BOOLEAN)),
@@ -164,9 +161,9 @@ impl<'a> Lowering<'a> {
                         .unwrap_or(truth(false)),
                 }
             }
-            ("~", [inner]) => call1(Expr::Not, self.value(inner, Kind::BOOLEAN, cx)?),
+            ("~", [inner]) => call1(Expr::Not, self.lower_value(inner, Kind::BOOLEAN, cx)?),
             ("=>", [when, then]) => {
-                let when = self.value(when, Kind::BOOLEAN, cx)?;
+                let when = self.lower_value(when, Kind::BOOLEAN, cx)?;
                 let then = self.formula(then, cx)?;
                 if cx.role == Role::Value {
                     call2(Expr::Implies, when, then)
@@ -174,13 +171,15 @@ impl<'a> Lowering<'a> {
                     if_else(when, then, truth(true))
                 }
             }
-            ("<=>", [one, other]) => {
-                call2(Expr::Equiv, self.value(one, Kind::BOOLEAN, cx)?, self.value(other, Kind::BOOLEAN, cx)?)
-            }
+            ("<=>", [one, other]) => call2(
+                Expr::Equiv,
+                self.lower_value(one, Kind::BOOLEAN, cx)?,
+                self.lower_value(other, Kind::BOOLEAN, cx)?,
+            ),
             ("=" | "#" | r"\in" | r"\notin", [left, right]) => {
-                let (left, kind) = self.any(left, cx)?;
+                let (left, kind) = self.lower_any(left, cx)?;
                 let kind = if sign.starts_with('\\') { self.kinds.set(kind) } else { kind };
-                let right = self.value(right, kind, cx)?;
+                let right = self.lower_value(right, kind, cx)?;
                 let assigns = match &left {
                     Expr::Prime(_) => cx.role == Role::Next,
                     Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
@@ -205,11 +204,11 @@ impl<'a> Lowering<'a> {
                 if cx.role == Role::Init || self.level == Level::Action { opaque(test) } else { test }
             }
             (r"\subseteq", [part, whole]) => {
-                let (part, element) = self.set(part, cx)?;
+                let (part, element) = self.lower_set(part, cx)?;
                 let kind = self.kinds.set(element);
-                let whole = self.value(whole, kind, cx)?;
+                let whole = self.lower_value(whole, kind, cx)?;
                 let operands = self.operands_of(&whole);
-                opaque(after(operands, self.subset(part, whole)))
+                opaque(after_evaluating(operands, self.subset(part, whole)))
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
@@ -241,16 +240,16 @@ impl<'a> Lowering<'a> {
                 let parts = self.subscripted(action, subscript, cx.with(Role::Value))?;
                 Ok(call1(Expr::Eventually, Expr::DiamondAction(parts)))
             }
-            ("[]", [inner], _) => Ok(call1(Expr::Always, self.no_action(inner, cx)?)),
-            ("<>", [inner], _) => Ok(call1(Expr::Eventually, self.no_action(inner, cx)?)),
+            ("[]", [inner], _) => Ok(call1(Expr::Always, self.temporal_operand(inner, cx)?)),
+            ("<>", [inner], _) => Ok(call1(Expr::Eventually, self.temporal_operand(inner, cx)?)),
             ("~>", [one, other], _) => {
-                Ok(call2(Expr::LeadsTo, self.no_action(one, cx)?, self.no_action(other, cx)?))
+                Ok(call2(Expr::LeadsTo, self.temporal_operand(one, cx)?, self.temporal_operand(other, cx)?))
             }
             _ => Err(self.at.refuse(format!("`{sign}` in this place"))),
         }
     }
 
-    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
+    fn temporal_operand(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
         if term.level == Level::Action {
             Err(self.at.refuse("an action under a temporal operator"))
@@ -317,7 +316,7 @@ impl<'a> Lowering<'a> {
         if name == "SelectSeq" {
             let bound = self.fresh("item");
             let term = Term { expr: Expr::Var(bound.clone()), kind: item, level: Level::Constant };
-            let item = self.names.entry(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
+            let item = self.names.add_symbol(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
         }
@@ -349,14 +348,14 @@ impl<'a> Lowering<'a> {
                 // `{a, b} # {0}` is false only for `0^0`.
                 let is_defined =
                     call2(Expr::Neq, Expr::SetEnum(vec![a.clone(), b.clone()]), Expr::SetEnum(vec![int(0)]));
-                or_fail(is_defined, call2(Expr::Exp, a, b), &self.at.refuse("0^0"))
+                guarded(is_defined, call2(Expr::Exp, a, b), &self.at.refuse("0^0"))
             }
             "%" if is_positive(&b) => call2(Expr::Mod, a, b),
             "%" => {
                 let refusal = self
                     .at
                     .mistake("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
-                or_fail(call2(Expr::Gt, b.clone(), int(0)), call2(Expr::Mod, a, b), &refusal)
+                guarded(call2(Expr::Gt, b.clone(), int(0)), call2(Expr::Mod, a, b), &refusal)
             }
             "<" => call2(Expr::Lt, a, b),
             ">" => call2(Expr::Gt, a, b),
@@ -377,7 +376,7 @@ impl<'a> Lowering<'a> {
             "PrintT" => call2(Expr::Print, a, truth(true)),
             "ToString" => call1(Expr::ToString, a),
             _ if self.purpose.is_model() => Expr::Assert(self.at.clone(), a.into(), b.into()),
-            _ => or_fail(a, truth(true), &self.at.refuse("an Assert that fails")),
+            _ => guarded(a, truth(true), &self.at.refuse("an Assert that fails")),
         }
     }
 }

@@ -24,7 +24,7 @@ impl Lowering<'_> {
         // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.
         let is_atom = matches!(expr, Expr::Var(_) | Expr::Prime(_) | Expr::Lit(_));
         let is_condition = cx.role == Role::Next || self.kinds.is(kind, Kind::BOOLEAN) && !is_atom;
-        if !is_condition || self.level == Level::Temporal || cx.enabling.is_some() || cx.is_primed {
+        if !is_condition || self.level == Level::Temporal || cx.enabled_scope.is_some() || cx.is_primed {
             return expr;
         }
         match self.quote(node, cx) {
@@ -38,7 +38,8 @@ impl Lowering<'_> {
         let Some(tokens @ [first, ..]) = module.and_then(|it| it.tokens.get(node.span.clone())) else {
             return None;
         };
-        let is_defined = |entry: usize| matches!(self.names.entries[entry].meaning, Meaning::Defined { .. });
+        let is_defined =
+            |symbol: usize| matches!(self.names.symbols[symbol].meaning, Meaning::Defined { .. });
         let definition = match &node.form {
             Form::Call(path, _) if self.names.resolve(&node.at, cx.scope, path).is_ok_and(is_defined) => {
                 Some(path.join("!"))
@@ -56,7 +57,7 @@ fn on_one_line(tokens: &[Token]) -> String {
         if index > 0 && tokens[index - 1].bytes.end < token.bytes.start {
             text.push(' ');
         }
-        match token.sort {
+        match token.kind {
             TokenKind::Text => text += &format!("{:?}", token.text),
             _ => text += &token.text,
         }

@@ -115,7 +115,7 @@ impl Ranks {
         // A skipped definition may instantiate a module, which TLC reads at some point after the root.
         let has_unread = modules.values().any(|module| {
             let written =
-                module.tokens.iter().filter(|it| it.sort == TokenKind::Sign && it.text == "INSTANCE").count();
+                module.tokens.iter().filter(|it| it.kind == TokenKind::Sign && it.text == "INSTANCE").count();
             written
                 > module.units.iter().filter(|unit| matches!(unit.what, UnitKind::Instance { .. })).count()
         });
@@ -156,7 +156,7 @@ impl<'a> ModuleWords<'a> {
         for (before, token) in module.tokens.iter().zip(&module.tokens[1..]) {
             // SANY reads the step `<1>a` of a proof as one token.
             let may_be_step = before.text == ">" && before.bytes.end == token.bytes.start;
-            match token.sort {
+            match token.kind {
                 TokenKind::Name => words.names.push(Word { text: &token.text, is_certain: !may_be_step }),
                 TokenKind::Text => drop(lines.entry(&*token.text).or_insert(token.line)),
                 _ => {}

@@ -19,19 +19,19 @@ const STARTS_A_UNIT: &str =
     "CONSTANT VARIABLE ASSUME AXIOM THEOREM INSTANCE LOCAL RECURSIVE USE HIDE ---- ====";
 
 fn is_one_of(signs: &str, token: &Token) -> bool {
-    token.sort == TokenKind::Sign && signs.split(' ').any(|sign| sign == token.text)
+    token.kind == TokenKind::Sign && signs.split(' ').any(|sign| sign == token.text)
 }
 
 impl Parser<'_> {
     /// Returns the error for the next token. `expected` names what would fit in its place.
     pub(super) fn unexpected(&self, expected: &str) -> SpecError {
         let at = self.place();
-        let token @ Token { text, column, sort, .. } = self.ahead(0);
+        let token @ Token { text, column, kind, .. } = self.ahead(0);
         let before = &self.tokens[self.next.saturating_sub(3)..self.next];
         let follows = |sign| before.last().is_some_and(|it| is_one_of(sign, it));
         let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
-        let is_operator = *sort == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
-        if *sort == TokenKind::Unsupported {
+        let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
+        if *kind == TokenKind::Unsupported {
             return at.refuse(text);
         } else if is_one_of(OF_PROOFS, token) {
             return at.refuse("a proof");
@@ -41,7 +41,7 @@ impl Parser<'_> {
             return at.refuse("an INSTANCE with parameters");
         } else if follows("!") || text == "!" {
             return at.refuse("`!` that selects a part of a definition");
-        } else if follows(".") && *sort == TokenKind::Number {
+        } else if follows(".") && *kind == TokenKind::Number {
             return at.refuse("a number with a decimal point");
         } else if is_one_of(UNSUPPORTED, token) && expected.is_empty() || is_one_of("_ :: MODULE", token) {
             return at.refuse(format!("`{text}` in column {column}"));
@@ -51,7 +51,7 @@ impl Parser<'_> {
             return at.refuse(format!("`{text}` in the place of a name"));
         }
         let is_like_a_keyword = |it: &&Token| {
-            it.sort == TokenKind::Name
+            it.kind == TokenKind::Name
                 && it.line + 1 >= token.line
                 && it.text.chars().filter(char::is_ascii_uppercase).count() > 1
         };
@@ -80,13 +80,13 @@ impl Parser<'_> {
         let count = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
         let read = self.unit(units).and_then(|()| match self.ahead(0) {
-            next if next.sort == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
+            next if next.kind == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
         });
         // After an error, the parser rewinds to the start of the unit and tries to skip it.
         let Err(fault) = read else { return Ok(()) };
         self.next = start;
-        self.bullet = 0;
+        self.bullet_column = 0;
         self.depth = 0;
         units.truncate(count);
         let at = self.place();
@@ -130,13 +130,13 @@ impl Parser<'_> {
                     && !continues
                     && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
             self.next = start;
-            self.bullet = 0;
+            self.bullet_column = 0;
             self.depth = 0;
             match &*token.text {
-                _ if is_next && token.sort != TokenKind::Text => {
+                _ if is_next && token.kind != TokenKind::Text => {
                     return (sequents == 0 && (is_proof || definitions == 1)).then_some(index);
                 }
-                _ if token.sort != TokenKind::Sign => {}
+                _ if token.kind != TokenKind::Sign => {}
                 "LET" => lets += 1,
                 "IN" => lets -= 1,
                 "==" if lets == 0 => definitions += 1,

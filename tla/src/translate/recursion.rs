@@ -6,7 +6,7 @@ use std::iter;
 
 use super::{
     SpecError,
-    build::{opaque, or_fail},
+    build::{guarded, opaque},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::{Meaning, Scope},
@@ -25,11 +25,11 @@ pub(super) struct Recursion {
 /// Calls that agree in all this share one translation of the body.
 #[derive(PartialEq)]
 struct Variant {
-    entry: usize,
+    symbol: usize,
     is_primed: bool,
     role: Role,
     is_in_enabled: bool,
-    /// The entries of the arguments that are operators.
+    /// The symbols of the arguments that are operators.
     operators: Vec<usize>,
 }
 
@@ -37,33 +37,33 @@ struct Variant {
 const MAX_VARIANTS: usize = 6;
 
 impl<'a> Lowering<'a> {
-    /// Returns the entry of the recursive function that this node names, if it names one.
+    /// Returns the symbol of the recursive function that this node names, if it names one.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
         let Form::Call(path, _) = &node.form else { return None };
-        let entry = self.passed(self.names.resolve(&node.at, scope, path).ok()?);
-        let Meaning::Defined { definition, .. } = self.names.entries[entry].meaning else { return None };
-        (definition.is_recursive_function && matches!(self.replacement(entry), Ok(None))).then_some(entry)
+        let symbol = self.passed(self.names.resolve(&node.at, scope, path).ok()?);
+        let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning else { return None };
+        (definition.is_recursive_function && matches!(self.replacement(symbol), Ok(None))).then_some(symbol)
     }
 
-    /// Follows an argument that is only a name to the entry of that name.
-    fn passed(&self, entry: usize) -> usize {
-        match &self.names.entries[entry].meaning {
+    /// Follows an argument that is only a name to the symbol of that name.
+    fn passed(&self, symbol: usize) -> usize {
+        match &self.names.symbols[symbol].meaning {
             Meaning::Argument(Node { at, form: Form::Call(path, arguments), .. }, scope)
                 if arguments.is_empty() =>
             {
-                self.names.resolve(at, *scope, path).map_or(entry, |it| self.passed(it))
+                self.names.resolve(at, *scope, path).map_or(symbol, |it| self.passed(it))
             }
-            _ => entry,
+            _ => symbol,
         }
     }
 
-    pub(super) fn apply_recursive(&mut self, entry: usize, key: (Expr, Kind), cx: Context) -> Lowered {
-        self.recurse(entry, vec![key], Vec::new(), cx.with(Role::Value))
+    pub(super) fn apply_recursive(&mut self, symbol: usize, key: (Expr, Kind), cx: Context) -> Lowered {
+        self.recurse(symbol, vec![key], Vec::new(), cx.with(Role::Value))
     }
 
     pub(super) fn call_recursive(
         &mut self,
-        entry: usize,
+        symbol: usize,
         definition: &Definition,
         arguments: &[usize],
         cx: Context,
@@ -76,19 +76,20 @@ impl<'a> Lowering<'a> {
                 _ => operators.push(self.passed(*argument)),
             }
         }
-        self.recurse(entry, values, operators, cx)
+        self.recurse(symbol, values, operators, cx)
     }
 
     fn recurse(
         &mut self,
-        entry: usize,
+        symbol: usize,
         values: Vec<(Expr, Kind)>,
         operators: Vec<usize>,
         cx: Context,
     ) -> Lowered {
         let (values, kinds): (Vec<_>, Vec<_>) = values.into_iter().unzip();
         let Context { is_primed, role, .. } = cx;
-        let variant = Variant { entry, is_primed, role, is_in_enabled: cx.enabling.is_some(), operators };
+        let variant =
+            Variant { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
         let finished = |call| if role == Role::Value { opaque(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.variant == variant) {
             let call = Expr::Call(outer.name.clone(), values);
@@ -100,11 +101,11 @@ impl<'a> Lowering<'a> {
             }
             return Ok((finished(call), result));
         }
-        let Meaning::Defined { definition, scope, .. } = self.names.entries[entry].meaning else {
+        let Meaning::Defined { definition, scope, .. } = self.names.symbols[symbol].meaning else {
             return Err(self.at.refuse("a name without a value"));
         };
         let at = definition.body.at.clone();
-        if self.recursions.iter().filter(|it| it.variant.entry == entry).count() >= MAX_VARIANTS {
+        if self.recursions.iter().filter(|it| it.variant.symbol == symbol).count() >= MAX_VARIANTS {
             return Err(at.refuse("a recursive operator that passes a new operator to each call"));
         }
         let name = self.fresh(&definition.name);
@@ -138,7 +139,7 @@ impl<'a> Lowering<'a> {
                 r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
                 definition.name
             ));
-            return Ok((vec![name], Term { expr: or_fail(is_key, body.expr, &outside), ..body }));
+            return Ok((vec![name], Term { expr: guarded(is_key, body.expr, &outside), ..body }));
         }
         let (of_values, of_operators): (Vec<_>, Vec<_>) =
             definition.parameters.iter().partition(|it| it.arity == 0);

@@ -2,16 +2,12 @@
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
 //! rejects these also where the model does not use the definition.
-//!
-//! `Names` is the symbol table, and a `usize` called entry is an index into its `entries`. A `Family` is a root module or an `INSTANCE`,
-//! with the modules that it extends. `Leveled` is an expression's TLA+ level (constant, state, action or temporal), and `limit` rejects
-//! one that is too high.
 use std::{collections::HashMap, iter};
 
 use super::{
     Location, Modules, SpecError,
-    instances::{Family, Instance},
-    levels::Leveled,
+    instances::{Instance, ModuleGroup},
+    levels::LevelInfo,
     lower::{Level, Term},
     syntax::{Definition, Form, Module, Node, Parameter, Unit, UnitKind},
 };
@@ -31,7 +27,7 @@ pub(super) const STANDARD: &[(&str, &[&str])] = &[
         ],
     ),
 ];
-const EVERYWHERE: &str = "TRUE/ FALSE/ BOOLEAN/ STRING/";
+const PREDEFINED: &str = "TRUE/ FALSE/ BOOLEAN/ STRING/";
 
 pub(super) fn is_standard(module: &str) -> bool {
     STANDARD.iter().any(|(name, _)| *name == module)
@@ -53,7 +49,7 @@ pub(super) enum Meaning<'a> {
         is_recursive: bool,
     },
     /// `RECURSIVE` has declared the name, and its definition is still to come.
-    Announced,
+    ForwardDeclared,
     /// An argument or a substitution. As in TLC, it is evaluated where it is used.
     Argument(&'a Node, Scope),
     /// A value that is computed once. If it may depend on the state, the flag says whether it was computed under a prime.
@@ -63,7 +59,7 @@ pub(super) enum Meaning<'a> {
     Instance(Scope),
 }
 
-/// A variable of an instantiated module, and the entry of what stands for it.
+/// A variable of an instantiated module, and the symbol of what stands for it.
 #[derive(Clone, Copy)]
 pub(super) struct Substitution<'a> {
     pub(super) name: &'a str,
@@ -71,60 +67,77 @@ pub(super) struct Substitution<'a> {
     pub(super) value: usize,
 }
 
-pub(super) struct Entry<'a> {
+pub(super) struct Symbol<'a> {
     pub(super) meaning: Meaning<'a>,
     /// The number of arguments that each parameter takes.
     pub(super) arities: Vec<usize>,
     /// The innermost `INSTANCE` that the name is declared in.
     pub(super) instance: Option<usize>,
-    pub(super) leveled: Leveled,
-    /// The entries of the parameters of a definition.
+    pub(super) level_info: LevelInfo,
+    /// The symbols of the parameters of a definition.
     pub(super) parameters: Vec<usize>,
     /// The highest level that an argument for this parameter may have.
     pub(super) max_level: Level,
 }
 
-/// The names that a module gives to those that extend it, each with its entry.
+/// The names that a module gives to those that extend it, each with its symbol.
 pub(super) type Exports<'a> = Vec<(&'a str, usize)>;
 
-pub(super) struct Names<'a> {
+/// A link adds one name to the scope `outer`.
+struct Link<'a> {
+    name: &'a str,
+    symbol: usize,
+    outer: Scope,
+}
+
+/// The symbols of all modules. Other code refers to a symbol by its index in `symbols`.
+pub(super) struct SymbolTable<'a> {
     pub(super) modules: &'a Modules,
     pub(super) instances: Vec<Instance>,
-    /// All scopes, as linked lists that share their tails. A link has a name, its entry and the enclosing scope.
-    links: Vec<(&'a str, usize, Scope)>,
+    /// All scopes, as linked lists that share their tails.
+    links: Vec<Link<'a>>,
     /// The indices of the links with each name, in ascending order.
     links_of: HashMap<&'a str, Vec<usize>>,
-    pub(super) entries: Vec<Entry<'a>>,
+    pub(super) symbols: Vec<Symbol<'a>>,
     pub(super) variables: Vec<&'a str>,
     pub(super) constants: Vec<(&'a Location, &'a str)>,
     pub(super) assumptions: Vec<(&'a Node, Scope)>,
 }
 
-impl<'a> Names<'a> {
+impl<'a> SymbolTable<'a> {
     /// Returns the names of all modules, and the scope at the end of the root module.
     pub(super) fn of(modules: &'a Modules, root: &str) -> Result<(Self, Scope), SpecError> {
-        let (instances, links, links_of, entries, variables, constants, assumptions) = Default::default();
-        let mut names =
-            Names { modules, instances, links, links_of, entries, variables, constants, assumptions };
-        let (scope, _) = names.module(&modules[root], &mut Family::default())?;
+        let mut names = SymbolTable {
+            modules,
+            instances: Vec::new(),
+            links: Vec::new(),
+            links_of: HashMap::new(),
+            symbols: Vec::new(),
+            variables: Vec::new(),
+            constants: Vec::new(),
+            assumptions: Vec::new(),
+        };
+        let (scope, _) = names.module(&modules[root], &mut ModuleGroup::default())?;
         Ok((names, scope))
     }
 
     fn module(
         &mut self,
         module: &'a Module,
-        family: &mut Family<'a>,
+        module_group: &mut ModuleGroup<'a>,
     ) -> Result<(Scope, Exports<'a>), SpecError> {
-        let first = self.entries.len();
-        let instance = family.instance.map(|(number, ..)| number);
-        let everywhere = self.standard(&[EVERYWHERE]);
+        let first = self.symbols.len();
+        let instance = module_group.instance.map(|(number, ..)| number);
+        let everywhere = self.standard(&[PREDEFINED]);
         let mut scope = self.import(&module.at, Scope::default(), &everywhere)?;
         let mut exports = Vec::new();
         for unit in &module.units {
             let new = match &unit.what {
-                UnitKind::Extends(name) => self.exports(name, family)?,
-                UnitKind::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
-                UnitKind::Variable(name) => self.declare(unit, name, 0, family)?,
+                UnitKind::Extends(name) => self.exports(name, module_group)?,
+                UnitKind::Constant(Parameter { name, arity }) => {
+                    self.declare(unit, name, *arity, module_group)?
+                }
+                UnitKind::Variable(name) => self.declare(unit, name, 0, module_group)?,
                 UnitKind::Instance { name, module, with } => {
                     let number = self.instances.len();
                     let inner = self.instance(&unit.at, module, with, scope, instance)?;
@@ -133,7 +146,7 @@ impl<'a> Names<'a> {
                         None => inner,
                         Some(name) => {
                             let inner = self.import(&unit.at, Scope::default(), &inner)?;
-                            vec![(&**name, self.entry(Meaning::Instance(inner), Vec::new()))]
+                            vec![(&**name, self.add_symbol(Meaning::Instance(inner), Vec::new()))]
                         }
                     }
                 }
@@ -143,10 +156,10 @@ impl<'a> Names<'a> {
                     vec![(&**name, self.find(&unit.at, scope, name)?)]
                 }
                 UnitKind::Assumption(node) | UnitKind::Theorem(node) => {
-                    let leveled = self.check(node, scope)?;
+                    let level_info = self.check(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
                     if matches!(unit.what, UnitKind::Assumption(_)) && instance.is_none() {
-                        self.limit(&unit.at, &[leveled], Level::Constant)?;
+                        self.require_level(&unit.at, &[level_info], Level::Constant)?;
                         self.assumptions.push((node, scope));
                     }
                     continue;
@@ -157,32 +170,34 @@ impl<'a> Names<'a> {
                 exports.extend(new);
             }
         }
-        if self.entries[first..].iter().any(|entry| matches!(entry.meaning, Meaning::Announced)) {
+        if self.symbols[first..].iter().any(|symbol| matches!(symbol.meaning, Meaning::ForwardDeclared)) {
             return Err(module.at.mistake("an operator is declared RECURSIVE, and never defined"));
         }
-        self.entries[first..].iter_mut().for_each(|entry| entry.instance = entry.instance.or(instance));
+        self.symbols[first..].iter_mut().for_each(|symbol| symbol.instance = symbol.instance.or(instance));
         Ok((scope, exports))
     }
 
     pub(super) fn exports(
         &mut self,
         name: &'a str,
-        family: &mut Family<'a>,
+        module_group: &mut ModuleGroup<'a>,
     ) -> Result<Exports<'a>, SpecError> {
         if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
             return Ok(self.standard(operators));
         }
-        if !family.read.contains_key(name) {
-            let (_, exports) = self.module(&self.modules[name], family)?;
-            family.read.insert(name, exports);
+        if !module_group.read.contains_key(name) {
+            let (_, exports) = self.module(&self.modules[name], module_group)?;
+            module_group.read.insert(name, exports);
         }
-        Ok(family.read[name].clone())
+        Ok(module_group.read[name].clone())
     }
 
     fn standard(&mut self, operators: &[&'static str]) -> Exports<'a> {
         let operators = operators.iter().flat_map(|list| list.split(' ')).filter_map(|it| it.split_once('/'));
         let arities = |digits: &str| digits.bytes().map(|digit| usize::from(digit - b'0')).collect();
-        operators.map(|(name, digits)| (name, self.entry(Meaning::Standard(name), arities(digits)))).collect()
+        operators
+            .map(|(name, digits)| (name, self.add_symbol(Meaning::Standard(name), arities(digits))))
+            .collect()
     }
 
     /// Adds names to a scope. A name may come again only with the same meaning.
@@ -192,17 +207,17 @@ impl<'a> Names<'a> {
         mut scope: Scope,
         names: &[(&'a str, usize)],
     ) -> Result<Scope, SpecError> {
-        for &(name, entry) in names {
+        for &(name, symbol) in names {
             match self
                 .lookup(scope, name)
-                .map(|old| (old, &self.entries[old].meaning, &self.entries[entry].meaning))
+                .map(|old| (old, &self.symbols[old].meaning, &self.symbols[symbol].meaning))
             {
-                None => scope = self.link(scope, name, entry),
+                None => scope = self.link(scope, name, symbol),
                 Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
-                Some((old, ..)) if old == entry => {}
-                Some((old, ..)) if self.is_same_definition(old, entry) => {}
+                Some((old, ..)) if old == symbol => {}
+                Some((old, ..)) if self.is_same_definition(old, symbol) => {}
                 // SANY only warns of some names that come twice from other modules.
-                Some((old, ..)) if [old, entry].iter().any(|it| self.entries[*it].instance.is_some()) => {
+                Some((old, ..)) if [old, symbol].iter().any(|it| self.symbols[*it].instance.is_some()) => {
                     return Err(at.refuse(format!("a second meaning for the name {name}")));
                 }
                 Some(_) => {
@@ -225,18 +240,18 @@ impl<'a> Names<'a> {
             _ => return Ok(outer),
         };
         let is_announced = |it: &usize| {
-            matches!(self.entries[*it].meaning, Meaning::Announced)
-                && self.entries[*it].arities.len() == arities.len()
+            matches!(self.symbols[*it].meaning, Meaning::ForwardDeclared)
+                && self.symbols[*it].arities.len() == arities.len()
         };
         let announced = self.lookup(outer, name).filter(is_announced);
-        let entry = announced.unwrap_or_else(|| self.entry(Meaning::Announced, Vec::new()));
+        let symbol = announced.unwrap_or_else(|| self.add_symbol(Meaning::ForwardDeclared, Vec::new()));
         // `RECURSIVE` does not say which parameters are operators.
-        self.entries[entry].arities = arities;
-        let inner = self.import(&unit.at, outer, &[(name, entry)])?;
+        self.symbols[symbol].arities = arities;
+        let inner = self.import(&unit.at, outer, &[(name, symbol)])?;
         if let Some(definition) = definition {
             let is_recursive = announced.is_some() || definition.is_recursive_function;
             let scope = if is_recursive { inner } else { outer };
-            self.entries[entry].meaning = Meaning::Defined { definition, scope, is_recursive };
+            self.symbols[symbol].meaning = Meaning::Defined { definition, scope, is_recursive };
         }
         Ok(inner)
     }
@@ -248,22 +263,22 @@ impl<'a> Names<'a> {
             let scope = if *is_recursive_function { inner } else { outer };
             let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
             let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
-            let entry = self.find(&unit.at, inner, name)?;
-            let leveled = self.check(body, scope)?;
-            self.entries[entry].parameters = formals;
-            self.entries[entry].leveled = leveled;
+            let symbol = self.find(&unit.at, inner, name)?;
+            let level_info = self.check(body, scope)?;
+            self.symbols[symbol].parameters = formals;
+            self.symbols[symbol].level_info = level_info;
         }
         Ok(inner)
     }
 
     /// Checks the names in an expression, and returns its level.
-    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, SpecError> {
+    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
         let mut parts = Vec::new();
         match &node.form {
-            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(Leveled::default()),
+            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::default()),
             Form::Call(path, arguments) => {
-                let entry = self.resolve(&node.at, scope, path)?;
-                let Entry { arities, meaning, .. } = &self.entries[entry];
+                let symbol = self.resolve(&node.at, scope, path)?;
+                let Symbol { arities, meaning, .. } = &self.symbols[symbol];
                 if matches!(meaning, Meaning::Instance(_)) {
                     return Err(node.at.mistake(format!(
                         "`{0}` is an INSTANCE; write `{0}!` and one of its definitions",
@@ -283,7 +298,7 @@ impl<'a> Names<'a> {
                 for (argument, arity) in iter::zip(arguments, arities) {
                     parts.push(self.check_argument(argument, arity, scope)?);
                 }
-                self.level_of_call(&node.at, entry, &parts)
+                self.level_of_call(&node.at, symbol, &parts)
             }
             Form::Builtin(sign, operands) => {
                 for operand in operands {
@@ -298,13 +313,13 @@ impl<'a> Names<'a> {
                     }
                     parts.push(self.check(value, scope)?);
                 }
-                self.limit(&node.at, &parts, Level::Action)
+                self.require_level(&node.at, &parts, Level::Action)
             }
             Form::Binding(sign, binders, body) => {
                 for set in binders.iter().flat_map(|it| &it.set) {
                     parts.push(self.check(set, scope)?);
                 }
-                self.limit(&node.at, &parts, Level::Action)?;
+                self.require_level(&node.at, &parts, Level::Action)?;
                 let names = binders.iter().flat_map(|it| &it.names).map(|name| (&**name, 0));
                 let inner = self.formals(&node.at, scope, names)?;
                 parts.push(self.check(body, inner)?);
@@ -324,7 +339,7 @@ impl<'a> Names<'a> {
                     }
                     parts.push(self.check(value, inner)?);
                 }
-                self.limit(&node.at, &parts, Level::Action)
+                self.require_level(&node.at, &parts, Level::Action)
             }
         }
     }
@@ -334,7 +349,7 @@ impl<'a> Names<'a> {
         node: &'a Node,
         arity: usize,
         scope: Scope,
-    ) -> Result<Leveled, SpecError> {
+    ) -> Result<LevelInfo, SpecError> {
         match &node.form {
             _ if arity == 0 => self.check(node, scope),
             Form::Lambda(parameters, body) if parameters.len() == arity => {
@@ -343,10 +358,10 @@ impl<'a> Names<'a> {
             }
             Form::Call(path, arguments)
                 if arguments.is_empty()
-                    && self.entries[self.resolve(&node.at, scope, path)?].arities == vec![0; arity] =>
+                    && self.symbols[self.resolve(&node.at, scope, path)?].arities == vec![0; arity] =>
             {
-                let entry = self.resolve(&node.at, scope, path)?;
-                self.level_of_call(&node.at, entry, &[])
+                let symbol = self.resolve(&node.at, scope, path)?;
+                self.level_of_call(&node.at, symbol, &[])
             }
             _ => Err(node.at.refuse(format!("an argument that is not an operator with {arity} parameters"))),
         }
@@ -360,9 +375,9 @@ impl<'a> Names<'a> {
         names: impl Iterator<Item = (&'a str, usize)>,
     ) -> Result<Scope, SpecError> {
         let names: Vec<_> =
-            names.map(|(name, arity)| (name, self.entry(Meaning::Formal, vec![0; arity]))).collect();
-        for &(_, entry) in &names {
-            self.entries[entry].leveled.parameters.insert(entry);
+            names.map(|(name, arity)| (name, self.add_symbol(Meaning::Formal, vec![0; arity]))).collect();
+        for &(_, symbol) in &names {
+            self.symbols[symbol].level_info.parameters.insert(symbol);
         }
         self.import(at, scope, &names)
     }
@@ -374,7 +389,7 @@ impl<'a> Names<'a> {
         path: &[String],
     ) -> Result<usize, SpecError> {
         for name in &path[..path.len() - 1] {
-            let Meaning::Instance(inner) = self.entries[self.find(at, scope, name)?].meaning else {
+            let Meaning::Instance(inner) = self.symbols[self.find(at, scope, name)?].meaning else {
                 return Err(at.refuse(format!("`{name}!`, which selects a part of a definition")));
             };
             scope = inner;
@@ -394,40 +409,40 @@ impl<'a> Names<'a> {
         loop {
             let candidate = *named[..named.partition_point(|it| *it <= link)].last()?;
             while link > candidate {
-                link = links[link].2.0?;
+                link = links[link].outer.0?;
             }
             if link == candidate {
-                return Some(links[link].1);
+                return Some(links[link].symbol);
             }
         }
     }
 
-    /// Returns the names in a scope with their entries, the innermost first.
+    /// Returns the names in a scope with their symbols, the innermost first.
     pub(super) fn visible(&self, scope: Scope) -> impl Iterator<Item = (&'a str, usize)> {
         let link = |scope: Scope| scope.0.map(|link| &self.links[link]);
-        iter::successors(link(scope), move |(.., outer)| link(*outer)).map(|(name, entry, _)| (*name, *entry))
+        iter::successors(link(scope), move |it| link(it.outer)).map(|it| (it.name, it.symbol))
     }
 
     pub(super) fn bind(&mut self, scope: Scope, name: &'a str, meaning: Meaning<'a>) -> Scope {
-        let entry = self.entry(meaning, Vec::new());
-        self.link(scope, name, entry)
+        let symbol = self.add_symbol(meaning, Vec::new());
+        self.link(scope, name, symbol)
     }
 
-    pub(super) fn link(&mut self, scope: Scope, name: &'a str, entry: usize) -> Scope {
+    pub(super) fn link(&mut self, scope: Scope, name: &'a str, symbol: usize) -> Scope {
         self.links_of.entry(name).or_default().push(self.links.len());
-        self.links.push((name, entry, scope));
+        self.links.push(Link { name, symbol, outer: scope });
         Scope(Some(self.links.len() - 1))
     }
 
-    pub(super) fn entry(&mut self, meaning: Meaning<'a>, arities: Vec<usize>) -> usize {
-        self.entries.push(Entry {
+    pub(super) fn add_symbol(&mut self, meaning: Meaning<'a>, arities: Vec<usize>) -> usize {
+        self.symbols.push(Symbol {
             meaning,
             arities,
             instance: None,
-            leveled: Leveled::default(),
+            level_info: LevelInfo::default(),
             parameters: Vec::new(),
             max_level: Level::Temporal,
         });
-        self.entries.len() - 1
+        self.symbols.len() - 1
     }
 }

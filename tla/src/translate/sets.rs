@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use super::{
     SpecError,
-    build::{call1, call2, int, or_fail},
+    build::{call1, call2, guarded, int},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     membership::has_structure,
@@ -17,10 +17,10 @@ type Bound = (Arc<str>, Expr, Kind);
 
 impl<'a> Lowering<'a> {
     /// Translates a node that is a set, and returns the kind of its elements.
-    pub(super) fn set(&mut self, node: &'a Node, cx: Context) -> Lowered {
+    pub(super) fn lower_set(&mut self, node: &'a Node, cx: Context) -> Lowered {
         let element = self.kinds.unknown();
         let kind = self.kinds.set(element);
-        Ok((self.value(node, kind, cx)?, element))
+        Ok((self.lower_value(node, kind, cx)?, element))
     }
 
     pub(super) fn implicit(&self, set: ImplicitSet) -> Expr {
@@ -31,7 +31,7 @@ impl<'a> Lowering<'a> {
         let mut values = Vec::new();
         let mut kinds = Vec::new();
         for (name, node) in fields {
-            let (value, kind) = if is_set { self.set(node, cx)? } else { self.any(node, cx)? };
+            let (value, kind) = if is_set { self.lower_set(node, cx)? } else { self.lower_any(node, cx)? };
             values.push((Name::from(&**name), value));
             kinds.push((Literal::Str(Name::from(&**name)), kind));
         }
@@ -43,13 +43,13 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    pub(super) fn any(&mut self, node: &'a Node, cx: Context) -> Lowered {
+    pub(super) fn lower_any(&mut self, node: &'a Node, cx: Context) -> Lowered {
         self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.kind))
     }
 
     /// Translates a key, and returns the kind of what a function of this kind has for it.
-    pub(super) fn key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
-        let (key, kind) = self.any(node, cx)?;
+    pub(super) fn lower_key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
+        let (key, kind) = self.lower_any(node, cx)?;
         let value = self.kinds.unknown();
         let needed = match &key {
             Expr::Lit(literal @ (Literal::Int(_) | Literal::Str(_))) => {
@@ -67,13 +67,13 @@ impl<'a> Lowering<'a> {
         updates: &'a [(Vec<Node>, Node)],
         cx: Context,
     ) -> Lowered {
-        let (function, whole) = self.any(function, cx)?;
+        let (function, whole) = self.lower_any(function, cx)?;
         let mut all = Vec::new();
         for (path, value) in updates {
             let mut keys = Vec::new();
             let mut kind = whole;
             for node in path {
-                let (key, inner) = self.key(kind, node, cx)?;
+                let (key, inner) = self.lower_key(kind, node, cx)?;
                 keys.push(key);
                 kind = inner;
             }
@@ -81,7 +81,7 @@ impl<'a> Lowering<'a> {
             let old = self.fresh("@");
             let term = Term { expr: Expr::Var(old.clone()), kind, level: Level::Constant };
             let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
-            all.push(Update { path: keys, old, new: self.value(value, kind, cx.within(scope))? });
+            all.push(Update { path: keys, old, new: self.lower_value(value, kind, cx.within(scope))? });
         }
         Ok((Expr::Except(function.into(), all), whole))
     }
@@ -95,13 +95,13 @@ impl<'a> Lowering<'a> {
     ) -> Lowered {
         if sign == "function" {
             let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
-            let (body, value) = self.any(body, cx.within(scope))?;
+            let (body, value) = self.lower_any(body, cx.within(scope))?;
             return Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)));
         }
         let (mut bound, scope) = self.bind(binders, cx)?;
         let cx = cx.within(scope);
         if sign == "map" {
-            let (body, kind) = self.any(body, cx)?;
+            let (body, kind) = self.lower_any(body, cx)?;
             // `{e : x \in S, y \in T}` becomes `UNION {{e : y \in T} : x \in S}`.
             let map = |body: Expr, (name, set, _): Bound| Expr::SetMap(name, set.into(), body.into());
             let innermost = bound.pop().into_iter().fold(body, map);
@@ -140,7 +140,7 @@ impl<'a> Lowering<'a> {
         let Some((name, set, kind)) = bound.pop().filter(|_| bound.is_empty()) else {
             return Err(self.at.refuse("several bound names where one is needed"));
         };
-        let condition = self.value(body, Kind::BOOLEAN, cx)?;
+        let condition = self.lower_value(body, Kind::BOOLEAN, cx)?;
         if sign == "filter" {
             return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.kinds.set(kind)));
         }
@@ -198,9 +198,9 @@ impl<'a> Lowering<'a> {
                     if self.purpose.is_model() && !has_structure(&set) {
                         let each = fits(Expr::Var(name.clone()));
                         let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
-                        set = or_fail(all_fit, set, &refusal);
+                        set = guarded(all_fit, set, &refusal);
                     }
-                    let tuple = or_fail(fits(whole.clone()), whole, &refusal);
+                    let tuple = guarded(fits(whole.clone()), whole, &refusal);
                     let part = |index: usize| {
                         (call2(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
                     };

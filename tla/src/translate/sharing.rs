@@ -4,7 +4,7 @@
 use std::ops::Range;
 
 use super::{
-    enabled::Enabling,
+    enabled::EnabledScope,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     syntax::Node,
 };
@@ -14,21 +14,21 @@ use crate::expr::{Expr, Name};
 #[derive(PartialEq)]
 pub(super) struct Usage {
     is_primed: bool,
-    enabling: Option<Enabling>,
+    enabled_scope: Option<EnabledScope>,
     /// The innermost recursive operator, whose calls have no meaning outside it.
     recursion: Option<Name>,
 }
 
 impl<'a> Lowering<'a> {
-    /// Translates a call or a `LET`, within which the values of these entries are computed at most once.
+    /// Translates a call or a `LET`, within which the values of these symbols are computed at most once.
     pub(super) fn sharing(
         &mut self,
-        entries: Range<usize>,
+        symbols: Range<usize>,
         body: impl FnOnce(&mut Self) -> Lowered,
     ) -> Lowered {
-        self.shared.extend(entries.clone().map(|entry| (entry, Vec::new())));
+        self.shared.extend(symbols.clone().map(|symbol| (symbol, Vec::new())));
         let (expr, kind) = body(self)?;
-        let terms = entries.filter_map(|entry| self.shared.remove(&entry)).flatten();
+        let terms = symbols.filter_map(|symbol| self.shared.remove(&symbol)).flatten();
         let number = |(_, term): (_, Term)| if let Expr::Shared(it, _) = term.expr { Some(it) } else { None };
         let numbers: Vec<_> = terms.filter_map(number).collect();
         // The parts of a temporal formula are evaluated in different states.
@@ -38,13 +38,13 @@ impl<'a> Lowering<'a> {
         Ok((Expr::Scope(numbers, expr.into()), kind))
     }
 
-    /// Translates the expression that an entry without parameters stands for.
-    pub(super) fn share(&mut self, entry: usize, node: &'a Node, cx: Context) -> Lowered {
-        let Some(known) = self.shared.get(&entry).filter(|_| cx.role == Role::Value) else {
+    /// Translates the expression that a symbol without parameters stands for.
+    pub(super) fn share(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
+        let Some(known) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
             return self.lower(node, cx).map(|term| (term.expr, term.kind));
         };
         let recursion = self.recursions.last().map(|it| it.name.clone());
-        let usage = Usage { is_primed: cx.is_primed, enabling: cx.enabling, recursion };
+        let usage = Usage { is_primed: cx.is_primed, enabled_scope: cx.enabled_scope, recursion };
         if let Some((_, term)) = known.iter().find(|(other, _)| *other == usage) {
             self.level = self.level.max(term.level);
             return Ok((term.expr.clone(), term.kind));
@@ -56,7 +56,7 @@ impl<'a> Lowering<'a> {
         };
         if !is_cheap && term.level < Level::Temporal {
             term.expr = Expr::Shared(self.unique(), term.expr.into());
-            self.shared.entry(entry).or_default().push((usage, term.clone()));
+            self.shared.entry(symbol).or_default().push((usage, term.clone()));
         }
         Ok((term.expr, term.kind))
     }

@@ -115,13 +115,13 @@ pub(super) struct Parser<'a> {
     pub(super) tokens: &'a [Token],
     pub(super) next: usize,
     /// The column of the innermost bullet. A token at or left of it ends the item.
-    pub(super) bullet: usize,
+    pub(super) bullet_column: usize,
     pub(super) depth: usize,
 }
 
 impl<'a> Parser<'a> {
     pub(super) fn new(file: &'a Arc<str>, tokens: &'a [Token]) -> Self {
-        Parser { file, tokens, next: 0, bullet: 0, depth: 0 }
+        Parser { file, tokens, next: 0, bullet_column: 0, depth: 0 }
     }
 
     pub(super) fn module(mut self) -> Result<Module, SpecError> {
@@ -218,7 +218,7 @@ impl<'a> Parser<'a> {
         }
         let from = self.next;
         let mut body = self.expression()?;
-        let is_named = |token: &Token| token.sort == TokenKind::Name && token.text == name;
+        let is_named = |token: &Token| token.kind == TokenKind::Name && token.text == name;
         let is_recursive_function = binders.is_some() && self.tokens[from..self.next].iter().any(is_named);
         if let Some(binders) = binders {
             body = Node::new(at, Form::Binding("function", binders, Box::new(body)));
@@ -263,7 +263,7 @@ impl<'a> Parser<'a> {
     pub(super) fn name(&mut self) -> Result<String, SpecError> {
         let token = self
             .peek()
-            .filter(|token| token.sort == TokenKind::Name)
+            .filter(|token| token.kind == TokenKind::Name)
             .ok_or_else(|| self.unexpected("a name"))?;
         self.next += 1;
         Ok(token.text.clone())
@@ -275,12 +275,12 @@ impl<'a> Parser<'a> {
 
     pub(super) fn is_ahead(&self, tokens: usize, sign: &str) -> bool {
         let token = self.ahead(tokens);
-        token.sort == TokenKind::Sign && token.text == sign
+        token.kind == TokenKind::Sign && token.text == sign
     }
 
     /// Returns the next token, unless it ends the item of a list of `/\` or `\/`.
     pub(super) fn peek(&self) -> Option<&'a Token> {
-        Some(self.ahead(0)).filter(|token| token.column > self.bullet)
+        Some(self.ahead(0)).filter(|token| token.column > self.bullet_column)
     }
 
     pub(super) fn is(&self, sign: &str) -> bool {

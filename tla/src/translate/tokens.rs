@@ -20,7 +20,7 @@ pub(super) enum TokenKind {
 
 #[derive(Clone, Debug)]
 pub(super) struct Token {
-    pub(super) sort: TokenKind,
+    pub(super) kind: TokenKind,
     pub(super) text: String,
     pub(super) line: usize,
     /// Columns count from 1. They decide where an item of a list of `/\` or `\/` ends.
@@ -87,7 +87,7 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecE
     lexer.skip(start);
     let mut tokens = Vec::new();
     while let Some(token) = lexer.token()? {
-        let is_last = token.sort == TokenKind::Sign && token.text == END;
+        let is_last = token.kind == TokenKind::Sign && token.text == END;
         tokens.push(token);
         if is_last {
             return Ok(tokens);
@@ -102,7 +102,7 @@ pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecErro
     while let Some(token) = lexer.token()? {
         tokens.push(token);
     }
-    tokens.push(Token { sort: TokenKind::Sign, text: END.into(), line: lexer.line, column: 1, bytes: 0..0 });
+    tokens.push(Token { kind: TokenKind::Sign, text: END.into(), line: lexer.line, column: 1, bytes: 0..0 });
     Ok(tokens)
 }
 
@@ -130,13 +130,13 @@ pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
             Some(bracket) => Some(lexer.take(TokenKind::Sign, bracket.len(), bracket)),
             None => lexer.token().ok().flatten(),
         };
-        let Token { sort, column, bytes, .. } =
+        let Token { kind, column, bytes, .. } =
             token.unwrap_or_else(|| lexer.take(TokenKind::Unsupported, first.len_utf8(), ""));
         if !first.is_whitespace() {
             let is_apart = all.last().is_none_or(|last| last.bytes.end < bytes.start);
             all.push(Lexeme {
                 text: text[bytes.clone()].into(),
-                is_name: sort == TokenKind::Name,
+                is_name: kind == TokenKind::Name,
                 column,
                 is_apart,
                 bytes,
@@ -186,19 +186,19 @@ impl<'a> Lexer<'a> {
             rest[from..].find(|c| !is(c)).map_or(rest.len(), |end| from + end)
         };
         let word = &rest[..run(0, |c| c.is_ascii_alphanumeric() || c == '_')];
-        let (sort, length, text) = if rest.starts_with("----") {
+        let (kind, length, text) = if rest.starts_with("----") {
             (TokenKind::Sign, run(0, |c| c == '-'), "----")
         } else if rest.starts_with(END) {
             (TokenKind::Sign, run(0, |c| c == '='), END)
         } else if word.starts_with("WF_") || word.starts_with("SF_") {
             (TokenKind::Sign, 3, &word[..3])
         } else if !word.is_empty() {
-            let sort = match word {
+            let kind = match word {
                 _ if word.bytes().all(|byte| byte.is_ascii_digit()) => TokenKind::Number,
                 _ if KNOWN.contains(word) => TokenKind::Sign,
                 _ => TokenKind::Name,
             };
-            (sort, word.len(), word)
+            (kind, word.len(), word)
         } else if first == '<'
             && run(1, |c| c.is_ascii_digit()) > 1
             && rest[run(1, |c| c.is_ascii_digit())..].starts_with('>')
@@ -223,15 +223,15 @@ impl<'a> Lexer<'a> {
                 sign.ok_or_else(|| self.mistake(&format!("the character `{first}` is not valid in TLA+")))?;
             (TokenKind::Sign, sign.len(), sign)
         };
-        let spelling = SPELLINGS.iter().find(|(other, _)| sort == TokenKind::Sign && *other == text);
-        Ok(Some(self.take(sort, length, spelling.map_or(text, |(_, default)| default))))
+        let spelling = SPELLINGS.iter().find(|(other, _)| kind == TokenKind::Sign && *other == text);
+        Ok(Some(self.take(kind, length, spelling.map_or(text, |(_, default)| default))))
     }
 
     /// Consumes the next `length` bytes as one token.
-    fn take(&mut self, sort: TokenKind, length: usize, text: &str) -> Token {
+    fn take(&mut self, kind: TokenKind, length: usize, text: &str) -> Token {
         let Lexer { offset, line, column, .. } = *self;
         self.skip(length);
-        Token { sort, text: text.into(), line, column, bytes: offset..self.offset }
+        Token { kind, text: text.into(), line, column, bytes: offset..self.offset }
     }
 
     fn string(&mut self) -> Result<Token, SpecError> {

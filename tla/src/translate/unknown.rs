@@ -3,7 +3,7 @@ use std::{fs, path::Path};
 
 use super::{
     Location, SpecError, did_you_mean,
-    scope::{Names, STANDARD, Scope},
+    scope::{STANDARD, Scope, SymbolTable},
     syntax::UnitKind,
 };
 use crate::{cfg::SECTIONS, module::folder_of};
@@ -16,7 +16,7 @@ const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions 
     UndirectedGraphs GraphViz HTML DyadicRationals DifferentialEquations Statistics VectorClocks ShiViz Apalache Variants \
     NaturalsInduction WellFoundedInduction";
 
-impl Names<'_> {
+impl SymbolTable<'_> {
     pub(super) fn unknown(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
         let has_it =
             |list: &&str| list.split(' ').any(|it| it.split_once('/').is_some_and(|(it, _)| it == name));
