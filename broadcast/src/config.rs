@@ -22,7 +22,9 @@ pub enum Guarantee {
 /// The settings of a server. All members must have the same ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// All servers of the group, including this one, each listed once.
     pub members: Vec<NodeId>,
+    /// Decides whether servers relay messages, and which earlier ones a message waits for.
     pub guarantee: Guarantee,
     /// How often a server announces which messages it has delivered.
     pub exchange_interval: Duration,
@@ -31,6 +33,7 @@ pub struct Config {
 }
 
 impl Config {
+    /// Returns settings for causal broadcast, with room for 256 waiting messages.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {
         Config {
             members: members.into_iter().collect(),

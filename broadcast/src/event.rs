@@ -10,17 +10,36 @@ use synod_vector_clock::Dot;
 pub enum BroadcastEvent {
     /// The server sends a message of its own, which counts as delivered here.
     #[event(action = "Send")]
-    Sent { message: Dot },
+    Sent {
+        /// The new message's name: this server and its next sequence number.
+        message: Dot,
+    },
     /// The server delivers a message that another server broadcast.
     #[event(action = "Deliver")]
-    Delivered { message: Dot },
+    Delivered {
+        /// The message's original sender and sequence number.
+        message: Dot,
+    },
     /// The server sends another one messages that it lacks.
     #[event(action = "PassOn")]
-    PassedOn { to: NodeId, messages: u64 },
+    PassedOn {
+        /// The member whose `Has` showed the gap.
+        to: NodeId,
+        /// How many messages the packet carries.
+        messages: u64,
+    },
     /// A message came before one that it depends on.
-    Waits { message: Dot },
+    Waits {
+        /// The message's original sender and sequence number.
+        message: Dot,
+    },
     /// A message from this member was refused.
-    Refused { from: NodeId, why: String },
+    Refused {
+        /// The sender of the packet, or this server if it refuses a client's request.
+        from: NodeId,
+        /// The text of the error, for people to read.
+        why: String,
+    },
 }
 
 impl BroadcastEvent {

@@ -42,6 +42,7 @@
 //! - **Total order.** Two servers may deliver concurrent messages in different orders. The same order for all is consensus: `synod-raft`.
 //! - **Garbage collection.** Logs only grow, and membership is fixed.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod config;

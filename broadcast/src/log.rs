@@ -12,6 +12,7 @@ use synod_vector_clock::{CausalContext, CausalMessage, Dot};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "M: Data")]
 pub struct Log<M> {
+    /// The oldest delivery comes first. The server's own messages are included.
     pub messages: Vec<CausalMessage<M>>,
     /// The set of the messages' IDs. An ID, or dot, is a sender with a sequence number.
     pub names: CausalContext,

@@ -39,15 +39,19 @@ pub enum BroadcastMessage<M> {
     Has(CausalContext),
 }
 
+/// A server's only timer, which best-effort broadcast never sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
+    /// The server sends `Has` to all others, after one to two times [`Config::exchange_interval`].
     Exchange,
 }
 
 /// The part of a server's state that is shown in traces and to observers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// The length of the log, which includes the server's own messages.
     pub delivered: u64,
+    /// How many messages are buffered until earlier ones arrive.
     pub waiting: u64,
 }
 
@@ -176,14 +180,17 @@ impl<M: Data> Broadcast<M> {
 
 /// Read access for tests, invariants and views.
 impl<M: Data> Broadcast<M> {
+    /// Returns the ID that this server has in [`Config::members`].
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the guarantee in the settings that this server booted with.
     pub fn guarantee(&self) -> Guarantee {
         self.config.guarantee
     }
 
+    /// Returns the messages delivered here, including those from before a crash.
     pub fn log(&self) -> &Log<M> {
         &self.log
     }

@@ -35,7 +35,9 @@ impl<M> Default for History<M> {
 /// A message that was delivered before one of its past. Only causal broadcast rules that out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Early {
+    /// The message that overtook the other.
     pub message: Dot,
+    /// A message of its causal past that the server had not delivered yet.
     pub before: Dot,
 }
 
