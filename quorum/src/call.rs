@@ -11,7 +11,9 @@ pub type Key = u64;
 /// One call of a client, at whichever server it is tried.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct CallId {
+    /// The caller, which has one call open at a time.
     pub client: ClientId,
+    /// Rises with each new call of the client. A retry keeps it.
     pub number: u64,
 }
 

@@ -18,6 +18,7 @@
 //! assert_eq!(cluster.answers_to(read), [&Answer::Done(Some('a'))]);
 //! ```
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod call;

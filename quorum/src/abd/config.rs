@@ -10,6 +10,7 @@ use crate::call::check_pause;
 /// The settings of a cluster, equal at all its servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// The servers, each of which keeps every register. Their order decides [`Config::server_of`].
     pub members: Vec<NodeId>,
     /// The number of servers that report their copies in the first phase of a call.
     pub read_quorum: usize,

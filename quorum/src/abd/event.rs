@@ -12,36 +12,101 @@ use crate::CallId;
 pub enum AbdEvent {
     /// The server begins to query a read quorum.
     #[event(action = "Begin")]
-    Began { call: CallId },
+    Began {
+        /// The read or write that this server runs.
+        call: CallId,
+    },
     /// A write that already has its tag was retried, and resumes with its second phase.
     #[event(action = "Resume")]
-    Resumed { call: CallId, tag: Tag },
+    Resumed {
+        /// The write that its client has sent again.
+        call: CallId,
+        /// The tag that an earlier run of the write put on the disk.
+        tag: Tag,
+    },
     /// The server answered a query.
     #[event(action = "HandleQuery")]
-    Told { call: CallId, tag: Tag },
+    Told {
+        /// The call that the asking server runs.
+        call: CallId,
+        /// The tag of the copy in the answer.
+        tag: Tag,
+    },
+    /// An answer to the query arrived during the first phase.
     #[event(action = "HandleValue")]
-    HeardValue { call: CallId, from: NodeId },
+    HeardValue {
+        /// The read or write that this server runs.
+        call: CallId,
+        /// The server that now counts towards the read quorum.
+        from: NodeId,
+    },
+    /// A write has heard a read quorum, and persists its tag.
     #[event(action = "ChooseTag")]
-    ChoseTag { call: CallId, tag: Tag },
+    ChoseTag {
+        /// The write whose query has ended.
+        call: CallId,
+        /// Its number is one above the greatest that the query found.
+        tag: Tag,
+    },
     /// A read has found its value, and stores it before it answers.
     #[event(action = "WriteBack")]
-    WritesBack { call: CallId, tag: Tag },
+    WritesBack {
+        /// The read whose query has ended.
+        call: CallId,
+        /// The greatest tag that the query found.
+        tag: Tag,
+    },
     /// The server that runs the call keeps the greater of `tag` and the one that it `had`.
     #[event(action = "StoreOwn")]
-    StoredOwn { call: CallId, tag: Tag, had: Tag },
+    StoredOwn {
+        /// The read or write that this server runs.
+        call: CallId,
+        /// The tag of the copy that the call stores.
+        tag: Tag,
+        /// The tag of this server's copy before the step.
+        had: Tag,
+    },
     /// Another server keeps the greater of the two tags.
     #[event(action = "HandleStore")]
-    Stored { call: CallId, tag: Tag, had: Tag },
+    Stored {
+        /// The call that the asking server runs.
+        call: CallId,
+        /// The tag of the copy that the call stores.
+        tag: Tag,
+        /// The tag of this server's copy before the step.
+        had: Tag,
+    },
+    /// An acknowledgement of the call's tag arrived during the second phase.
     #[event(action = "HandleStored")]
-    HeardStored { call: CallId, from: NodeId },
+    HeardStored {
+        /// The read or write that this server runs.
+        call: CallId,
+        /// The server that now counts towards the write quorum.
+        from: NodeId,
+    },
+    /// A write quorum has acknowledged, so the client gets its answer.
     #[event(action = "Answer")]
-    Answered { call: CallId, tag: Tag },
+    Answered {
+        /// The read or write that this server runs.
+        call: CallId,
+        /// The tag of the value in the answer.
+        tag: Tag,
+    },
     /// The call is running already, or its client has made a later one.
-    SawCallAgain { call: CallId },
+    SawCallAgain {
+        /// The call of the request that is dropped.
+        call: CallId,
+    },
     /// There is no greater tag, so the write is dropped.
-    OutOfTags { call: CallId },
+    OutOfTags {
+        /// The write whose query has ended.
+        call: CallId,
+    },
     /// The sender of a message was not one of the other members.
-    IgnoredNonsense { from: NodeId },
+    IgnoredNonsense {
+        /// The sender, which gets no answer.
+        from: NodeId,
+    },
 }
 
 /// The part of a server's state that is shown in traces.

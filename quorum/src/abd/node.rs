@@ -18,6 +18,7 @@ pub struct Abd<V: Data> {
     pub(super) running: BTreeMap<ClientId, Running<V>>,
 }
 
+/// A server has one timer for each running call, set to [`Config::retry`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The call of this client still lacks answers.
@@ -74,14 +75,17 @@ impl<V: Data> Node for Abd<V> {
 
 /// The server's state, as tests and checkers read it.
 impl<V: Data> Abd<V> {
+    /// Returns the state that the server's records add up to.
     pub fn disk(&self) -> &Disk<V> {
         &self.disk
     }
 
+    /// Returns the unanswered calls that this server runs, at most one for each client.
     pub fn running(&self) -> impl Iterator<Item = &Running<V>> {
         self.running.values()
     }
 
+    /// Returns the quorum that ends the first phase of a call.
     pub fn read_quorum(&self) -> &Quorum {
         &self.read_quorum
     }

@@ -9,19 +9,25 @@ use synod_protocol::{Caller, ClientId, Data, Effects, NodeId};
 use super::{Abd, AbdEvent, AbdMessage, Chosen, Record, Request, Tag, Tagged, Timer};
 use crate::{CallId, Key};
 
+/// The two round trips that reads and writes both make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Phase {
+    /// The call looks for the greatest tag in a read quorum.
     Query,
+    /// The call waits until a write quorum has its tag or a greater one.
     Store,
 }
 
 /// A call that this server runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Running<V> {
+    /// The client that gets the answer, with the number of its call.
     pub caller: Caller,
+    /// The register, which is independent of all others.
     pub key: Key,
     /// The value to be written; `None` for a read.
     pub writes: Option<V>,
+    /// Decides which answers count, and which quorum they must reach.
     pub phase: Phase,
     /// The newest copy that the query has found so far, and then the copy that is being stored.
     pub copy: Tagged<V>,

@@ -12,22 +12,34 @@ use crate::{CallId, Key};
 /// A write that has its tag.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Chosen<V> {
+    /// A retry of this call reuses the tag.
     pub call: CallId,
+    /// The register that the call writes.
     pub key: Key,
+    /// The new value under the chosen tag.
     pub copy: Tagged<V>,
 }
 
 /// One change of the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record<V> {
-    Stored { key: Key, copy: Tagged<V> },
+    /// The server has taken a copy with a greater tag than its own.
+    Stored {
+        /// The register whose copy is replaced.
+        key: Key,
+        /// The copy that the server reports from now on.
+        copy: Tagged<V>,
+    },
+    /// A write has got its tag. This replaces the previous write of the same client.
     Chosen(Chosen<V>),
 }
 
 /// The server's copies, and the latest write of each of its clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk<V> {
+    /// The newest copy that has reached this server. A missing register counts as [`Tagged::EMPTY`].
     pub copies: BTreeMap<Key, Tagged<V>>,
+    /// Each client's latest write that got a tag here, so that a retry gets no second one.
     pub chosen: BTreeMap<ClientId, Chosen<V>>,
 }
 

@@ -12,6 +12,7 @@ use super::{Abd, AbdEvent, AbdMessage, Record, Request};
 pub struct Watch;
 
 impl Watch {
+    /// The names under which this observer reports violations.
     pub const PROPERTIES: &'static [&'static str] = &["One Value per Tag", "A Quorum Has Each Answer"];
 }
 

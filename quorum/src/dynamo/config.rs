@@ -12,6 +12,7 @@ use crate::call::check_pause;
 /// The settings of a cluster, equal at all its servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// The servers on the ring. Each is listed once, and has a number below 65,536.
     pub members: Vec<NodeId>,
     /// Each server has this many virtual nodes on the ring.
     pub points: u32,

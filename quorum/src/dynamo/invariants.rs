@@ -86,6 +86,7 @@ impl Ledger {
         self.current.entry((key, call)).and_modify(|write| write.is_acknowledged = true);
     }
 
+    /// Counts one lost disk against every current write, since it may have held a copy.
     pub fn lose_disk(&mut self) {
         self.current.values_mut().for_each(|write| write.disks_lost += 1);
     }

@@ -35,6 +35,7 @@ pub struct Dynamo<V: Data> {
     pub(super) census: Option<Census>,
 }
 
+/// The timeout of a call, and the timers of background work. [`Config`] has a range for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// Some home has not answered this call.
@@ -167,10 +168,12 @@ impl<V: Data> Dynamo<V> {
             }
     }
 
+    /// Returns the settings, which were validated at boot.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns the state that the server's records add up to.
     pub fn disk(&self) -> &Disk<V> {
         &self.disk
     }

@@ -12,6 +12,7 @@ use crate::{CallId, Key};
 /// A server's state for one key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Entry<V> {
+    /// The siblings and tombstones that no write known here has replaced.
     pub versions: Versions<V>,
     /// The epoch of the [`Writer`](super::Writer) as which the server writes this key; 0 if it has not written it.
     pub epoch: u32,
@@ -31,15 +32,21 @@ impl<V> Default for Entry<V> {
 pub enum Record<V> {
     /// The key has this entry now. `by` is the call for which this server has made a version in it.
     Kept {
+        /// The key whose previous entry, if any, is replaced.
         key: Key,
+        /// The whole new state of the key, and not a difference.
         entry: Entry<V>,
+        /// `None` means that the server has only joined versions or handed them off.
         by: Option<CallId>,
     },
     /// The key's hint is delivered, or its tombstones are collected.
     Dropped {
+        /// The key whose whole entry is removed.
         key: Key,
     },
+    /// The server has moved to a later era, which clears [`Disk::emptied`].
     Entered {
+        /// The era that its messages carry from now on.
         era: u64,
     },
 }
@@ -47,11 +54,13 @@ pub enum Record<V> {
 /// The fold of the records.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk<V> {
+    /// The keys that the server stores as a home or as a stand-in.
     pub entries: BTreeMap<Key, Entry<V>>,
     /// The greatest epoch that an entry ever had.
     pub epochs: u32,
     /// The number of each client's latest call for which this server has made a version.
     pub written: BTreeMap<ClientId, u64>,
+    /// The latest era of tombstone collection that the server has entered; 0 at first.
     pub era: u64,
     /// The keys that have lost their last value here in this era.
     pub emptied: BTreeSet<Key>,

@@ -11,7 +11,9 @@ use crate::{CallId, Key};
 /// A value, with the call that put it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sibling<V> {
+    /// Lets a get return a put once, even if two servers have made versions of it.
     pub by: CallId,
+    /// The client's data, which the store never merges.
     pub value: V,
 }
 
@@ -26,7 +28,9 @@ pub fn has_value<V: Clone>(versions: &Versions<V>) -> bool {
 /// The versions of a key that a get has seen. The client gives it back unchanged with its next put or delete of that key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Context {
+    /// A put of any other key is refused with this context.
     pub key: Key,
+    /// The latest write of each [`Writer`] that the get has covered.
     pub seen: VersionVector,
 }
 
@@ -36,6 +40,7 @@ pub struct Context {
 /// it takes a new name whenever it begins to write a key from scratch: after a handoff, after a collection, and on a new disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Writer {
+    /// The server that makes the versions. Its number must fit into 16 bits.
     pub server: NodeId,
     /// How often the server's disk was replaced.
     pub disk: u16,
