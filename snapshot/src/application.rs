@@ -9,8 +9,11 @@ use synod_protocol::{Data, NodeId};
 /// Its channels are reliable, and a crash undoes only steps that no other process or client has seen. The whole state is persisted at each
 /// step, so it should be small.
 pub trait Application: Data {
+    /// The parameters that all processes share, from which each computes its initial state.
     type Settings: Data;
+    /// What a client can ask one process to do.
     type Request: Data;
+    /// What travels on the channels. A snapshot keeps those messages that were in flight.
     type Message: Data;
 
     /// Returns the state before anything has happened. Exactly one process is the first.
@@ -46,6 +49,7 @@ pub type Sends<M> = Vec<(NodeId, M)>;
 pub struct Cut<A: Application> {
     /// Snapshots are numbered from 1.
     pub snapshot: u64,
+    /// What each member has recorded. A complete snapshot has a part of every member.
     pub parts: BTreeMap<NodeId, Part<A>>,
 }
 
@@ -53,16 +57,19 @@ pub struct Cut<A: Application> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Part<A: Application> {
+    /// The application's state at the cut.
     pub state: A,
     /// The messages that were in flight to this process, by their senders.
     pub channels: BTreeMap<NodeId, Vec<A::Message>>,
 }
 
 impl<A: Application> Cut<A> {
+    /// Returns the recorded state of each process, in the order of their IDs.
     pub fn states(&self) -> Vec<&A> {
         self.parts.values().map(|part| &part.state).collect()
     }
 
+    /// Returns the recorded messages of all channels, ordered by receiver and then by sender.
     pub fn in_flight(&self) -> Vec<&A::Message> {
         self.parts.values().flat_map(|part| part.channels.values().flatten()).collect()
     }

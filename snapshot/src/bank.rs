@@ -9,13 +9,16 @@ use crate::{Application, Sends};
 /// One account. A message is an amount of money, and the setting is each account's balance at the start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Bank {
+    /// The money that is here now. A payment leaves it when it is sent.
     pub balance: u64,
 }
 
 /// A payment to a neighbour. Neighbours are counted from 0, modulo their number, so that a client need not know how many there are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pay {
+    /// An index into the process's outgoing channels, modulo their number.
     pub neighbour: u32,
+    /// The payment is refused if this exceeds the balance.
     pub amount: u64,
 }
 

@@ -37,6 +37,7 @@
 //! - **Restoring a snapshot.** Only [`stream`] does that.
 //! - **Membership changes**, and a second collector.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod application;

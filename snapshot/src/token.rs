@@ -11,13 +11,16 @@ use crate::{Application, Cut, Sends, bank::neighbour};
 /// Whether a process holds the token. A message is the token, with the number of times that it is still to be passed on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
+    /// This is false at every process while the token is in a channel.
     pub is_here: bool,
 }
 
 /// Asks the holder to pass the token to a neighbour, counted as in [`Pay`](crate::Pay). It then makes this many further `hops` by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pass {
+    /// An index into the process's outgoing channels, modulo their number.
     pub neighbour: u32,
+    /// Each further hop goes to the receiver's first neighbour. With 0, the receiver keeps the token.
     pub hops: u8,
 }
 

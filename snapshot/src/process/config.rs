@@ -32,12 +32,16 @@ pub enum Channels {
 pub struct Config<S> {
     /// The first member collects the parts of each snapshot.
     pub members: Vec<NodeId>,
+    /// The topology for application messages and markers. Parts go straight to the collector.
     pub channels: Channels,
+    /// Selects the algorithm: that of Chandy and Lamport, or that of Lai and Yang.
     pub marks: Marks,
     /// Whether a process takes the messages of a channel in the order in which they were sent, or as they arrive. Markers without order
     /// give wrong snapshots; they are allowed so that one can see it.
     pub ordered: bool,
+    /// The settings of the links, which make channels reliable by retransmission.
     pub link: link::Config,
+    /// What [`Application::start`](crate::Application::start) gets at every process.
     pub application: S,
 }
 
@@ -64,6 +68,7 @@ impl<S> Config<S> {
         self.link.validate()
     }
 
+    /// Returns the first member, which assembles the snapshots, or `None` if there are no members.
     pub fn collector(&self) -> Option<NodeId> {
         self.members.first().copied()
     }

@@ -24,6 +24,7 @@ pub struct Snapshot<A: Application> {
 /// The part of a process's state that is shown in traces and to observers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View<A> {
+    /// The application's present state, and not a recorded one.
     pub application: A,
     /// The number of the last snapshot that the process has recorded.
     pub recorded: u64,
@@ -64,10 +65,12 @@ fn translate<A: Application>(effect: Effect<Inner<A>>, out: &mut Effects<Snapsho
 
 /// Read access for tests, invariants and views.
 impl<A: Application> Snapshot<A> {
+    /// Returns the ID that this process has in [`Config::members`].
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns the settings that this node booted with.
     pub fn config(&self) -> &Config<A::Settings> {
         &self.config
     }
@@ -78,14 +81,17 @@ impl<A: Application> Snapshot<A> {
         self.recorder.state.clone().unwrap_or_else(start)
     }
 
+    /// Returns the durable state apart from the link, which includes the snapshots under way.
     pub fn recorder(&self) -> &Recorder<A> {
         &self.recorder
     }
 
+    /// Returns this process's ends of the reliable channels.
     pub fn link(&self) -> &Link<Body<A>> {
         &self.link
     }
 
+    /// Returns whether this is the first member, to which all parts are sent.
     pub fn is_collector(&self) -> bool {
         self.config.collector() == Some(self.id)
     }

@@ -13,7 +13,9 @@ use crate::{Application, Body, Cut, Part};
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Record<A: Application> {
+    /// `None` means that only the link has changed, as after an acknowledgement.
     pub change: Option<Change<A>>,
+    /// The link's records of the same step, in their order.
     pub link: Vec<link::Record<Body<A>>>,
 }
 
@@ -22,24 +24,68 @@ pub struct Record<A: Application> {
 #[serde(bound = "")]
 pub enum Change<A: Application> {
     /// The application has served a request, and sent a message to each of these processes.
-    Sent { state: A, to: Vec<NodeId> },
+    Sent {
+        /// The application's whole state after the step.
+        state: A,
+        /// One entry for each message, so a receiver may occur more than once.
+        to: Vec<NodeId>,
+    },
     /// The application has received a message, and sent one to each of these processes.
-    Received { from: NodeId, message: A::Message, colour: Option<u64>, state: A, to: Vec<NodeId> },
+    Received {
+        /// The sender, which identifies the incoming channel.
+        from: NodeId,
+        /// The payload that the application has handled.
+        message: A::Message,
+        /// The last snapshot that the sender had recorded; `None` without colours.
+        colour: Option<u64>,
+        /// The application's whole state after the step.
+        state: A,
+        /// One entry for each message, so a receiver may occur more than once.
+        to: Vec<NodeId>,
+    },
     /// The process has recorded this state, and begins to record the channels from these processes.
-    Recorded { snapshot: u64, state: A, inputs: Vec<NodeId> },
+    Recorded {
+        /// The snapshot's number, which becomes the colour of this process.
+        snapshot: u64,
+        /// The application's state at the cut.
+        state: A,
+        /// The part is finished when the channels from all of these are closed.
+        inputs: Vec<NodeId>,
+    },
     /// A marker has come.
-    Marked { snapshot: u64, from: NodeId, white: Option<u64> },
+    Marked {
+        /// The snapshot number that the marker carries.
+        snapshot: u64,
+        /// The sender, which identifies the incoming channel.
+        from: NodeId,
+        /// How many application messages the channel carried before the sender's cut; `None` without colours.
+        white: Option<u64>,
+    },
     /// The process has sent its part to the collector.
-    Reported { snapshot: u64 },
+    Reported {
+        /// The number that is removed from [`Recorder::open`].
+        snapshot: u64,
+    },
     /// The collector has one more part. `of` is the total number of parts.
-    Collected { snapshot: u64, from: NodeId, part: Part<A>, of: u32 },
+    Collected {
+        /// The number of the snapshot that the part belongs to.
+        snapshot: u64,
+        /// The process that recorded the part, which may be the collector itself.
+        from: NodeId,
+        /// One process's state at the cut, and the messages that were in flight to it.
+        part: Part<A>,
+        /// The number of members, stored here because a record is applied without the settings.
+        of: u32,
+    },
 }
 
 /// The durable state of a process.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Disk<A: Application> {
+    /// The application's state, and the progress of snapshots.
     pub recorder: Recorder<A>,
+    /// The durable ends of the channels, so that a crash neither loses nor repeats a message.
     pub link: link::Ends<Body<A>>,
 }
 
@@ -67,7 +113,9 @@ pub struct Recorder<A: Application> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Open<A: Application> {
+    /// The application's state at the cut.
     pub state: A,
+    /// What has been recorded so far on each incoming channel, by its sender.
     pub channels: BTreeMap<NodeId, Channel<A::Message>>,
 }
 

@@ -23,8 +23,11 @@ pub enum Barriers {
 pub enum Role {
     /// The source also coordinates checkpoints and recovery, and answers clients.
     Source,
+    /// Replaces each entry's value with its key. Only this role can have several nodes.
     Mapper,
+    /// Pairs each item with the earlier ones that have its key and the other side.
     Join,
+    /// Adds up the pairs of each key, which are the stream's result.
     Sink,
 }
 
@@ -33,6 +36,7 @@ pub enum Role {
 pub struct Config {
     /// The source, the mappers, the join and the sink, in this order.
     pub members: Vec<NodeId>,
+    /// Decides whether a checkpoint waits for queued items or stores them.
     pub barriers: Barriers,
     /// A mapper gives an entry the key `value % keys`.
     pub keys: u32,
@@ -40,10 +44,12 @@ pub struct Config {
     pub interval: Duration,
     /// How long the first mapper takes for an entry. The other operators take no time.
     pub skew: Duration,
+    /// The settings of the links, which make channels reliable by retransmission.
     pub link: link::Config,
 }
 
 impl Config {
+    /// Returns settings with aligned barriers, three keys, and a first mapper that takes 20 ms for an entry.
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {
         Config {
             members: members.into_iter().collect(),
@@ -87,10 +93,12 @@ impl Config {
         roles.find(|role| self.all(*role).contains(&node)).unwrap_or(Role::Mapper)
     }
 
+    /// Returns the first member, which keeps the log, or `None` if there are no members.
     pub fn source(&self) -> Option<NodeId> {
         self.members.first().copied()
     }
 
+    /// Returns the members between the source and the join. The first of them is the slow one.
     pub fn mappers(&self) -> &[NodeId] {
         self.all(Role::Mapper)
     }
@@ -100,6 +108,7 @@ impl Config {
         self.members.get(1..).unwrap_or_default()
     }
 
+    /// Returns the members from which a node with this role gets items and barriers.
     pub fn inputs(&self, role: Role) -> &[NodeId] {
         match role {
             Role::Source => &[],
@@ -109,6 +118,7 @@ impl Config {
         }
     }
 
+    /// Returns the members to which a node with this role sends items and barriers.
     pub fn outputs(&self, role: Role) -> &[NodeId] {
         match role {
             Role::Source => self.all(Role::Mapper),

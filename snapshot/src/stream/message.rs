@@ -24,7 +24,10 @@ pub enum StreamMessage {
     Link(Attempt, Packet<Body>),
     /// The sender has booted, and has lost what it had in the attempt with this number. A late copy ends no later attempt, because it
     /// names an earlier number.
-    Lost { attempt: u64 },
+    Lost {
+        /// The last attempt that the sender joined, or 0 if it never joined one.
+        attempt: u64,
+    },
     /// The source runs this attempt.
     Restore(Attempt),
 }
@@ -32,9 +35,11 @@ pub enum StreamMessage {
 /// A message in a channel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub enum Body {
+    /// An entry of the log, as the sender has processed it.
     Item(Item),
     /// The items before it belong to the checkpoint of this epoch, and those behind it do not.
     Barrier {
+        /// One above the number of the last complete checkpoint.
         epoch: u64,
     },
     /// Reports to the source that the sender's copy is durable, with `stored` items in flight. The sink includes its pairs.
@@ -44,12 +49,16 @@ pub enum Body {
     /// [`Joined`](super::Record::Joined) is durable. A stream does not survive a lost disk: the source would reuse attempt numbers, and an
     /// operator would lack its copy.
     Copied {
+        /// The number of the checkpoint that the copy belongs to.
         epoch: u64,
+        /// How many unprocessed items are saved with the copy.
         stored: u64,
+        /// The sink's counts in its copy. This is empty from other operators.
         pairs: Counts,
     },
 }
 
+/// The timers of all roles. Only `Link` is used by every node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The source begins a checkpoint.
@@ -58,12 +67,14 @@ pub enum Timer {
     Work,
     /// An operator that has lost its state notifies the source again.
     Lost,
+    /// The link retransmits what one receiver has not acknowledged.
     Link(Resend),
 }
 
 /// A client's request to the source. An entry whose call is tried again may be appended again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Request {
+    /// Adds an entry to the source's log. It shows in reads only after a later checkpoint.
     Append(Entry),
     /// Asks for the last complete checkpoint, with the sink's counts in it.
     Read,
@@ -72,7 +83,12 @@ pub enum Request {
 /// The response to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Response {
-    Appended { offset: u64 },
+    /// The entry is durable at the source, though the operators may not have seen it yet.
+    Appended {
+        /// The entry's position in the log, from 1.
+        offset: u64,
+    },
+    /// The last complete checkpoint. Its epoch is 0 if there is none yet.
     Read(Checkpoint),
 }
 

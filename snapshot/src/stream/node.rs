@@ -34,8 +34,11 @@ pub struct Stream {
 /// The part of a node's state that is shown in traces and to observers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// Follows from the node's position in [`Config::members`].
     pub role: Role,
+    /// The number of the last attempt that the node has joined, or 0.
     pub attempt: u64,
+    /// This is false from an operator's boot until it joins a new attempt.
     pub is_running: bool,
     /// The epoch of the last barrier that the node has sent or passed on.
     pub epoch: u64,
@@ -111,14 +114,17 @@ impl Stream {
 
 /// Read access for tests, invariants and views.
 impl Stream {
+    /// Returns the settings that this node booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns the role that follows from the node's position in [`Config::members`].
     pub fn role(&self) -> Role {
         self.role
     }
 
+    /// Returns the state that the node's records add up to.
     pub fn disk(&self) -> &Disk {
         &self.disk
     }

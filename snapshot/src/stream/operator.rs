@@ -9,14 +9,18 @@ use super::Role;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Side {
+    /// Pairs with every `Right` entry of the same key.
     Left,
+    /// Pairs with every `Left` entry of the same key.
     Right,
 }
 
 /// An entry that a client appends to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Entry {
+    /// The join pairs it only with entries of the other side.
     pub side: Side,
+    /// A mapper takes this modulo [`Config::keys`](super::Config::keys) to get the key.
     pub value: u32,
 }
 
@@ -25,6 +29,7 @@ pub struct Entry {
 pub struct Item {
     /// The entry's position in the log, from 1. Only traces and checks use it; operators do not.
     pub offset: u64,
+    /// The join pairs it only with entries of the other side.
     pub side: Side,
     /// The entry's value, which the mapper replaces with its key.
     pub key: u32,
@@ -42,12 +47,14 @@ pub struct State {
     pub items: u64,
     /// The join's entries of each side.
     pub left: Counts,
+    /// How many `Right` entries of each key the join has processed.
     pub right: Counts,
     /// The sink's pairs.
     pub pairs: Counts,
 }
 
 impl Item {
+    /// Returns the item as the source sends it: its key is still the entry's value, and it has no pairs.
     pub fn new(offset: u64, Entry { side, value }: Entry) -> Item {
         Item { offset, side, key: value, pairs: 0 }
     }

@@ -9,13 +9,18 @@ use super::{Attempt, Counts, Entry, Item, State};
 /// One change of the [`Disk`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
+    /// The source adds a client's entry to the end of its log.
     Appended(Entry),
     /// The node takes part in this attempt. After a crash it never does again, because it no longer knows what it sent in it.
     Joined(Attempt),
+    /// An operator saves its part of a checkpoint, and drops the copies from before the previous epoch.
     Copied {
+        /// The number of the checkpoint that the copy belongs to.
         epoch: u64,
+        /// What the operator restores if an attempt starts from this epoch.
         copy: Copied,
     },
+    /// All copies are durable, so this checkpoint becomes the one that recovery starts from.
     Complete(Checkpoint),
 }
 
@@ -35,12 +40,14 @@ pub struct Checkpoint {
 /// An operator's part of a checkpoint.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Copied {
+    /// What the operator had computed when the barrier took effect.
     pub state: State,
     /// The items that came before the barrier of each input and are not in the state. Aligned barriers leave none.
     pub stored: BTreeMap<NodeId, Vec<Item>>,
 }
 
 impl Copied {
+    /// Returns the number of stored items, over all inputs.
     pub fn in_flight(&self) -> u64 {
         self.stored.values().map(|items| items.len() as u64).sum()
     }
