@@ -6,6 +6,7 @@
 //! | [`swim`] | detects failures and keeps a membership list | Das, Gupta & Motivala 2002; Dadgar et al. 2018 |
 //! | [`phi()`] | turns a silence into a level of suspicion | Hayashibara et al. 2004 |
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 pub mod rumour;

@@ -25,6 +25,7 @@ pub enum Exchange {
 pub struct Config {
     /// The sites are the nodes 1 to `sites`.
     pub sites: u32,
+    /// Whether a site pushes rumours to its partner of a cycle, pulls them, or does both.
     pub exchange: Exchange,
     /// A site loses interest in a rumour after `k` useless cycles.
     pub k: u32,

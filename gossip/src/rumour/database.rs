@@ -7,6 +7,7 @@ use core::hash::Hash;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Digest, Durable, NodeId};
 
+/// The name of an item. Each key has its own sequence of versions.
 pub type Key = u32;
 
 /// Orders the updates of one key.
@@ -14,13 +15,16 @@ pub type Key = u32;
 /// Deviation: the paper reads a clock. Here a write takes the next number after the version that its site holds, and the site breaks ties.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
+    /// One above the number that the writing site held; 1 if it held none.
     pub number: u64,
+    /// The site that took the write. Of two equal numbers, the greater site wins.
     pub site: NodeId,
 }
 
 /// A site's entry for one key. Of two items, the greater one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Item {
+    /// Takes the place of the paper's timestamp, and is compared first.
     pub version: Version,
     /// `None` makes the item a death certificate.
     pub value: Option<i64>,
@@ -29,17 +33,21 @@ pub struct Item {
 /// An item with its key, as it travels and as it is written to the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Update {
+    /// The key that was written or deleted.
     pub key: Key,
+    /// Replaces the receiver's item only if it is greater.
     pub item: Item,
 }
 
 /// The durable state of a site.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Database {
+    /// The greatest item that the site has seen of each key. Death certificates stay for ever.
     pub items: BTreeMap<Key, Item>,
 }
 
 impl Database {
+    /// Returns the key's item, which may be a death certificate, or `None` if no update of it has arrived.
     pub fn get(&self, key: Key) -> Option<Item> {
         self.items.get(&key).copied()
     }

@@ -30,6 +30,7 @@ impl fmt::Display for RumourMessage {
 }
 
 impl RumourEvent {
+    /// Returns the event's text and importance, for diagrams, timelines and summaries.
     pub fn describe(&self) -> Note {
         match self {
             RumourEvent::Wrote { update } => note!("WRITES {update}").detail(),

@@ -11,6 +11,7 @@ pub const DELETED_STAYS_DELETED: &str = "Deleted Stays Deleted";
 pub const NO_UPDATE_IS_LOST: &str = "No Update Is Lost";
 /// No two writes have the same version.
 pub const VERSIONS_ARE_UNIQUE: &str = "Versions Are Unique";
+/// The names of the safety properties that this module checks.
 pub const ALL: &[&str] = &[DELETED_STAYS_DELETED, NO_UPDATE_IS_LOST, VERSIONS_ARE_UNIQUE];
 
 /// Checks one step of the site `id`, which had the database `before`.

@@ -51,10 +51,12 @@ impl Rumour {
         }
     }
 
+    /// Returns the settings that this node booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns this site's replica, which may lag behind others.
     pub fn database(&self) -> &Database {
         &self.database
     }

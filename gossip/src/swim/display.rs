@@ -41,6 +41,7 @@ impl fmt::Display for SwimMessage {
 }
 
 impl SwimEvent {
+    /// Returns the event's text and importance, for diagrams, timelines and summaries.
     pub fn describe(&self) -> Note {
         match self {
             SwimEvent::AskedOthers { target } => note!("misses the ack of {target}"),

@@ -14,6 +14,7 @@ pub const STATUSES_ONLY_RISE: &str = "Statuses Only Rise";
 pub const NO_UPDATE_IS_LOST: &str = "No Update Is Lost";
 /// No node holds a higher incarnation of a member than the member itself, even after its restart.
 pub const INCARNATIONS_ARE_OWNED: &str = "Incarnations Are Owned";
+/// The names of the safety properties that this module checks.
 pub const ALL: &[&str] = &[STATUSES_ONLY_RISE, NO_UPDATE_IS_LOST, INCARNATIONS_ARE_OWNED];
 
 /// # Errors

@@ -10,7 +10,9 @@ use synod_protocol::{Durable, NodeId};
 pub enum State {
     /// Nothing was heard of this address.
     Unknown,
+    /// The member is listed, and no accusation of this incarnation is known.
     Alive,
+    /// A probe of the member has failed. It stays listed while it has time to refute.
     Suspect,
     /// The paper's `Confirm`: a suspicion has timed out.
     Failed,
@@ -26,10 +28,12 @@ pub enum State {
 pub struct Status {
     /// Only the member itself raises its incarnation.
     pub incarnation: u64,
+    /// Decides between two statuses of the same incarnation.
     pub state: State,
 }
 
 impl Status {
+    /// The least status, which an address has until something is heard of it.
     pub const UNKNOWN: Status = Status { incarnation: 0, state: State::Unknown };
 
     /// Returns whether the member is on the list. A suspect still is.
@@ -41,7 +45,9 @@ impl Status {
 /// A piece of news about a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Update {
+    /// The subject of the news, which may be the packet's sender or receiver.
     pub member: NodeId,
+    /// What is claimed about the member. It may be outdated on arrival.
     pub status: Status,
     /// The member that has first said so. Lifeguard counts the different accusers of a suspect.
     pub by: NodeId,
@@ -50,11 +56,14 @@ pub struct Update {
 /// The durable state of a member, and the record that replaces it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Own {
+    /// The member's own incarnation number, which starts at 0 and survives a restart.
     pub incarnation: u64,
+    /// Whether the node has left the group on request, and not joined again.
     pub has_left: bool,
 }
 
 impl Own {
+    /// Returns what the member says of itself, which is either `Alive` or `Left`.
     pub fn status(self) -> Status {
         Status {
             incarnation: self.incarnation,
@@ -96,6 +105,7 @@ impl Members {
         }
     }
 
+    /// Returns whether this is another member that is alive or suspected.
     pub fn lists(&self, member: NodeId) -> bool {
         self.get(member).is_some_and(Status::is_listed)
     }

@@ -52,6 +52,7 @@ impl Swim {
         all.filter(|member| !self.own.has_left && self.status(*member).is_listed()).collect()
     }
 
+    /// Returns the settings that this node booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
