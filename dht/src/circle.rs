@@ -22,11 +22,14 @@ pub(crate) fn between(from: Point, x: Point, to: Point) -> bool {
 /// An arc that does not pass zero. Both ends belong to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Span {
+    /// The lowest point of the arc.
     pub first: Point,
+    /// The highest point, which must not be below `first`.
     pub last: Point,
 }
 
 impl Span {
+    /// Returns whether the point lies in `first..=last`.
     pub fn contains(self, point: Point) -> bool {
         self.first <= point && point <= self.last
     }
@@ -54,14 +57,17 @@ impl Spans {
         arc
     }
 
+    /// Returns the spans in ascending order. An arc that passes zero appears as two.
     pub fn iter(&self) -> impl Iterator<Item = Span> {
         self.0.iter().copied()
     }
 
+    /// Returns whether the set has no point at all.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
+    /// Returns whether one of the spans has the point, counting both ends.
     pub fn contains(&self, point: Point) -> bool {
         self.iter().any(|span| span.contains(point))
     }

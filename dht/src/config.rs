@@ -70,14 +70,17 @@ impl Config {
         Err(problem)
     }
 
+    /// Returns whether the node has an entry in `ids`. It need not be a member now.
     pub fn knows(&self, node: NodeId) -> bool {
         (1..=self.ids.len()).contains(&(node.0 as usize))
     }
 
+    /// Returns whether the node is in the first ring, and so may never leave.
     pub fn is_base(&self, node: NodeId) -> bool {
         (1..=self.base).contains(&node.0)
     }
 
+    /// Returns the nodes of the first ring, ordered by number and not by identifier.
     pub fn base_members(&self) -> impl Iterator<Item = NodeId> + use<> {
         (1..=self.base).map(NodeId)
     }

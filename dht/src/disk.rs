@@ -9,13 +9,16 @@ use synod_protocol::{Caller, ClientId, Durable, NodeId};
 
 use crate::{Key, Point, Span, Spans, Value, point_of};
 
+/// What a node keeps over a crash: its share of the store, and the state of its handovers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
     /// A member of the base has taken its first share of the circle.
     pub is_founded: bool,
+    /// Whether a client has told the node to leave, and none has told it to join since.
     pub has_left: bool,
     /// The node serves the keys at these points, and no other node does.
     pub held: Spans,
+    /// The written keys in `held`, indexed by point so that a span is one range.
     pub values: BTreeMap<Point, (Key, Value)>,
     /// The number of each client's last call that is known to have taken effect, here or at a node that sent a parcel.
     pub sessions: BTreeMap<ClientId, u64>,
@@ -30,9 +33,13 @@ pub struct Disk {
 /// A span on its way to another node, with all that is needed to serve it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Parcel {
+    /// Each sender counts its parcels from 1, so that a receiver takes each once.
     pub number: u64,
+    /// The points that the receiver serves once it has taken the parcel.
     pub span: Span,
+    /// All keys in the span that have been written.
     pub values: Vec<(Key, Value)>,
+    /// The sender's [`Disk::sessions`], so that a put which is retried after the move changes nothing.
     pub sessions: Vec<(ClientId, u64)>,
 }
 
@@ -43,25 +50,39 @@ impl Parcel {
     }
 }
 
+/// One atomic change of the [`Disk`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
+    /// At its first boot, a member of the base takes the arc from its predecessor to itself.
     Founded(Spans),
+    /// A client's write takes effect at the node that holds its key.
     Put {
+        /// The call, which is remembered so that a retry changes nothing.
         caller: Caller,
+        /// A key whose point this node holds.
         key: Key,
+        /// Replaces any earlier value of the key.
         value: Value,
     },
+    /// A client has told this node to leave the ring, or to join it again.
     Membership {
+        /// The call, which is remembered so that a retry changes nothing.
         caller: Caller,
+        /// This is true for a leave, and false for a join.
         has_left: bool,
     },
     /// The node stops serving the span, and moves its data to the outbox.
     Gave {
+        /// The node's predecessor, or its heir if the node has left.
         to: NodeId,
+        /// The points that no node serves until the receiver takes them.
         span: Span,
     },
+    /// The node stores a parcel that it has not seen before, and begins to serve its span.
     Took {
+        /// The previous holder, which is sent `Taken`.
         from: NodeId,
+        /// Its values and sessions are merged into the node's own.
         parcel: Parcel,
     },
     /// The receiver has confirmed the parcel in the outbox.
@@ -69,6 +90,7 @@ pub enum Record {
 }
 
 impl Disk {
+    /// Returns `None` both for a key that was never written and for one that this node does not hold.
     pub fn value(&self, key: Key) -> Option<Value> {
         self.values.get(&point_of(key)).map(|(_, value)| *value)
     }

@@ -76,6 +76,7 @@ impl fmt::Display for ChordMessage {
 }
 
 impl ChordEvent {
+    /// Returns the event's text and importance, for diagrams, timelines and summaries.
     pub fn describe(&self) -> Note {
         let keys = |count: usize| if count == 1 { "1 key".into() } else { format!("{count} keys") };
         match *self {

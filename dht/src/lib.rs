@@ -20,6 +20,7 @@
 //! * A parcel is a message that hands a range of the identifier circle (a span), with its data, to another node.
 //! * The base is the set of nodes that form the initial ring and never leave.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod circle;

@@ -25,6 +25,7 @@ pub struct Chord {
 /// A member's pointers into the ring. A crash loses them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Pointers {
+    /// The closest member known before this one. It may have died since.
     pub predecessor: NodeId,
     /// The list always has [`Config::successors`] entries.
     pub successors: Vec<NodeId>,
@@ -55,34 +56,44 @@ impl Pointers {
     }
 }
 
+/// The first two timers fire in each [`Config::period`], and the others after [`Config::timeout`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// A member stabilizes, and another node tries to join or to get rid of its keys.
     Round,
+    /// A member looks up its next finger again, going from near to far.
     FixFinger,
+    /// The node that was sent `AskState` has not answered, and counts as dead.
     StateOverdue,
+    /// The predecessor has not answered a `Ping`, so the notifier replaces it.
     PongOverdue,
 }
 
+/// The part of a node's state that is shown in traces.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
     /// `None` means that the node is not a member, and has no successors.
     pub predecessor: Option<NodeId>,
+    /// The members that the node believes to follow it, nearest first.
     pub successors: Vec<NodeId>,
+    /// Whether a client has told the node to leave, and none has told it to join since.
     pub has_left: bool,
     /// How many of the keys that the node holds have a value.
     pub keys: usize,
 }
 
 impl Chord {
+    /// Returns the node's address. [`Config::id`] turns that into its point on the circle.
     pub fn id(&self) -> NodeId {
         self.me
     }
 
+    /// Returns the settings that this node booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns the durable state, which a node also has while it is not a member.
     pub fn disk(&self) -> &Disk {
         &self.disk
     }

@@ -17,9 +17,13 @@ use crate::{Chord, ChordEvent, Spans, display::names};
 
 /// The assumption that only dead nodes time out. It has its own name, so that a late message is not taken for a bug of the algorithm.
 pub const SILENCE: &str = "Silence Means Death";
+/// No successor list skips a member of the base.
 pub const PRINCIPALS: &str = "Sufficient Principals";
+/// The entries of each successor list follow their node in clockwise order.
 pub const ORDERED_LISTS: &str = "Ordered Successor Lists";
+/// The first live successors form one ring, in the order of the identifiers.
 pub const ONE_RING: &str = "One Ordered Ring";
+/// No two nodes serve the same point.
 pub const SINGLE_HOLDER: &str = "Single Holder";
 
 /// Checks the node of each step. It leaves [`one_ring`] to the model checker, because that looks at all nodes and follows from
