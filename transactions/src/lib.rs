@@ -1,5 +1,6 @@
 //! Transactions across groups of servers.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 pub mod spanner;

@@ -14,7 +14,9 @@ use super::{Key, Step, Token};
 pub struct Config {
     /// The size of the cluster. Each node holds some keys, and is the home of some clients.
     pub nodes: u32,
+    /// Whether a saga's home sends each task, or the participants pass the saga on.
     pub style: Style,
+    /// How far running sagas are isolated from each other.
     pub marks: Marks,
     /// The stock that each key starts with.
     pub stock: u32,
@@ -38,6 +40,7 @@ pub enum Style {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Marks {
+    /// No step is refused for a mark, so a saga may see effects that are compensated later.
     None,
     /// A write refuses other writes.
     Writers,
@@ -58,6 +61,7 @@ impl Marks {
 }
 
 impl Config {
+    /// Returns settings for orchestration without marks, with a stock of 10 at each key.
     pub fn new(nodes: u32) -> Config {
         let resend = Duration::from_millis(100);
         let deadline = Duration::from_millis(500);

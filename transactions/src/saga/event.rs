@@ -9,36 +9,92 @@ use synod_protocol::{Message as _, NodeId, Note, link::Packet, macros::Event, no
 
 use super::{Plan, Response, SagaId, SagaMessage, Step, StepId, Task};
 
+/// Something that happened inside a server. It never influences behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub enum SagaEvent {
+    /// A client's home logs a valid plan, and sends out its first task.
     #[event(action = "Begin")]
-    Began { saga: SagaId },
+    Began {
+        /// The client's call that began the saga.
+        saga: SagaId,
+    },
+    /// A participant commits a step, whose effect does not wait for the end of the saga.
     #[event(action = "DoStep")]
-    Did { id: StepId, step: Step },
+    Did {
+        /// The saga, and the step's index in its plan.
+        id: StepId,
+        /// The local transaction, on a key that this node holds.
+        step: Step,
+    },
     /// A mark has refused the step, or else the stock was too low.
     #[event(action = "RefuseStep")]
-    Refused { id: StepId, step: Step, marked_by: Option<SagaId> },
+    Refused {
+        /// The saga, and the step's index in its plan.
+        id: StepId,
+        /// The local transaction, which has had no effect.
+        step: Step,
+        /// The other saga that holds the mark; `None` if the stock was too low.
+        marked_by: Option<SagaId>,
+    },
     /// `done` is `None` if the compensation came before its step.
     #[event(action = "UndoStep")]
-    Undid { id: StepId, done: Option<Step> },
+    Undid {
+        /// The saga, and the step's index in its plan.
+        id: StepId,
+        /// The step whose effect is removed.
+        done: Option<Step>,
+    },
     /// The compensation has failed, and will be tried again.
     #[event(action = "FailUndo")]
-    Stuck { id: StepId, step: Step },
+    Stuck {
+        /// The saga, and the step's index in its plan.
+        id: StepId,
+        /// A `Give` whose amount is no longer in stock.
+        step: Step,
+    },
+    /// A step drops its mark, because all steps of its saga are done.
     #[event(action = "ReleaseMark")]
-    Released { id: StepId },
+    Released {
+        /// The saga, and the step's index in its plan.
+        id: StepId,
+    },
     /// The barrier has answered a task that changes nothing.
     #[event(action = "Repeat")]
-    Repeated { saga: SagaId, task: Task },
+    Repeated {
+        /// The client's call that began the saga.
+        saga: SagaId,
+        /// The duplicate or outdated task.
+        task: Task,
+    },
     /// The orchestrator has logged the next task.
     #[event(action = "Advance")]
-    Advanced { saga: SagaId, task: Task },
+    Advanced {
+        /// The client's call that began the saga.
+        saga: SagaId,
+        /// What follows from the participant's reply. It may be the end of the saga.
+        task: Task,
+    },
+    /// The orchestrator's deadline has passed before the pivot, so compensation begins.
     #[event(action = "TimeOut")]
-    TimedOut { saga: SagaId, index: u8 },
+    TimedOut {
+        /// The client's call that began the saga.
+        saga: SagaId,
+        /// The unanswered step. It may have taken effect, so it is compensated first.
+        index: u8,
+    },
     /// The token of a choreography has come home.
     #[event(action = "Finish")]
-    Finished { saga: SagaId, task: Task },
+    Finished {
+        /// The client's call that began the saga.
+        saga: SagaId,
+        /// Either `Completed` or `Compensated`.
+        task: Task,
+    },
     /// No correct node with the same settings sends such a message.
-    Ignored { from: NodeId },
+    Ignored {
+        /// The sender, which gets no answer.
+        from: NodeId,
+    },
 }
 
 impl SagaEvent {
@@ -50,6 +106,7 @@ impl SagaEvent {
         task.index().is_none().then_some((saga, task == Task::Completed))
     }
 
+    /// Returns the event's text and importance, for diagrams, timelines and summaries.
     pub fn describe(&self) -> Note {
         match *self {
             SagaEvent::Began { saga } => note!("begins saga {saga}"),

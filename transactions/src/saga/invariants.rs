@@ -17,6 +17,7 @@ pub const PIVOT_IS_FINAL: &str = "Pivot Is Final";
 /// No step runs against the mark of a saga that may still be compensated.
 pub const MARKS_ISOLATE: &str = "Marks Isolate";
 
+/// The names under which [`Watch`] reports violations.
 pub const PROPERTIES: &[&str] =
     &[ALL_OR_COMPENSATED, REVERSE_ORDER, EACH_EFFECT_ONCE, PIVOT_IS_FINAL, MARKS_ISOLATE];
 

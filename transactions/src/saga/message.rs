@@ -7,12 +7,27 @@ use synod_protocol::{ClientId, Message, NodeId, link::Packet};
 
 use super::{Outcome, SagaId, Step, Task, Token};
 
+/// A message between nodes. Orchestration uses the first two, and choreography only `Relay`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum SagaMessage {
     /// An orchestrator asks a participant to carry out a task.
-    Command { saga: SagaId, task: Task, step: Step },
+    Command {
+        /// The client's call that began the saga.
+        saga: SagaId,
+        /// `Do`, `Undo` or `Release`, with the index of the step.
+        task: Task,
+        /// The step at that index, because the participant does not have the plan.
+        step: Step,
+    },
     /// The saga and the task tie the reply to its command. No saga has the same task twice.
-    Reply { saga: SagaId, task: Task, outcome: Outcome },
+    Reply {
+        /// Echoes the saga of the `Command`.
+        saga: SagaId,
+        /// Echoes the task of the `Command`.
+        task: Task,
+        /// The result, whose effect is durable at the participant.
+        outcome: Outcome,
+    },
     /// A choreography passes a token on, or acknowledges one.
     Relay(Packet<Token>),
 }

@@ -24,6 +24,7 @@ pub struct Server {
     pub(super) link: Link<Token>,
 }
 
+/// The part of a node's state that is shown in traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
     /// How many sagas this node has begun that have not ended.
@@ -31,10 +32,12 @@ pub struct View {
 }
 
 impl Server {
+    /// Returns the settings that this server booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns this node's keys, barriers and saga log, including the effects of unfinished sagas.
     pub fn state(&self) -> &State {
         &self.state
     }

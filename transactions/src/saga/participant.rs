@@ -71,6 +71,7 @@ impl Server {
         })
     }
 
+    /// Returns the initial stock plus the gains of all steps in effect. Only the key's owner knows those.
     pub fn stock(&self, key: Key) -> i64 {
         self.state.gains.get(&key).unwrap_or(&0).saturating_add(self.config.stock.into())
     }

@@ -17,22 +17,42 @@ pub type List = Arc<Vec<i64>>;
 #[serde(rename_all = "snake_case")]
 pub enum Step {
     /// Reads the list. The compensation does nothing.
-    Read { key: Key },
+    Read {
+        /// Names the list, and decides which node runs the step.
+        key: Key,
+    },
     /// Appends to the list. The compensation removes this element and keeps all others.
-    Append { key: Key, value: i64 },
+    Append {
+        /// Names the list, and decides which node runs the step.
+        key: Key,
+        /// The new last element, which need not be unique.
+        value: i64,
+    },
     /// Takes from the stock, and is refused if too little is left. The compensation gives the amount back.
-    Take { key: Key, amount: u32 },
+    Take {
+        /// Names the stock, and decides which node runs the step.
+        key: Key,
+        /// The step succeeds if the stock is at least this large.
+        amount: u32,
+    },
     /// Adds to the stock. The compensation takes the amount back, and fails while too little is left.
-    Give { key: Key, amount: u32 },
+    Give {
+        /// Names the stock, and decides which node runs the step.
+        key: Key,
+        /// Without marks, other sagas can take this before the saga has ended.
+        amount: u32,
+    },
 }
 
 impl Step {
+    /// Returns the only key that the step touches.
     pub fn key(self) -> Key {
         let (Step::Read { key } | Step::Append { key, .. } | Step::Take { key, .. } | Step::Give { key, .. }) =
             self;
         key
     }
 
+    /// Returns whether marks treat the step as a write, as they do all but `Read`.
     pub fn writes(self) -> bool {
         !matches!(self, Step::Read { .. })
     }
@@ -50,12 +70,14 @@ impl Step {
 /// A client's request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Plan {
+    /// The paper's T₁ to Tₙ, which run one at a time in this order.
     pub steps: Vec<Step>,
     /// The index of the step that decides. Once it is done, nothing is undone, and the later steps are tried until they succeed.
     pub pivot: u8,
 }
 
 impl Plan {
+    /// The length of the longest plan that [`Plan::validate`] accepts.
     pub const MOST_STEPS: usize = 32;
 
     /// Makes a plan whose pivot is its last step.
@@ -87,6 +109,7 @@ impl Plan {
         if marks == Marks::None { self.pivot } else { self.last() }
     }
 
+    /// Returns the index of the final step, or 0 for an empty plan.
     pub fn last(&self) -> u8 {
         self.steps.len().saturating_sub(1) as u8
     }
@@ -95,25 +118,33 @@ impl Plan {
 /// A saga is named by the call that asked for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SagaId {
+    /// The caller, which has at most one running saga.
     pub client: ClientId,
+    /// Rises with each new call of the client. A retry keeps it.
     pub number: u64,
 }
 
 /// Names one step of one saga.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StepId {
+    /// The client's call that began the saga.
     pub saga: SagaId,
+    /// The position in [`Plan::steps`], from 0.
     pub index: u8,
 }
 
 /// The next thing that has to happen to a saga. The numbers are indices of steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Task {
+    /// All earlier steps are done, and this one is to run.
     Do(u8),
+    /// This step is to be compensated, and then the earlier ones in reverse order.
     Undo(u8),
     /// All steps are done, and this one may drop its mark.
     Release(u8),
+    /// The saga has ended with all of its steps in effect.
     Completed,
+    /// The saga has ended with none of its steps in effect.
     Compensated,
 }
 
@@ -126,6 +157,7 @@ impl Task {
         }
     }
 
+    /// Returns the name of the variant without its index, which traces show as the kind of a message.
     pub fn name(self) -> &'static str {
         match self {
             Task::Do(_) => "Do",
@@ -140,7 +172,9 @@ impl Task {
 /// The result of a task. Only a read returns a list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
+    /// The task has succeeded, now or at an earlier try.
     Done(Option<List>),
+    /// Nothing has changed. That is final for a step, while a compensation is tried again.
     Refused,
 }
 
@@ -149,7 +183,10 @@ pub enum Outcome {
 #[serde(rename_all = "snake_case")]
 pub enum Response {
     /// Every step took effect once. `reads` has the result of each read, in their order.
-    Completed { reads: Vec<List> },
+    Completed {
+        /// Without marks, these may hold elements that other sagas have compensated since.
+        reads: Vec<List>,
+    },
     /// Every step that took effect was compensated.
     Compensated,
     /// The plan was refused, and no step ran.
@@ -159,9 +196,13 @@ pub enum Response {
 /// A saga with its progress. An orchestrator keeps the token in its log, and a choreography passes it from node to node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
+    /// The client's call that began the saga.
     pub saga: SagaId,
+    /// All steps, so that whoever holds the token can work out the next task.
     pub plan: Arc<Plan>,
+    /// What has to happen next, or how the saga has ended.
     pub task: Task,
+    /// The results of the `Read` steps that are done, in their order.
     pub reads: Vec<List>,
 }
 

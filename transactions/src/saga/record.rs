@@ -11,26 +11,42 @@ use super::{Key, List, SagaId, Step, StepId, Token};
 /// A crash keeps all of these changes or none.
 pub type Record = Vec<Change>;
 
+/// One part of a [`Record`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Change {
     /// The home has begun a saga or advanced it.
     Logged(Token),
+    /// A participant commits a step, whose effect does not wait for the end of the saga.
     Did(StepId, Step),
+    /// A mark or a low stock has stopped the step, and every later try gets the same answer.
     Refused(StepId),
     /// The step is compensated if it was done, and is barred in any case.
     Undid(StepId),
+    /// A step drops its mark, because all steps of its saga are done.
     Released(StepId),
     /// A choreography keeps a token whose compensation has failed.
     Parked(Token),
+    /// The compensation in this client's parked token has succeeded.
     Unparked(ClientId),
+    /// A change of a choreography's inbox or outbox.
     Link(link::Record<Token>),
 }
 
 /// A participant's memory of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Progress {
-    Done { step: Step, read: Option<List>, is_released: bool },
+    /// The step is in effect, and a repeated task does not run it again.
+    Done {
+        /// Tells a compensation what to undo, and other sagas what is marked.
+        step: Step,
+        /// The result of a read, kept for repeated tasks until the step is released.
+        read: Option<List>,
+        /// Whether the step has dropped its mark.
+        is_released: bool,
+    },
+    /// A mark or a low stock has stopped the step, and every later try gets the same answer.
     Refused,
+    /// The step was compensated or barred, and can no longer run.
     Undone,
 }
 
@@ -45,6 +61,7 @@ pub struct State {
     pub barriers: BTreeMap<ClientId, (u64, BTreeMap<u8, Progress>)>,
     /// The latest saga of each client whose home this is.
     pub log: BTreeMap<ClientId, Token>,
+    /// The tokens of a choreography whose compensations have failed here, and wait for a retry.
     pub parked: BTreeMap<ClientId, Token>,
 }
 
@@ -68,6 +85,7 @@ impl State {
         })
     }
 
+    /// Returns a key's elements, oldest first, each with the step that appended it.
     pub fn list(&self, key: Key) -> &[(StepId, i64)] {
         self.lists.get(&key).map_or(&[], Vec::as_slice)
     }
@@ -129,7 +147,9 @@ impl State {
 /// Everything that survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
+    /// The node's data as a participant, and its log as a home.
     pub state: State,
+    /// The inbox and the outbox of tokens, which orchestration leaves empty.
     pub ends: link::Ends<Token>,
 }
 

@@ -44,8 +44,11 @@ pub enum Change {
     Join(GroupId),
     /// The group gives all its shards to the others.
     Leave(GroupId),
+    /// One shard goes to another group, and the others are not rebalanced.
     Move {
+        /// An index into [`Configuration::owners`].
         shard: ShardId,
+        /// A group that has joined, and does not have the shard yet.
         to: GroupId,
     },
 }
@@ -53,12 +56,19 @@ pub enum Change {
 /// Why a request has changed nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Denial {
+    /// The group's number is 0, or above the number of groups that could hold shards.
     NoSuchGroup,
+    /// A move names a shard beyond the end of [`Configuration::owners`].
     NoSuchShard,
+    /// A join names a group that is in the current configuration.
     AlreadyJoined,
+    /// A leave or a move names a group that is not in the current configuration.
     NotJoined,
+    /// After this leave, no group would be left to hold the shards.
     LastGroup,
+    /// A move names the shard's present owner.
     AlreadyThere,
+    /// An earlier change is not finished. A new call may succeed later.
     ChangeUnderWay,
     /// The command is about many keys, so no group can answer it.
     SpansShards,
@@ -67,8 +77,11 @@ pub enum Denial {
 /// A shard that two configurations give to different groups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Move {
+    /// An index into [`Configuration::owners`].
     pub shard: ShardId,
+    /// The owner in the earlier configuration.
     pub from: GroupId,
+    /// The owner in the later configuration.
     pub to: GroupId,
 }
 
@@ -85,6 +98,7 @@ impl Configuration {
         Configuration { number: 0, groups: groups.collect(), owners }
     }
 
+    /// Returns the group that is assigned the key's shard, or `None` if there are no shards.
     pub fn owner_of(&self, key: u64) -> Option<GroupId> {
         shard_of(key, self.owners.len()).map(|shard| self.owners[shard as usize])
     }
@@ -147,6 +161,7 @@ impl Configuration {
 pub struct Configurations {
     /// How many groups could hold shards.
     groups: u32,
+    /// The latest configuration whose moves are all finished.
     pub current: Configuration,
     /// The configuration to which shards are moving.
     pub next: Option<Configuration>,
@@ -155,6 +170,7 @@ pub struct Configurations {
 }
 
 impl Configurations {
+    /// Starts at `first`, with no change under way. The groups 1 to `groups` may join.
     pub fn new(first: Configuration, groups: u32) -> Configurations {
         Configurations { groups, current: first, next: None, sessions: BTreeMap::new() }
     }

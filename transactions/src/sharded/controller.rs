@@ -18,7 +18,9 @@ pub struct Controller<S: StateMachine> {
 /// The outputs of one step of a controller.
 #[derive(Debug, Default)]
 pub struct Orders<S: StateMachine> {
+    /// What the caller should report to observers, in this order.
     pub events: Vec<ShardEvent>,
+    /// The orders that the caller must send, each with its receiver.
     pub to_groups: Vec<(GroupId, Stamped<Order<S>>)>,
 }
 

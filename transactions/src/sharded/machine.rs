@@ -13,9 +13,12 @@ use super::{
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Machine<S: StateMachine> {
+    /// The machine has no role yet, and ignores all entries but [`Entry::Begin`].
     #[default]
     Blank,
+    /// The role of group 0, which decides where shards belong.
     Configurations(Configurations),
+    /// The role of every other group, which holds data.
     Shards(Shards<S>),
 }
 
@@ -28,27 +31,44 @@ pub enum Machine<S: StateMachine> {
 pub enum Entry<S: StateMachine> {
     /// Tells a blank machine its group, the first configuration, and how many groups could hold shards.
     Begin {
+        /// [`GroupId::CONTROLLERS`] stores configurations, and any other group stores shards.
         group: GroupId,
+        /// The initial assignment, which must be the same in all groups.
         first: Configuration,
+        /// This counts groups that have not joined, but not group 0.
         groups: u32,
     },
+    /// A client's command, for a group that holds shards.
     Call {
+        /// The client's call, to which the reply goes.
         caller: Caller,
+        /// Decides which shard the command is for.
         key: u64,
+        /// The input for that shard's state machine.
         command: S::Command,
     },
+    /// One step of a move, for a group that holds shards.
     Order {
+        /// The server that sent the order, and gets the report.
         controller: NodeId,
+        /// What to do, and for which move.
         order: Stamped<Order<S>>,
     },
+    /// Asks group 0 for a new configuration.
     Change {
+        /// The client's call, to which the reply goes.
         caller: Caller,
+        /// The join, leave or move that a client has asked for.
         change: Change,
     },
+    /// Asks group 0 for its current configuration, and the next one if there is one.
     Query {
+        /// The client's call, to which the reply goes.
         caller: Caller,
     },
+    /// A controller tells group 0 that all shards of a change have moved.
     Finish {
+        /// The configuration that becomes the current one.
         number: u64,
     },
 }
@@ -57,16 +77,21 @@ pub enum Entry<S: StateMachine> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Outcome<S: StateMachine> {
+    /// What observers are told, if anything. It never influences behaviour.
     pub event: Option<ShardEvent>,
+    /// `None` means that nothing has to be sent.
     pub reply: Option<Reply<S>>,
 }
 
+/// What a server should send after its group has applied an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Reply<S: StateMachine> {
+    /// The final response to a client's call.
     Answer(Caller, Response<S::Output>),
     /// The client must try again under the same number. An earlier try may have taken effect.
     WrongGroup(Caller),
+    /// The answer to an order, for the controller at this server.
     Report(NodeId, Stamped<Report<S>>),
 }
 

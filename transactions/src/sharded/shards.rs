@@ -14,7 +14,9 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Holding<S: StateMachine> {
+    /// The group never had the shard, or has deleted it.
     Absent,
+    /// The group answers commands on the shard's keys.
     Serving(Replicated<S>),
     /// The shard is on its way to another group. This copy stays until that group has stored it.
     Frozen(Arc<Image<S>>),
@@ -36,6 +38,7 @@ pub struct Shards<S: StateMachine> {
 }
 
 impl<S: StateMachine> Shards<S> {
+    /// Returns a group that serves the shards which `first` assigns to it, all of them empty.
     pub fn new(group: GroupId, first: &Configuration) -> Self {
         let slot = |owner: &GroupId| Slot {
             number: 0,
@@ -44,10 +47,12 @@ impl<S: StateMachine> Shards<S> {
         Shards { slots: first.owners.iter().take(MOST_SHARDS as usize).map(slot).collect() }
     }
 
+    /// Lists all shards of the store in ascending order, including the absent ones.
     pub fn iter(&self) -> impl Iterator<Item = (ShardId, &Holding<S>)> {
         (0..).zip(self.slots.iter().map(|slot| &slot.holding))
     }
 
+    /// Returns whether the key's shard is [`Holding::Serving`] here.
     pub fn serves(&self, key: u64) -> bool {
         shard_of(key, self.slots.len())
             .is_some_and(|shard| matches!(self.slots[shard as usize].holding, Holding::Serving(_)))

@@ -21,6 +21,7 @@ pub enum Clock {
     Plain,
 }
 
+/// The settings of a cluster, equal at all its servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
     /// The servers are n1 and up.
@@ -29,6 +30,7 @@ pub struct Config {
     pub replicas: u32,
     /// The keys below this number are dealt to the groups in turn.
     pub keys: u64,
+    /// Decides whether writers, readers or neither pay for the `uncertainty`.
     pub clock: Clock,
     /// The paper's ε: no clock is further from the true time than this.
     pub uncertainty: Duration,
@@ -73,14 +75,17 @@ impl Config {
         })
     }
 
+    /// Returns the IDs of all groups, from 0. A smaller last group is included.
     pub fn groups(&self) -> Range<GroupId> {
         0..self.servers.div_ceil(self.replicas)
     }
 
+    /// Returns the key modulo the number of groups. It does not check the key against `keys`.
     pub fn group_of_key(&self, key: Key) -> GroupId {
         (key % u64::from(self.groups().end)) as GroupId
     }
 
+    /// Returns the group of which this server is a replica. The first `replicas` servers are group 0.
     pub fn group_of(&self, server: NodeId) -> GroupId {
         server.0.saturating_sub(1) / self.replicas
     }
@@ -91,6 +96,7 @@ impl Config {
         (before..before.saturating_add(self.replicas).min(self.servers)).map(|index| NodeId(index + 1))
     }
 
+    /// Returns whether the ID is between 1 and `servers`.
     pub fn knows(&self, server: NodeId) -> bool {
         (1..=self.servers).contains(&server.0)
     }

@@ -9,14 +9,27 @@ use synod_protocol::{Durable, NodeId};
 
 use super::{CallId, Key, List, Part, Timestamp, TxnId, Value};
 
+/// One change of a [`Group`]. In a group of several servers, the leader replicates it through the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
     /// The server has booted. This record is the server's own, and is not replicated.
     Booted,
     /// A participant has prepared, or the coordinator has committed and begins its wait.
-    Prepared { txn: TxnId, at: Timestamp, part: Part },
+    Prepared {
+        /// The attempt, whose locks in this group now survive a crash.
+        txn: TxnId,
+        /// The prepare timestamp; at the coordinator, the commit timestamp.
+        at: Timestamp,
+        /// This group's reads and appends, from which a new leader knows the locks.
+        part: Part,
+    },
     /// The transaction is applied at this timestamp, or aborted, and its locks are free.
-    Ended { txn: TxnId, at: Option<Timestamp> },
+    Ended {
+        /// The attempt, which is over in this group.
+        txn: TxnId,
+        /// The timestamp of the transaction's appends, which is the same in all groups.
+        at: Option<Timestamp>,
+    },
     /// The group gives only later timestamps from now on (`MinNextTS`, §4.2.4).
     Floor(Timestamp),
 }
@@ -26,16 +39,20 @@ pub enum Record {
 pub struct Prepared {
     /// The prepare timestamp; at the coordinator, the commit timestamp.
     pub at: Timestamp,
+    /// This group's reads and appends, from which a new leader knows the locks.
     pub part: Part,
 }
 
+/// The state that a group's records add up to. A follower's copy may lag behind the leader's.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Group {
+    /// Counts the [`Record::Booted`] records, so that a driver never reuses a [`TxnId`] after a crash.
     pub boots: u64,
     /// The greatest timestamp that the group has given, applied or served a read at. Each new timestamp is greater.
     pub floor: Timestamp,
     /// The appends to each key, in the order of their timestamps.
     pub versions: BTreeMap<Key, Vec<(Timestamp, Value)>>,
+    /// The attempts that have a `Prepared` record here, and no `Ended` record yet.
     pub prepared: BTreeMap<TxnId, Prepared>,
     /// The outcomes, which keep a late message from bringing a transaction back.
     pub ended: BTreeMap<TxnId, Option<Timestamp>>,

@@ -13,12 +13,16 @@ use super::{
     GroupId, Key, Part, Spanner, SpannerEvent, SpannerMessage, Timer, Timestamp, TxnId, config::after,
 };
 
+/// How a transaction locks a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mode {
+    /// A read lock, which other readers may hold too.
     Shared,
+    /// The lock for an append, which conflicts with every other lock on the key.
     Exclusive,
 }
 
+/// The locks that one transaction holds or wants in one group.
 pub type Locks = BTreeMap<Key, Mode>;
 
 /// A driver that cannot hear the answers, or cannot reach another group, repeats its requests for ever. It must not keep its locks so long.
@@ -46,6 +50,7 @@ impl Active {
 }
 
 impl Part {
+    /// Returns an exclusive lock for each key that is appended to, and a shared one for each that is only read.
     pub fn locks(&self) -> Locks {
         let shared = self.reads.iter().map(|(key, _)| (*key, Mode::Shared));
         let mut locks: Locks = shared.collect();

@@ -31,6 +31,7 @@ pub struct Spanner {
     pub(super) serial: u64,
 }
 
+/// The timers of a server. One that does not lead its group handles only `Again`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// The driver repeats its requests.
@@ -46,10 +47,15 @@ pub enum Timer {
 /// The part of a server's state that traces record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// The group of which the server is a replica.
     pub group: GroupId,
+    /// Whether the server believes that it is the leader of that group.
     pub leads: bool,
+    /// This replica's copy of [`Group::floor`].
     pub floor: Timestamp,
+    /// How many attempts are prepared or in their commit wait here.
     pub prepared: usize,
+    /// How many outcomes the group remembers, including aborts.
     pub ended: usize,
 }
 
@@ -198,18 +204,22 @@ impl Spanner {
 }
 
 impl Spanner {
+    /// Returns the settings that this server booted with.
     pub fn config(&self) -> &Config {
         &self.config
     }
 
+    /// Returns this replica's copy of the group's state. On a leader, it includes records that are not durable yet.
     pub fn group(&self) -> &Group {
         &self.group
     }
 
+    /// Returns the group of which this server is a replica, which follows from its ID.
     pub fn own_group(&self) -> GroupId {
         self.config.group_of(self.id)
     }
 
+    /// Returns whether this server acts as its group's leader. It may have been deposed without knowing.
     pub fn leads(&self) -> bool {
         self.leads
     }
