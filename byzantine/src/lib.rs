@@ -1,5 +1,6 @@
 //! Algorithms that stay correct while fewer than a third of the nodes lie.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 pub mod bracha;

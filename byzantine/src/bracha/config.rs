@@ -17,6 +17,7 @@ pub struct Config {
 }
 
 impl Config {
+    /// Returns settings with a window of 16 broadcasts, and a resend interval of 200 ms.
     pub fn new(nodes: u32) -> Config {
         Config { nodes, window: 16, resend_interval: Duration::from_millis(200) }
     }

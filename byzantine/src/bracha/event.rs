@@ -8,28 +8,43 @@ use super::Name;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 #[serde(bound = "V: Data")]
 pub enum BrachaEvent<V> {
+    /// This node begins a broadcast for a client.
     #[event(action = "Broadcast")]
     Broadcast {
+        /// This node's ID, with its next unused number.
         name: Name,
+        /// The payload of the client's request.
         value: V,
     },
+    /// This node has cast its vote in the second round of a broadcast.
     #[event(action = "Echo")]
     Echoed {
+        /// The broadcast that the vote is about, whose sender need not be the voter.
         name: Name,
+        /// The whole payload that is voted for, and not a digest.
         value: V,
     },
+    /// This node has cast its vote in the third round of a broadcast.
     #[event(action = "Ready")]
     Ready {
+        /// The broadcast that the vote is about, whose sender need not be the voter.
         name: Name,
+        /// The whole payload that is voted for, and not a digest.
         value: V,
     },
+    /// This node has accepted a value as the final result of a broadcast.
     #[event(action = "Deliver")]
     Delivered {
+        /// The broadcast that is over here. Earlier ones of its sender may still be open.
         name: Name,
+        /// No correct node delivers another value under this name.
         value: V,
     },
+    /// A message was not counted.
     Ignored {
+        /// The node that the link names as the sender.
         from: NodeId,
+        /// The check that failed, which does not always prove a lie.
         flaw: Flaw,
     },
 }

@@ -12,7 +12,9 @@ use super::Name;
 pub struct Log<V> {
     /// A sender echoes its own values, so these include its own broadcasts.
     pub echoed: Values<V>,
+    /// The value of this node's `Ready` message in each broadcast.
     pub ready: Values<V>,
+    /// The final value of each broadcast that is over here. A sender's numbers may have gaps.
     pub delivered: Values<V>,
     /// All broadcasts of each sender up to this number are delivered.
     pub done: BTreeMap<NodeId, u64>,
@@ -22,8 +24,11 @@ pub struct Log<V> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "V: Data")]
 pub enum Record<V> {
+    /// This node has cast its vote in the second round of a broadcast.
     Echoed(Name, V),
+    /// This node has cast its vote in the third round of a broadcast.
     Ready(Name, V),
+    /// This node has accepted a value as the final result of a broadcast.
     Delivered(Name, V),
 }
 
@@ -59,6 +64,7 @@ impl<V> Default for Log<V> {
 pub struct Values<V>(BTreeMap<NodeId, BTreeMap<u64, V>>);
 
 impl<V: Data> Values<V> {
+    /// Returns the value of this broadcast, or `None` if none has been recorded.
     pub fn get(&self, name: Name) -> Option<&V> {
         self.0.get(&name.sender)?.get(&name.number)
     }

@@ -8,7 +8,9 @@ use synod_protocol::{Data, NodeId, macros::Message};
 /// Names one broadcast. Each sender numbers its broadcasts from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Name {
+    /// The node that began the broadcast.
     pub sender: NodeId,
+    /// The position among that node's broadcasts. Deliveries need not follow this order.
     pub number: u64,
 }
 
@@ -17,11 +19,26 @@ pub struct Name {
 #[serde(bound = "V: Data")]
 pub enum BrachaMessage<V> {
     /// The sender announces its value. The paper calls this message *initial*.
-    Send { number: u64, value: V },
+    Send {
+        /// With the node that the message comes from, this makes the broadcast's [`Name`].
+        number: u64,
+        /// The payload. A lying sender may tell each node another one.
+        value: V,
+    },
     /// The sender of the broadcast has told this node this value.
-    Echo { name: Name, value: V },
+    Echo {
+        /// The broadcast that the vote is about, whose sender need not be the voter.
+        name: Name,
+        /// The whole payload that is voted for, and not a digest.
+        value: V,
+    },
     /// This node knows that no other value can be delivered.
-    Ready { name: Name, value: V },
+    Ready {
+        /// The broadcast that the vote is about, whose sender need not be the voter.
+        name: Name,
+        /// The whole payload that is voted for, and not a digest.
+        value: V,
+    },
     /// This node has delivered each sender's broadcasts up to this number.
     Has(BTreeMap<NodeId, u64>),
 }

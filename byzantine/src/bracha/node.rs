@@ -21,24 +21,31 @@ pub struct Bracha<V: Data> {
     pub(super) callers: BTreeMap<Name, Caller>,
 }
 
+/// A node's only timer, which fires after one to two times [`Config::resend_interval`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
+    /// The node sends `Has`, so that the others repeat what it lacks.
     Resend,
 }
 
 /// Counts the broadcasts in which a node has reached each round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// The size of [`Log::echoed`], which includes the node's own broadcasts.
     pub echoed: usize,
+    /// The size of [`Log::ready`]. A broadcast still counts after its delivery.
     pub ready: usize,
+    /// The size of [`Log::delivered`], over all senders.
     pub delivered: usize,
 }
 
 impl<V: Data> Bracha<V> {
+    /// Returns this node's ID, which is the `sender` in the names of its broadcasts.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
+    /// Returns this node's own votes and deliveries, which survive a crash.
     pub fn log(&self) -> &Log<V> {
         &self.log
     }

@@ -8,6 +8,7 @@ use synod_protocol::NodeId;
 /// The replicas are the nodes 1 to `replicas`, and the next node is the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// The size n of the group, without the gateway. It must be at least 4.
     pub replicas: u32,
     /// A primary puts at most this many requests into a batch, and at most [`batch_bytes`](Config::batch_bytes).
     pub batch: u32,
@@ -28,6 +29,7 @@ pub struct Config {
 }
 
 impl Config {
+    /// Returns settings with batches of up to 16 requests, and a checkpoint after every 16 batches.
     pub fn new(replicas: u32) -> Config {
         Config {
             replicas,
@@ -58,18 +60,22 @@ impl Config {
         (48 << 20) / (self.window as usize).saturating_mul(self.quorum()).max(1)
     }
 
+    /// Returns the replica that leads this view. They take turns, and n1 leads view 0.
     pub fn primary(&self, view: u64) -> NodeId {
         NodeId((view % u64::from(self.replicas.max(1))) as u32 + 1)
     }
 
+    /// Returns the node after the last replica, which acts as the PBFT client.
     pub fn gateway(&self) -> NodeId {
         NodeId(self.replicas + 1)
     }
 
+    /// Returns whether the node may vote, which the gateway may not.
     pub fn is_replica(&self, node: NodeId) -> bool {
         (1..=self.replicas).contains(&node.0)
     }
 
+    /// Returns n1 to the last replica, in ascending order.
     pub fn replica_ids(&self) -> impl Iterator<Item = NodeId> + use<> {
         (1..=self.replicas).map(NodeId)
     }

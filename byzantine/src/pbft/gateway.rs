@@ -18,6 +18,7 @@ const BUSY_CALLS: usize = 8;
 /// The delay is timed by `Timer::Status`, which at the gateway calls `submit`.
 const HOLD: Duration = Duration::from_millis(1);
 
+/// The trusted node that signs clients' calls, and answers each when f + 1 replicas report the same result.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Gateway<S: StateMachine> {
     config: Config,

@@ -8,14 +8,18 @@ use synod_protocol::{Caller, ClientId, Effects, Node, NodeId, StateMachine};
 
 use super::{Config, Disk, Event, Gateway, Invalid, Message, Record, Replica};
 
+/// A node of a cluster that replicates the state machine `S`. Its ID decides its role.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Pbft<S: StateMachine> {
+    /// Orders and executes requests, and redirects clients to the gateway.
     Replica(Box<Replica<S>>),
+    /// Takes the clients' calls, and counts the replicas' replies for them.
     Gateway(Gateway<S>),
 }
 
 pub(super) type Out<S> = Effects<Pbft<S>>;
 
+/// The timers of both roles. Only replicas set `View`, and only the gateway sets `Retry`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// A request, or a new view, has taken too long.
@@ -29,9 +33,13 @@ pub enum Timer {
 /// The part of a node's state that traces record. The gateway has only a view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// The latest view that a replica has entered or asked for, or that the gateway has learned from replies.
     pub view: u64,
+    /// Whether the replica has asked for `view`, and has not entered it.
     pub is_changing: bool,
+    /// The low water mark h: the number of the latest stable checkpoint, or 0.
     pub stable: u64,
+    /// The last sequence number that the replica's state reflects. It is below `stable` during state transfer.
     pub executed: u64,
 }
 
@@ -98,6 +106,7 @@ impl<S: StateMachine> Node for Pbft<S> {
 }
 
 impl<S: StateMachine> Pbft<S> {
+    /// Returns `None` if this node is the gateway.
     pub fn replica(&self) -> Option<&Replica<S>> {
         match self {
             Pbft::Replica(replica) => Some(replica),

@@ -12,6 +12,7 @@ use super::{
 };
 use crate::merkle::Hash;
 
+/// One atomic change of a replica's [`Disk`]. The gateway writes none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Record<S: StateMachine> {
@@ -19,18 +20,23 @@ pub enum Record<S: StateMachine> {
     Accepted(Signed<Vote>, Batch<S>),
     /// The accepted batch of this number is prepared.
     Prepared(Certificate),
+    /// The replica has a batch with a quorum of commits, which fixes that batch's number for good.
     Committed(Certified<S>),
     /// The state after this number, as pieces of JSON.
     Checkpointed(u64, Shared<Vec<String>>),
+    /// A quorum has signed a checkpoint, so the low water mark rises and the log is cut there.
     Stable(Certificate),
     /// The replica has asked for this view, and takes no further part in earlier ones.
     LeftFor(u64),
+    /// The replica begins this view, and accepts its checkpoint and its pre-prepares in the same step.
     Entered(Shared<Signed<NewView<S>>>),
 }
 
+/// What a replica needs after a crash to rebuild its state, and never to contradict its own votes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Disk<S: StateMachine> {
+    /// The latest view that the replica has entered or asked for. The first view is 0.
     pub view: u64,
     /// The replica has asked for `view`, and has not entered it.
     pub is_changing: bool,
@@ -52,6 +58,7 @@ pub struct Slot<S: StateMachine> {
     pub accepted: Option<(Signed<Vote>, Batch<S>)>,
     /// The prepares of the highest view in which the number was prepared. That view may be lower than the one of `accepted`.
     pub prepared: Option<Certified<S>>,
+    /// The batch with a quorum of commits from any view. It may differ from the accepted one.
     pub committed: Option<Certified<S>>,
 }
 

@@ -204,6 +204,7 @@ impl<S: StateMachine> Replica<S> {
 
 /// Tests and checkers read the state through these methods.
 impl<S: StateMachine> Replica<S> {
+    /// Returns how far the replica has come, as it would tell the others.
     pub fn status(&self) -> Status {
         let Disk { view, is_changing, .. } = *self.disk;
         Status { view, is_changing, stable: self.disk.low_mark(), executed: self.executed }
@@ -214,10 +215,12 @@ impl<S: StateMachine> Replica<S> {
         !self.disk.is_changing && self.config.primary(self.disk.view) == self.id
     }
 
+    /// Returns the state that the replica's records add up to.
     pub fn disk(&self) -> &Disk<S> {
         &self.disk
     }
 
+    /// Returns the state machine and its client sessions, as of the last executed batch.
     pub fn state(&self) -> &Replicated<S> {
         &self.state
     }

@@ -22,12 +22,16 @@ pub(super) fn hash_json(kind: &str, value: &impl Serialize) -> Hash {
 /// A statement that any node can show to any other: ⟨m⟩σi in the paper.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Signed<T> {
+    /// The paper's i. It is only a claim until the signature is verified.
     pub signer: NodeId,
+    /// The paper's m, which is not encrypted.
     pub body: T,
+    /// Covers [`Statement::hash`] of the body, directly or through a Merkle proof.
     pub signature: Signature,
 }
 
 impl<T: Statement> Signed<T> {
+    /// Signs with the key of the node that `out` belongs to, so the result verifies only if that node is `signer`.
     pub fn new<N: Node>(signer: NodeId, body: T, out: &mut Effects<N>) -> Self {
         Signed { signer, signature: out.sign(&body.hash().0), body }
     }
@@ -49,6 +53,7 @@ impl<T: Statement> Signed<T> {
 /// A quorum's signatures on one vote.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Certificate {
+    /// The statement that all signatures cover, stored once.
     pub vote: Vote,
     /// The signers are in ascending order, so none can count twice.
     pub signatures: Vec<(NodeId, Signature)>,
