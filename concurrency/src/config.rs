@@ -37,6 +37,7 @@ pub enum Restart {
 pub struct Spec {
     /// The supervisor; `None` for the root. A supervisor starts its children in the order of their numbers.
     pub parent: Option<NodeId>,
+    /// The exits after which the supervisor starts this process again.
     pub restart: Restart,
     /// How long the parent waits for this process to stop before it kills it. `None` is OTP's `infinity`, and zero is `brutal_kill`.
     pub shutdown: Option<Duration>,
@@ -46,6 +47,7 @@ pub struct Spec {
     pub strategy: Strategy,
     /// A supervisor makes at most this many restarts within any `period`.
     pub intensity: u32,
+    /// How long a restart counts towards the `intensity`. It must be above zero.
     pub period: Duration,
 }
 
@@ -67,6 +69,7 @@ impl Default for Spec {
 /// The settings of all nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Config {
+    /// One place for each node. n1 is the root, and a parent has a lower number than its children.
     pub tree: BTreeMap<NodeId, Spec>,
 }
 

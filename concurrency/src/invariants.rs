@@ -20,6 +20,7 @@ const NO_ORPHAN: &str = "No Orphan";
 pub struct Watch(Vec<(u32, u32)>);
 
 impl Watch {
+    /// The names under which this observer reports violations.
     pub const PROPERTIES: &[&str] =
         &[ONE_LIFE, START_ORDER, STOP_ORDER, TEMPORARY_ONCE, INTENSITY, NO_ORPHAN];
 

@@ -29,6 +29,7 @@
 //! * A *place* is a node of the supervision tree, which runs at most one process at a time.
 //! * A *life* is the incarnation number of such a process.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 mod config;

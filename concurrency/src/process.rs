@@ -32,12 +32,15 @@ pub struct Process {
     pub(crate) restarts: Vec<u32>,
 }
 
+/// How far the process at a place is between its start and its exit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
+    /// No process runs here: none has started yet, or the last one has ended.
     Dead,
     /// A new supervisor starts its children.
     Starting,
+    /// The process has started. Only in this phase does it read its mailbox.
     Running,
     /// The process stops its children or cleans up, and will then exit with this reason.
     Stopping(Reason),
@@ -53,6 +56,7 @@ pub(crate) enum Mail {
     Retry(usize),
 }
 
+/// The timers of a process, whose lengths come from its own [`Spec`] or its child's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
     /// A worker has cleaned up.
@@ -66,11 +70,13 @@ pub enum Timer {
 /// A client's request. A retried call is executed again. The answer is the process that ran at the place when the request came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
+    /// What is done to the target's process.
     pub command: Command,
     /// The target. `None` means the place that gets the request.
     pub place: Option<NodeId>,
 }
 
+/// The ways in which a client can end, start or look up a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Command {
     /// A worker exits with an error, or a supervisor is killed.
@@ -83,10 +89,14 @@ pub enum Command {
     Whereis,
 }
 
+/// The part of a place's state that is shown in traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// How many processes have been started at this place.
     pub life: u32,
+    /// The phase of the latest of them.
     pub phase: Phase,
+    /// Whether the place has children in the tree.
     pub is_supervisor: bool,
     /// How many restarts count towards the intensity.
     pub restarts: u32,
@@ -203,6 +213,7 @@ impl Process {
         self.phase != Phase::Dead && self.link == incarnation
     }
 
+    /// Returns what this supervisor knows of its children, in starting order. A worker has none.
     pub fn children(&self) -> &[Child] {
         &self.children
     }

@@ -8,7 +8,9 @@ use synod_protocol::{NodeId, macros::Message};
 /// One life of a place: `n4.2` is the second process that has run at n4.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pid {
+    /// The node of the tree, which stays the same over restarts.
     pub place: NodeId,
+    /// The incarnation number, counted from 1 at each place.
     pub life: u32,
 }
 
@@ -43,6 +45,7 @@ impl fmt::Display for Reason {
     }
 }
 
+/// What a supervisor and its child send each other over their link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub enum Signal {
     /// `start_link`: a supervisor asks for a new process that is linked to it.
@@ -64,6 +67,7 @@ pub struct Packet {
     pub number: u64,
     /// The life of the supervisor whose link carries the signal, in either direction.
     pub link: u32,
+    /// The content, which the receiver handles after all packets with lower numbers.
     #[message(nested)]
     pub signal: Signal,
 }

@@ -13,15 +13,20 @@ use crate::{
 /// A child as its supervisor knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Child {
+    /// The node at which each life of this child runs.
     pub place: NodeId,
+    /// The exits after which the supervisor starts this process again.
     pub restart: Restart,
     shutdown: Option<Duration>,
+    /// This lags behind the child's own phase while a signal is on its way.
     pub state: ChildState,
     pub(crate) channel: Channel,
 }
 
+/// Whether a child runs, as far as its supervisor has learned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ChildState {
+    /// The child has not reported its start, or the supervisor has handled its exit.
     Down,
     /// The child with this life has started, and the supervisor has not yet handled its exit.
     Up(u32),
