@@ -20,6 +20,7 @@ pub struct Config {
     pub nodes: u32,
     /// The first nodes are callers, and each calls the next. The last caller calls the other nodes, which are servers.
     pub layers: u32,
+    /// Decides whether a server executes a call again when it gets a further attempt.
     pub semantics: Semantics,
     /// Makes the invariants check different semantics from those of the servers, to show a counterexample.
     pub checked_as: Option<Semantics>,
@@ -61,6 +62,7 @@ pub struct Config {
     pub service_time: Duration,
     /// The maximum number of attempts that wait for a worker.
     pub queue: Option<u32>,
+    /// Which of the waiting attempts a free worker takes.
     pub order: Order,
     /// A server admits this many attempts a second, with bursts of a tenth of that.
     pub rate_limit: Option<u32>,
@@ -70,8 +72,11 @@ pub struct Config {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Earning {
+    /// Each successful attempt earns a share of a token: [`Budget::per_success`].
     PerSuccess,
+    /// Each new call earns a share of a token: [`Budget::per_call`].
     PerCall,
+    /// Successes earn tokens, and failures cost them: [`Budget::throttle`].
     Throttle,
 }
 
@@ -79,7 +84,9 @@ pub enum Earning {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Service {
+    /// Every job takes exactly [`Config::service_time`].
     Constant,
+    /// The times are memoryless, as in an M/M/1 queue.
     Exponential,
     /// Pareto with shape 1.5: one time in 100 is above seven times the mean. None is above 1,000 times the mean.
     HeavyTailed,
@@ -158,6 +165,7 @@ impl Config {
         self.policies().map(drop).map_err(|error| error.to_string())
     }
 
+    /// Returns whether the node comes after the `layers` callers, and so executes calls itself.
     pub fn is_server(&self, node: NodeId) -> bool {
         node.0 > self.layers
     }

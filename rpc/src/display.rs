@@ -21,6 +21,7 @@ impl Display for Receipt {
 }
 
 impl Failure {
+    /// Returns the reason in a few lower-case words, as diagrams show it.
     pub fn as_str(self) -> &'static str {
         match self {
             Failure::TimedOut => "timed out",
@@ -47,6 +48,7 @@ impl Display for Message {
 }
 
 impl RpcEvent {
+    /// Returns the text for diagrams and timelines. Routine events, such as a first attempt, have none.
     pub fn describe(&self) -> Note {
         match *self {
             Self::Attempted { call, attempt, .. } if attempt.nth > 1 => {

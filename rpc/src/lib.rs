@@ -20,6 +20,7 @@
 //!
 //! The decisions themselves are the plain values of [`policies`], which any program can use.
 #![no_std]
+#![warn(missing_docs)]
 extern crate alloc;
 
 pub use synod_rpc_policies as policies;

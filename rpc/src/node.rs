@@ -33,31 +33,40 @@ pub struct Rpc {
     pub(crate) ledger: Stable<Ledger>,
 }
 
+/// A server sets only `Served`, and a caller only the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer {
+    /// The caller stops waiting for this attempt, which fails as [`Failure::TimedOut`].
     Timeout(AttemptId),
     /// The backoff of the call with this serial number is over.
     Retry(u64),
     /// The call with this serial number is slow enough for a hedge.
     Hedge(u64),
+    /// The time that this callee's circuit breaker asked for has passed.
     Breaker(NodeId),
     /// The service time of this job is over.
     Served(u64),
 }
 
+/// The part of a node's state that is shown in traces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct View {
+    /// Whether the node executes calls. The counts of the other role stay 0.
     pub is_server: bool,
     /// The open calls of a caller.
     pub calls: u64,
     /// How many of its breakers are not closed.
     pub tripped: u64,
+    /// How many attempts wait for a worker.
     pub queued: u64,
+    /// How many workers are busy.
     pub running: u64,
+    /// How many executions the server's ledger counts, including repeated ones.
     pub executed: u64,
 }
 
 impl Rpc {
+    /// Returns the settings of the whole cluster, with which this node booted.
     pub fn config(&self) -> &Config {
         &self.config
     }

@@ -6,6 +6,7 @@ use synod_protocol::{ClientId, Durable, Effects};
 
 use crate::{CallId, Failure, Receipt, Rpc, RpcEvent, server::Job};
 
+/// What a server guarantees when it gets several attempts at one call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Semantics {
@@ -33,8 +34,10 @@ struct Session {
     parts: BTreeMap<u32, Option<u64>>,
 }
 
+/// One change of a server's [`Ledger`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
+    /// A worker has taken this call. Only an at-most-once server records that.
     Began(CallId),
     /// The effect, with its call if the server recognises duplicates.
     Executed(Option<CallId>),

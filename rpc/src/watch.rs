@@ -19,6 +19,7 @@ impl History {
     /// The invariants of all semantics. Weaker semantics have the first ones.
     pub const PROPERTIES: &[&str] = &["Bounded Attempts", "At Least Once", "At Most Once", "No Call Is Lost"];
 
+    /// Returns those of [`Self::PROPERTIES`] that the semantics of [`Config::checked`] promise.
     pub fn properties(config: &Config) -> &'static [&'static str] {
         match config.checked() {
             Semantics::AtLeastOnce => &Self::PROPERTIES[..2],
