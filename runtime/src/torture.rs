@@ -35,7 +35,7 @@ pub use nemesis::Fault;
 pub use proxy::Proxies;
 
 /// After the faults, the cluster has this long to be back and to serve.
-const RECOVERY: Duration = Duration::from_secs(60);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The cluster, workload and faults of one test.
 pub struct Plan {
@@ -165,7 +165,7 @@ pub fn run_with(
         report.missing.iter().for_each(|ended| log(ended));
         log("the faults are over");
         // If a node exited unexpectedly, the test has already failed, so do not wait long for the others.
-        let time_limit = if report.missing.is_empty() { RECOVERY } else { RECOVERY / 30 };
+        let time_limit = if report.missing.is_empty() { RECOVERY_TIMEOUT } else { RECOVERY_TIMEOUT / 30 };
         let healed = Instant::now();
         let deadline = Instant::now() + time_limit;
         // `serves` says whether every client got a response after the faults.
@@ -225,7 +225,7 @@ async fn wait_for_recovery(
         let up = || statuses.iter().flatten();
         *highest_term = up().filter_map(|status| status.term).max().max(*highest_term);
         expected = expected.or(up().filter_map(|status| status.commit_index).max());
-        let complaints = statuses.iter().zip(1..).filter_map(|(status, id)| match status {
+        let failures = statuses.iter().zip(1..).filter_map(|(status, id)| match status {
             Err(why) => Some(format!("{} is not back: {why}", NodeId(id))),
             // A node that is not a member gets no entries.
             Ok(it) if !it.voters.contains(&id) && !it.learners.contains(&id) => None,
@@ -235,9 +235,9 @@ async fn wait_for_recovery(
                 },
             ),
         });
-        let complaints: Vec<_> = complaints.collect();
-        if complaints.is_empty() || Instant::now() > deadline {
-            return complaints;
+        let failures: Vec<_> = failures.collect();
+        if failures.is_empty() || Instant::now() > deadline {
+            return failures;
         }
         sleep(Duration::from_millis(100)).await;
     }

@@ -27,7 +27,7 @@ use crate::{
     translate::{Location, SpecError, Translated},
 };
 use pool::Pool;
-use worker::{Cause, Failure, Piece, Target, Worker};
+use worker::{Cause, ChunkResult, Failure, Target, Worker};
 
 mod worker;
 mod pool;
@@ -89,7 +89,7 @@ struct Search<'s, 'a> {
     graph: Graph,
     steps: usize,
     /// The constraints that have excluded an initial state.
-    excluding: Vec<Name>,
+    excluding_constraints: Vec<Name>,
     printed: Vec<String>,
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn search(
             parents: Vec::new(),
             graph: Graph { initial: 0, starts: vec![0], targets: Vec::new() },
             steps: 0,
-            excluding: Vec::new(),
+            excluding_constraints: Vec::new(),
             printed: Vec::new(),
         };
         let report = search.run()?;
@@ -140,9 +140,11 @@ impl Search<'_, '_> {
                 Ok(false) => Cause::Violated(format!("the ASSUME in line {} of {module}", at.line).into()),
                 Err(stop) => stop.into(),
             };
-            return self.failed(cause.into(), at);
+            return self.report_failure(cause.into(), at);
         }
-        self.explore().and_then(|()| Ok(self.finished()?)).or_else(|failure| self.failed(failure, &model.at))
+        self.explore()
+            .and_then(|()| Ok(self.finish()?))
+            .or_else(|failure| self.report_failure(failure, &model.at))
     }
 
     fn explore(&mut self) -> Result<(), Failure> {
@@ -165,30 +167,30 @@ impl Search<'_, '_> {
             }
             let batch = next..states.min(next + (next / 4).clamp(MIN_BATCH, MAX_BATCH));
             next = batch.end;
-            let pieces = self.pool.map(batch, |worker, piece| worker.expand(piece.map(Some)), has_failed);
-            self.admit(pieces)?;
+            let chunks = self.pool.map(batch, |worker, chunk| worker.expand(chunk.map(Some)), has_failed);
+            self.admit(chunks)?;
         }
         Ok(())
     }
 
-    /// Adds the new states of a batch, and checks their invariants. Only the last piece may have failed, and its states precede that failure.
-    fn admit(&mut self, mut pieces: Vec<Piece>) -> Result<(), Failure> {
+    /// Adds the new states of a batch, and checks their invariants. Only the last chunk may have failed, and its states precede that failure.
+    fn admit(&mut self, mut chunks: Vec<ChunkResult>) -> Result<(), Failure> {
         let first = self.parents.len();
-        let failure = pieces.last_mut().and_then(|it| it.failure.take());
-        // The piece in which the memory runs out depends on timing, so no state of such a batch counts.
+        let failure = chunks.last_mut().and_then(|it| it.failure.take());
+        // The chunk in which the memory runs out depends on timing, so no state of such a batch counts.
         match &failure {
             Some(Failure { cause: Cause::Stopped(_, stop), .. }) if matches!(**stop, Stop::Limit(_)) => {
-                pieces.clear()
+                chunks.clear()
             }
             Some(_) => {}
             None => self.shared.budget.fits(0)?,
         }
-        pieces.into_iter().for_each(|piece| self.add(piece));
+        chunks.into_iter().for_each(|chunk| self.add(chunk));
         let has_invariants = !self.shared.model.spec.invariants.is_empty();
         let new = first..if has_invariants { self.parents.len() } else { first };
-        for piece in self.pool.map(new, Worker::check_invariants, has_failed) {
-            piece.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
-            if let Some(failure) = piece.failure {
+        for chunk in self.pool.map(new, Worker::check_invariants, has_failed) {
+            chunk.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
+            if let Some(failure) = chunk.failure {
                 self.parents.truncate(failure.state.map_or(0, |last| last + 1));
                 return Err(failure);
             }
@@ -196,20 +198,20 @@ impl Search<'_, '_> {
         failure.map_or(Ok(()), Err)
     }
 
-    fn add(&mut self, piece: Piece) {
+    fn add(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
-        let expected = states.len() + piece.new.len();
+        let expected = states.len() + chunk.new.len();
         let number = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
-            let row = piece.new.get(index);
+            let row = chunk.new.get(index);
             states.find(row, hash).unwrap_or_else(|| {
                 self.parents.push(parent.unwrap_or(states.len() as u32));
                 states.add(row, hash)
             })
         };
-        let numbers: Vec<_> = piece.origins.into_iter().enumerate().map(number).collect();
-        // The worker has counted the memory of all its new states, also of those that an earlier piece had too.
+        let numbers: Vec<_> = chunk.origins.into_iter().enumerate().map(number).collect();
+        // The worker has counted the memory of all its new states, also of those that an earlier chunk had too.
         self.shared.budget.taken.fetch_sub((expected - states.len()) * self.shared.state_bytes(), Relaxed);
-        for targets in piece.edges {
+        for targets in chunk.edges {
             self.shared.budget.taken.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
             // Every state may stutter.
             self.graph.targets.push(self.graph.starts.len() as u32 - 1);
@@ -219,20 +221,21 @@ impl Search<'_, '_> {
             }));
             self.graph.starts.push(self.graph.targets.len());
         }
-        self.steps += piece.steps;
-        self.excluding.extend(piece.excluding);
-        piece.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
+        self.steps += chunk.steps;
+        self.excluding_constraints.extend(chunk.excluding_constraints);
+        chunk.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
     }
 
     /// Says why a model has no state, if `Init` is not the cause.
     fn exclusion(&self) -> Option<String> {
-        let is_cause = self.parents.is_empty() && !self.excluding.is_empty();
-        is_cause
-            .then(|| format!("the CONSTRAINT {} excludes every initial state", self.excluding.join(" or ")))
+        let is_cause = self.parents.is_empty() && !self.excluding_constraints.is_empty();
+        is_cause.then(|| {
+            format!("the CONSTRAINT {} excludes every initial state", self.excluding_constraints.join(" or "))
+        })
     }
 
     /// Checks liveness when all states are known and safe.
-    fn finished(&mut self) -> Result<Report, Cause> {
+    fn finish(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
         let mut violated = Vec::new();
         let open = match self.liveness(&mut violated) {
@@ -269,7 +272,7 @@ impl Search<'_, '_> {
     }
 
     /// Reports a violation, or returns the error with the name of the property or action in which it arose.
-    fn failed(&mut self, failure: Failure, at: &Location) -> Result<Report, Unfinished> {
+    fn report_failure(&mut self, failure: Failure, at: &Location) -> Result<Report, Unfinished> {
         let model = self.shared.model;
         let path = self.path(failure.state);
         let (stop, name, at) = match failure.cause {
@@ -334,6 +337,6 @@ impl Search<'_, '_> {
     }
 }
 
-fn has_failed(piece: &Piece) -> bool {
-    piece.failure.is_some()
+fn has_failed(chunk: &ChunkResult) -> bool {
+    chunk.failure.is_some()
 }

@@ -35,7 +35,7 @@ impl Drop for ExtraNode {
 }
 
 /// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `are_reached`. Returns how many
-/// they were, and a complaint about each one that takes part. Returns `None` if the cluster cannot grow that much.
+/// they were, and a message about each one that takes part. Returns `None` if the cluster cannot grow that much.
 pub(super) async fn add_nodes(
     old: &Config,
     launch: &Launch,
@@ -83,15 +83,15 @@ pub(super) async fn add_nodes(
 
     let start = |member: &Member| ExtraNode::start(member.id, launch, &path).map_err(&failed);
     let mut added: Vec<_> = config.nodes[old.nodes.len()..].iter().map(start).collect::<Result<_, _>>()?;
-    let mut complaints = Vec::new();
+    let mut failures = Vec::new();
     for node in &mut added {
-        complaints.extend(node.complaint().await);
+        failures.extend(node.failure_message().await);
     }
     drop(added);
-    if complaints.is_empty() {
+    if failures.is_empty() {
         fs::remove_dir_all(&folder).map_err(&failed)?;
     }
-    Ok(Some((count, complaints)))
+    Ok(Some((count, failures)))
 }
 
 impl ExtraNode {
@@ -112,7 +112,7 @@ impl ExtraNode {
     }
 
     /// The node must be refused for its first members, or must say that it waits. Any other bad config has the same exit code.
-    async fn complaint(&mut self) -> Option<String> {
+    async fn failure_message(&mut self) -> Option<String> {
         let began = Instant::now();
         let what = loop {
             let end = self.child.try_wait();

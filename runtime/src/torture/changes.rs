@@ -7,7 +7,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::{RECOVERY, mistakes::POLL};
+use super::{RECOVERY_TIMEOUT, mistakes::POLL};
 use crate::{
     Config, Error, Launch, Operation,
     client::Connections,
@@ -150,7 +150,7 @@ impl<'a> Members<'a> {
                 Some(found) if self.agrees_with(&found) => {
                     return Ok(Some(format!("the voters are {:?}", found.voters)));
                 }
-                _ if began.elapsed() < RECOVERY => sleep(POLL).await,
+                _ if began.elapsed() < RECOVERY_TIMEOUT => sleep(POLL).await,
                 Some(found) => {
                     return Err(format!(
                         "an acknowledged change of members is lost: the leader has {found:?}"
@@ -170,7 +170,7 @@ impl<'a> Members<'a> {
         for node in self.non_voters() {
             let began = Instant::now();
             while self.non_voters().contains(&node) {
-                if began.elapsed() > RECOVERY {
+                if began.elapsed() > RECOVERY_TIMEOUT {
                     return Err(format!("{node} cannot be made a voter again"));
                 }
                 self.call(node, Role::Voter);

@@ -1,6 +1,6 @@
 //! The clients of a torture test. Each has one call open at a time, and records when it began and ended.
 //!
-//! Beside the regular clients, *visitors* make one call each while the others hang. The *witness* puts each of its keys once, and they
+//! Extra clients make one call each while the regular ones hang. The *witness* puts each of its keys once, and they
 //! are read back at the end to find lost writes.
 use std::{
     sync::{
@@ -26,8 +26,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_KEY: u64 = 1 << 30;
 const READERS: usize = 16;
 /// While calls hang, a new client starts at this interval, up to this many.
-const VISITOR_INTERVAL: Duration = Duration::from_millis(25);
-const MAX_VISITORS: usize = 12;
+const EXTRA_CLIENT_INTERVAL: Duration = Duration::from_millis(25);
+const MAX_EXTRA_CLIENTS: usize = 12;
 
 struct Shared {
     began: Instant,
@@ -50,7 +50,7 @@ impl Shared {
 pub(super) struct Clients {
     shared: Arc<Shared>,
     callers: Vec<JoinHandle<(Vec<Call>, bool)>>,
-    visitors: JoinHandle<Vec<Call>>,
+    extra_clients: JoinHandle<Vec<Call>>,
     witness: JoinHandle<Option<Puts>>,
 }
 
@@ -74,13 +74,18 @@ impl Clients {
             deadline: OnceLock::new(),
         };
         let shared = Arc::new(shared);
-        let pace = Duration::from_secs(plan.clients.into()) / plan.rate.max(1);
+        let call_interval = Duration::from_secs(plan.clients.into()) / plan.rate.max(1);
         let workload = Workload { seed: plan.seed, request: plan.request, ends_session: plan.ends_session };
-        let caller = |_| tokio::spawn(call(shared.clone(), connections.clone(), workload, pace));
+        let caller = |_| tokio::spawn(call(shared.clone(), connections.clone(), workload, call_interval));
         Clients {
             callers: (0..plan.clients).map(caller).collect(),
-            visitors: tokio::spawn(visit(shared.clone(), connections.clone(), workload, pace)),
-            witness: tokio::spawn(witness(shared.clone(), connections.clone(), pace)),
+            extra_clients: tokio::spawn(run_extra_clients(
+                shared.clone(),
+                connections.clone(),
+                workload,
+                call_interval,
+            )),
+            witness: tokio::spawn(witness(shared.clone(), connections.clone(), call_interval)),
             shared,
         }
     }
@@ -103,7 +108,7 @@ impl Clients {
             calls.extend(own);
             serves &= was_served;
         }
-        calls.extend(self.visitors.await.expect("a client does not panic"));
+        calls.extend(self.extra_clients.await.expect("a client does not panic"));
         calls.sort_by_key(|call| call.called);
         (Calls { calls, witnessed: self.witness.await.expect("the witness does not panic") }, serves)
     }
@@ -117,8 +122,8 @@ struct Workload {
     ends_session: fn(&str) -> bool,
 }
 
-fn paced(pace: Duration) -> tokio::time::Interval {
-    let mut ticks = interval(pace.max(Duration::from_nanos(1)));
+fn paced(call_interval: Duration) -> tokio::time::Interval {
+    let mut ticks = interval(call_interval.max(Duration::from_nanos(1)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks
 }
@@ -128,12 +133,12 @@ async fn call(
     shared: Arc<Shared>,
     mut connections: Connections,
     workload: Workload,
-    pace: Duration,
+    call_interval: Duration,
 ) -> (Vec<Call>, bool) {
     let Workload { seed, ends_session, .. } = workload;
     let mut calls = Vec::new();
     let mut session = shared.new_session();
-    let mut ticks = paced(pace);
+    let mut ticks = paced(call_interval);
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed ^ u64::from(session.client) << 32);
     loop {
         ticks.tick().await;
@@ -185,20 +190,20 @@ async fn one_call(
 
 /// Starts extra clients with one call each. A fault soon blocks every regular client in a write, and none would read while the nodes
 /// differ.
-async fn visit(
+async fn run_extra_clients(
     shared: Arc<Shared>,
     connections: Connections,
     workload: Workload,
-    pace: Duration,
+    call_interval: Duration,
 ) -> Vec<Call> {
     let mut calls = Vec::new();
     let mut waiting = JoinSet::new();
     let mut answered = 0;
     while shared.deadline.get().is_none() {
-        sleep(VISITOR_INTERVAL.max(pace)).await;
+        sleep(EXTRA_CLIENT_INTERVAL.max(call_interval)).await;
         calls.extend(std::iter::from_fn(|| waiting.try_join_next()).flatten());
         let before = std::mem::replace(&mut answered, shared.answered.load(Relaxed));
-        if before == answered && waiting.len() < MAX_VISITORS {
+        if before == answered && waiting.len() < MAX_EXTRA_CLIENTS {
             let shared = shared.clone();
             let mut connections = connections.clone();
             let session = Session { number: 1, ..shared.new_session() };
@@ -212,10 +217,10 @@ async fn visit(
 }
 
 /// Puts new keys until the faults end. Returns `None` if puts are refused from the start, because the algorithm has no key-value store.
-async fn witness(shared: Arc<Shared>, mut connections: Connections, pace: Duration) -> Option<Puts> {
+async fn witness(shared: Arc<Shared>, mut connections: Connections, call_interval: Duration) -> Option<Puts> {
     let mut keys = Vec::new();
     let mut session = shared.new_session();
-    let mut ticks = paced(pace);
+    let mut ticks = paced(call_interval);
     for key in (FIRST_KEY..).take_while(|_| shared.deadline.get().is_none()) {
         ticks.tick().await;
         session.number += 1;

@@ -20,7 +20,7 @@ use super::{
 use crate::{Error, markers::DISK_HANGS};
 
 /// The node has this long to notice a hung disk, which it does after five seconds.
-const NOTICE: Duration = Duration::from_secs(9);
+const DETECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
 impl Operator<'_> {
     /// Injects the fault into a cluster without other faults, and says what it was. The node may be down afterwards.
@@ -40,7 +40,7 @@ impl Operator<'_> {
             Fault::HungDisk => self.hang().await,
             Fault::FullDisk => {
                 self.local.restart(id)?;
-                self.must_end(EXIT_FAILED, "with a full disk").await;
+                self.must_exit(EXIT_FAILED, "with a full disk").await;
                 // This is the error at the end of the node's log.
                 let words = self.local.last_words(id);
                 self.report.missing.extend(
@@ -88,10 +88,10 @@ impl Operator<'_> {
     /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
     async fn hang(&mut self) -> &'static str {
         let began = Instant::now();
-        while began.elapsed() < NOTICE {
+        while began.elapsed() < DETECTION_TIMEOUT {
             if self.status().await.is_some_and(|it| it.not_ready_because.contains(DISK_HANGS)) {
                 self.local.signal(self.id, Signal::SIGTERM);
-                self.must_end(EXIT_FAILED, "after SIGTERM, with a hung disk").await;
+                self.must_exit(EXIT_FAILED, "after SIGTERM, with a hung disk").await;
                 return "noticed that its disk hung, and was stopped";
             }
             sleep(POLL).await;

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use tokio::time::sleep;
 
-use super::{Fault, RECOVERY, Report, added::add_nodes};
+use super::{Fault, RECOVERY_TIMEOUT, Report, added::add_nodes};
 use crate::{
     CallError, Config, Error, Launch, Local, Operation,
     client::Connections,
@@ -56,7 +56,7 @@ impl Operator<'_> {
         let what = match fault {
             Fault::LostFolder => {
                 fs::rename(data, &original).map_err(&failed)?;
-                self.must_end(EXIT_FAILED, "without its data folder").await;
+                self.must_exit(EXIT_FAILED, "without its data folder").await;
                 "an empty data folder"
             }
             Fault::OldCopy => {
@@ -74,7 +74,7 @@ impl Operator<'_> {
             _ => return self.replace_sound_disk().await,
         };
         self.local.restart(id)?;
-        self.must_end(EXIT_REFUSED, &format!("with {what}")).await;
+        self.must_exit(EXIT_REFUSED, &format!("with {what}")).await;
         fs::remove_dir_all(data).and_then(|()| fs::rename(&original, data)).map_err(failed)?;
         Ok(Some(format!("{id} was started with {what}")))
     }
@@ -157,7 +157,7 @@ impl Operator<'_> {
     pub(super) async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
         let mut expected = None;
-        while began.elapsed() < RECOVERY {
+        while began.elapsed() < RECOVERY_TIMEOUT {
             let statuses: Result<Vec<_>, _> = self.connections.statuses().await.into_iter().collect();
             if let Ok(statuses) = statuses {
                 expected = expected.or(statuses
@@ -185,8 +185,8 @@ impl Operator<'_> {
     ) -> Result<Option<String>, Error> {
         let are_reached = self.report.faults.get(&Fault::AddedNodes).is_some_and(|count| count % 2 == 1);
         let added = add_nodes(self.config, self.launch, are_reached, ports).await?;
-        Ok(added.map(|(count, complaints)| {
-            self.report.missing.extend(complaints);
+        Ok(added.map(|(count, failures)| {
+            self.report.missing.extend(failures);
             let reach = if are_reached { "reach" } else { "do not reach" };
             format!("{count} nodes that {reach} the old ones were added to the config, and started")
         }))
@@ -240,10 +240,10 @@ impl Operator<'_> {
         self.local.kill(&[self.id]);
     }
 
-    pub(super) async fn must_end(&mut self, code: i32, how: &str) {
+    pub(super) async fn must_exit(&mut self, code: i32, how: &str) {
         let id = self.id;
         let began = Instant::now();
-        let complaint = loop {
+        let failure_message = loop {
             match self.local.end_of(id) {
                 Some(status) if status.code() == Some(code) => return,
                 Some(status) => break format!("{id} ended {how} ({status}): {}", self.local.last_words(id)),
@@ -252,7 +252,7 @@ impl Operator<'_> {
             }
         };
         self.local.kill(&[id]);
-        self.report.missing.push(complaint);
+        self.report.missing.push(failure_message);
     }
 }
 

@@ -135,7 +135,7 @@ pub(super) struct Nemesis<'a> {
     settings: &'a [Settings],
     rng: Xoshiro256PlusPlus,
     /// The faults that remain in this round. Each is injected once before any repeats.
-    deck: Vec<Fault>,
+    remaining_faults: Vec<Fault>,
     /// The boots that cut off a torn record, by node and number.
     torn: BTreeSet<(u32, u64)>,
 }
@@ -165,7 +165,7 @@ impl<'a> Nemesis<'a> {
             members: Members::new(&plan.config, connections),
             settings,
             rng,
-            deck: Vec::new(),
+            remaining_faults: Vec::new(),
             torn: BTreeSet::new(),
         }
     }
@@ -197,10 +197,10 @@ impl<'a> Nemesis<'a> {
                     let Some(next) = faults.choose(&mut self.rng) else { break };
                     fault = *next;
                 }
-                // Mistakes and machine faults are injected alone, so one that is drawn second goes back into the deck.
+                // Mistakes and machine faults are injected alone, so one that is drawn second is put back.
                 if !Fault::ALL.contains(&fault) {
                     match has_injected {
-                        true => self.deck.push(fault),
+                        true => self.remaining_faults.push(fault),
                         false => self.make_mistake(fault, leader, report, log).await?,
                     }
                     break;
@@ -325,13 +325,14 @@ impl<'a> Nemesis<'a> {
     }
 
     fn draw(&mut self) -> Option<Fault> {
-        if self.deck.is_empty() {
-            self.deck.clone_from(&self.plan.faults);
+        if self.remaining_faults.is_empty() {
+            self.remaining_faults.clone_from(&self.plan.faults);
             // Crashes test the most code, so they are injected twice as often.
-            self.deck.extend(self.plan.faults.iter().filter(|fault| **fault == Fault::Crash));
+            self.remaining_faults.extend(self.plan.faults.iter().filter(|fault| **fault == Fault::Crash));
         }
-        let index = (!self.deck.is_empty()).then(|| self.rng.random_range(0..self.deck.len()))?;
-        Some(self.deck.swap_remove(index))
+        let index = (!self.remaining_faults.is_empty())
+            .then(|| self.rng.random_range(0..self.remaining_faults.len()))?;
+        Some(self.remaining_faults.swap_remove(index))
     }
 
     /// Usually picks a minority, and the leader with it two times out of three. Some crashes take any number of nodes.

@@ -21,7 +21,7 @@ use super::{
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 
 /// This is long enough for the side of the old process to elect a leader and to answer clients, if it could.
-const SPLIT: Duration = Duration::from_secs(3);
+const SPLIT_DURATION: Duration = Duration::from_secs(3);
 
 impl Operator<'_> {
     /// Injects the fault, and says what it was. `None`: the cluster was not ready for it.
@@ -61,10 +61,10 @@ impl Operator<'_> {
         }
         let mut old = self.start_old_machine(&machine, &side, port)?;
         if !side.is_empty() {
-            sleep(SPLIT).await;
+            sleep(SPLIT_DURATION).await;
         }
         links.heal();
-        match complaint(&mut old).await {
+        match failure_message(&mut old).await {
             Some(what) => {
                 self.report.missing.push(format!("the old disk of {id} {what}; see {}", old.log.display()))
             }
@@ -131,7 +131,7 @@ impl Operator<'_> {
 }
 
 /// The old process must end, and must say that it was replaced.
-async fn complaint(old: &mut ExtraNode) -> Option<String> {
+async fn failure_message(old: &mut ExtraNode) -> Option<String> {
     let began = Instant::now();
     while began.elapsed() < TIMEOUT {
         if let Ok(Some(status)) = old.child.try_wait() {

@@ -129,26 +129,31 @@ async fn accept(
 ) -> io::Result<()> {
     let listener = TcpListener::from_std(listener)?;
     loop {
-        if let Ok((near, _)) = listener.accept().await
+        if let Ok((sender, _)) = listener.accept().await
             && !state.borrow().is_closed
         {
-            tokio::spawn(forward(near, target.clone(), state.clone()));
+            tokio::spawn(forward(sender, target.clone(), state.clone()));
         }
     }
 }
 
-async fn forward(near: TcpStream, target: Arc<str>, mut state: watch::Receiver<LinkState>) -> io::Result<()> {
+async fn forward(
+    sender: TcpStream,
+    target: Arc<str>,
+    mut state: watch::Receiver<LinkState>,
+) -> io::Result<()> {
     let LinkState { detour, resets, .. } = *state.borrow();
-    let far = TcpStream::connect(&*detour.map_or(target, |port| format!("127.0.0.1:{port}").into())).await?;
-    near.set_nodelay(true)?;
-    far.set_nodelay(true)?;
-    let (from_near, to_near) = near.into_split();
-    let (from_far, to_far) = far.into_split();
+    let receiver =
+        TcpStream::connect(&*detour.map_or(target, |port| format!("127.0.0.1:{port}").into())).await?;
+    sender.set_nodelay(true)?;
+    receiver.set_nodelay(true)?;
+    let (from_sender, to_sender) = sender.into_split();
+    let (from_receiver, to_receiver) = receiver.into_split();
     let there = state.clone();
     let back = state.clone();
     tokio::select! {
-        () = pump(from_near, to_far, there) => {}
-        () = pump(from_far, to_near, back) => {}
+        () = pump(from_sender, to_receiver, there) => {}
+        () = pump(from_receiver, to_sender, back) => {}
         _ = state.wait_for(|state| state.resets != resets || state.is_closed) => {}
     }
     Ok(())

@@ -14,9 +14,9 @@ use std::{
 use super::{Shared, worker::Worker};
 use crate::translate::STACK_BYTES;
 
-/// A range is cut into this many pieces, whatever the number of threads, so that the results do not depend on that number.
-const PIECES: usize = 128;
-const MIN_PIECE: usize = 4;
+/// A range is cut into this many chunks, whatever the number of threads, so that the results do not depend on that number.
+const CHUNKS: usize = 128;
+const MIN_CHUNK: usize = 4;
 
 /// Each further thread compiles the spec again, which pays only after this much work.
 const WORK_BEFORE_THREADS: u64 = 50_000;
@@ -35,16 +35,16 @@ impl<'s, 'a> Pool<'s, 'a> {
         Pool { own: Worker::new(shared), scope, others: None }
     }
 
-    /// Runs `work` on each piece of the range. The results end with the first for which `is_last` holds.
+    /// Runs `work` on each chunk of the range. The results end with the first for which `is_last` holds.
     pub(super) fn map<T: Send + 'a>(
         &mut self,
         range: Range<usize>,
         work: impl Fn(&mut Worker<'a>, Range<usize>) -> T + Clone + Send + 'a,
         is_last: fn(&T) -> bool,
     ) -> Vec<T> {
-        let size = range.len().div_ceil(PIECES).max(MIN_PIECE);
-        let pieces = range.len().div_ceil(size);
-        if pieces > 1 && self.others.is_none() && self.own.evaluator.machine.meter.work > WORK_BEFORE_THREADS
+        let size = range.len().div_ceil(CHUNKS).max(MIN_CHUNK);
+        let chunks = range.len().div_ceil(size);
+        if chunks > 1 && self.others.is_none() && self.own.evaluator.machine.meter.work > WORK_BEFORE_THREADS
         {
             self.others =
                 Some((1..self.own.shared.budget.limits.threads).map_while(|_| self.spawn()).collect());
@@ -63,7 +63,7 @@ impl<'s, 'a> Pool<'s, 'a> {
             drop(results.send(done));
         };
         let others = self.others.as_deref().unwrap_or_default();
-        let others = &others[..others.len().min(pieces.saturating_sub(1))];
+        let others = &others[..others.len().min(chunks.saturating_sub(1))];
         others.iter().for_each(|other| drop(other.send(Box::new(job.clone()))));
         job(&mut self.own);
         drop(job);

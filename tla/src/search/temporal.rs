@@ -26,11 +26,11 @@ struct Atom<'a> {
     expr: &'a Expr,
     /// The names that enclosing quantifiers bind, with the numbers of their values in the store.
     bound: Vec<(&'a Name, u32)>,
-    subject: Subject,
+    kind: AtomKind,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Subject {
+enum AtomKind {
     State,
     Step,
     /// The action of a fairness condition. The atom before it is its `ENABLED`, without which it is false.
@@ -96,18 +96,18 @@ impl<'a> Search<'_, 'a> {
         let Expansion { atoms, fairness, .. } = expansion;
         let states = self.parents.len();
         for atom in &atoms {
-            let entries = if atom.subject == Subject::State { states } else { graph.targets.len() };
+            let entries = if atom.kind == AtomKind::State { states } else { graph.targets.len() };
             self.shared.take_memory(entries)?;
             tables.push(Vec::with_capacity(entries));
         }
         let atoms = Arc::new(atoms);
         let graph = graph.clone();
-        let work = move |worker: &mut Worker<'a>, piece| worker.evaluate(&atoms, &graph, piece);
+        let work = move |worker: &mut Worker<'a>, chunk| worker.evaluate(&atoms, &graph, chunk);
         for start in (0..states).step_by(super::MAX_BATCH) {
-            for piece in
+            for chunk in
                 self.pool.map(start..states.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
             {
-                tables[first..].iter_mut().zip(piece?).for_each(|(table, part)| table.extend(part));
+                tables[first..].iter_mut().zip(chunk?).for_each(|(table, part)| table.extend(part));
             }
         }
         Ok((Formula::And(all), fairness))
@@ -130,7 +130,7 @@ impl<'a> Expansion<'_, 'a> {
         let eventually = |it| Formula::Eventually(Box::new(it));
         let implies = |when, then| Formula::Or(vec![not(when), then]);
         Ok(match formula {
-            _ if !is_temporal(formula) => Formula::State(self.atom(formula, Subject::State)),
+            _ if !is_temporal(formula) => Formula::State(self.atom(formula, AtomKind::State)),
             Expr::And(one, other) => Formula::And(vec![self.of(one)?, self.of(other)?]),
             Expr::Or(one, other) => Formula::Or(vec![self.of(one)?, self.of(other)?]),
             Expr::Implies(when, then) => implies(self.of(when)?, self.of(then)?),
@@ -138,12 +138,12 @@ impl<'a> Expansion<'_, 'a> {
             Expr::Not(inner) => not(self.of(inner)?),
             Expr::Always(inner) => always(self.of(inner)?),
             Expr::Eventually(inner) => eventually(self.of(inner)?),
-            Expr::BoxAction(_) => always(Formula::Step(self.atom(formula, Subject::Step))),
-            Expr::DiamondAction(_) => Formula::Step(self.atom(formula, Subject::Step)),
+            Expr::BoxAction(_) => always(Formula::Step(self.atom(formula, AtomKind::Step))),
+            Expr::DiamondAction(_) => Formula::Step(self.atom(formula, AtomKind::Step)),
             Expr::WeakFairness(enabled, step) | Expr::StrongFairness(enabled, step) => {
                 let is_weak = matches!(formula, Expr::WeakFairness(..));
-                let enabled = self.atom(enabled, Subject::State);
-                let taken = self.atom(step, Subject::EnabledStep);
+                let enabled = self.atom(enabled, AtomKind::State);
+                let taken = self.atom(step, AtomKind::EnabledStep);
                 self.fairness.push(Fairness { is_weak, enabled, taken });
                 let enabled = Formula::State(enabled);
                 let is_due = if is_weak { eventually(always(enabled)) } else { always(eventually(enabled)) };
@@ -169,8 +169,8 @@ impl<'a> Expansion<'_, 'a> {
     }
 
     /// Returns the number of the table for a new atom.
-    fn atom(&mut self, expr: &'a Expr, subject: Subject) -> usize {
-        self.atoms.push(Atom { expr, bound: self.bound.clone(), subject });
+    fn atom(&mut self, expr: &'a Expr, kind: AtomKind) -> usize {
+        self.atoms.push(Atom { expr, bound: self.bound.clone(), kind });
         self.first + self.atoms.len() - 1
     }
 }
@@ -181,20 +181,20 @@ impl Worker<'_> {
         &mut self,
         atoms: &[Atom<'_>],
         graph: &Graph,
-        piece: Range<usize>,
+        chunk: Range<usize>,
     ) -> EvalResult<Vec<Vec<bool>>> {
         let Worker { shared, evaluator, codec, atoms: Atoms(compiled), .. } = self;
         let states = shared.states();
         let mut state = |number: usize| codec.decode_row(states.get(number));
-        let sources: Vec<State> = piece.clone().map(&mut state).collect();
-        let has_steps = atoms.iter().any(|it| it.subject != Subject::State);
+        let sources: Vec<State> = chunk.clone().map(&mut state).collect();
+        let has_steps = atoms.iter().any(|it| it.kind != AtomKind::State);
         let edges = |from: usize| {
             graph.targets[graph.starts[from]..graph.starts[from + 1]].iter().filter(|_| has_steps)
         };
         let targets: Vec<Vec<State>> =
-            piece.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
+            chunk.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
         let mut tables: Vec<Vec<bool>> = Vec::new();
-        for Atom { expr, bound, subject } in atoms {
+        for Atom { expr, bound, kind } in atoms {
             let (slots, test) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
                     bound.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
@@ -207,9 +207,9 @@ impl Worker<'_> {
             let mut table = Vec::new();
             for (index, (source, targets)) in sources.iter().zip(&targets).enumerate() {
                 machine.load(source);
-                match subject {
-                    Subject::State => table.push(test(machine)?),
-                    Subject::EnabledStep if !tables[tables.len() - 1][index] => {
+                match kind {
+                    AtomKind::State => table.push(test(machine)?),
+                    AtomKind::EnabledStep if !tables[tables.len() - 1][index] => {
                         table.resize(table.len() + targets.len(), false)
                     }
                     _ => {

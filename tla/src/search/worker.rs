@@ -65,13 +65,13 @@ pub(super) struct Failure {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Target {
     Known(u32),
-    /// The number among the piece's new states.
+    /// The number among the chunk's new states.
     New(u32),
 }
 
-/// The result for a piece of a range of states.
+/// The result for a chunk of a range of states.
 #[derive(Default)]
-pub(super) struct Piece {
+pub(super) struct ChunkResult {
     /// The successors that were not known before the batch.
     pub(super) new: Rows,
     /// For each of those, its hash and its first predecessor. An initial state has none.
@@ -80,7 +80,7 @@ pub(super) struct Piece {
     pub(super) edges: Vec<Vec<Target>>,
     pub(super) steps: usize,
     /// The constraints that have excluded an initial state.
-    pub(super) excluding: Vec<Name>,
+    pub(super) excluding_constraints: Vec<Name>,
     pub(super) printed: Vec<String>,
     pub(super) failure: Option<Failure>,
 }
@@ -113,21 +113,26 @@ impl<'a> Worker<'a> {
     }
 
     /// Finds the successors of these states, and for `None` the initial states.
-    pub(super) fn expand(&mut self, mut sources: impl Iterator<Item = Option<usize>>) -> Piece {
+    pub(super) fn expand(&mut self, mut sources: impl Iterator<Item = Option<usize>>) -> ChunkResult {
         let states = self.shared.states();
-        let mut piece = Piece::default();
-        piece.failure = sources.try_for_each(|from| self.expand_one(from, &states, &mut piece)).err();
-        piece.printed = mem::take(&mut self.evaluator.machine.printed);
-        self.shared.budget.taken.fetch_add(self.bytes_of(&piece), Relaxed);
+        let mut chunk = ChunkResult::default();
+        chunk.failure = sources.try_for_each(|from| self.expand_one(from, &states, &mut chunk)).err();
+        chunk.printed = mem::take(&mut self.evaluator.machine.printed);
+        self.shared.budget.taken.fetch_add(self.bytes_of(&chunk), Relaxed);
         self.codec.added_bytes = 0;
-        piece
+        chunk
     }
 
-    fn bytes_of(&self, piece: &Piece) -> usize {
-        self.codec.added_bytes + piece.new.len() * self.shared.state_bytes()
+    fn bytes_of(&self, chunk: &ChunkResult) -> usize {
+        self.codec.added_bytes + chunk.new.len() * self.shared.state_bytes()
     }
 
-    fn expand_one(&mut self, from: Option<usize>, states: &Rows, piece: &mut Piece) -> Result<(), Failure> {
+    fn expand_one(
+        &mut self,
+        from: Option<usize>,
+        states: &Rows,
+        chunk: &mut ChunkResult,
+    ) -> Result<(), Failure> {
         let failure = |cause| Failure { cause, state: from, successor: None };
         let current = from.map(|it| self.codec.decode_row(states.get(it)));
         let generated = self.generate(current.as_deref());
@@ -140,19 +145,19 @@ impl<'a> Worker<'a> {
         let rows = mem::take(&mut self.successors);
         let mut targets = Vec::with_capacity(count);
         for row in (0..count).map(|index| &rows[index * width..][..width]) {
-            let admitted = self.admit(from.zip(current.as_deref()), row, states, piece);
+            let admitted = self.admit(from.zip(current.as_deref()), row, states, chunk);
             targets.extend(admitted.map_err(|it| Failure { successor: Some(row.into()), ..failure(it) })?);
         }
         self.successors = rows;
         targets.sort_unstable();
         targets.dedup();
-        piece.steps += targets.len();
+        chunk.steps += targets.len();
         if let Some(current) = current.filter(|_| !self.shared.model.spec.liveness.is_empty()) {
-            self.compare_successors(&current, &targets, states, piece)
+            self.compare_successors(&current, &targets, states, chunk)
                 .map_err(|stop| failure(stop.into()))?;
-            piece.edges.push(targets);
+            chunk.edges.push(targets);
         }
-        self.shared.budget.fits(self.bytes_of(piece)).map_err(|stop| failure(stop.into()))
+        self.shared.budget.fits(self.bytes_of(chunk)).map_err(|stop| failure(stop.into()))
     }
 
     /// Fills `successors`, and returns how many there are.
@@ -188,14 +193,14 @@ impl<'a> Worker<'a> {
         from: Option<(usize, &[Value])>,
         row: &[u32],
         states: &Rows,
-        piece: &mut Piece,
+        chunk: &mut ChunkResult,
     ) -> Result<Option<Target>, Cause> {
         let Worker { evaluator: Evaluator { machine, .. }, codec, formulas, .. } = self;
         let hash = hash_of(row);
         let stutters = from.is_some_and(|(number, _)| states.get(number) == row);
         let mut target = None;
         if !stutters {
-            target = piece.new.find(row, hash).map(|it| Target::New(it as u32));
+            target = chunk.new.find(row, hash).map(|it| Target::New(it as u32));
             target = target.or_else(|| states.find(row, hash).map(|it| Target::Known(it as u32)));
         }
         let is_new = !stutters && target.is_none();
@@ -220,15 +225,15 @@ impl<'a> Worker<'a> {
         }
         match outside {
             None if is_new => {
-                target = Some(Target::New(piece.new.add(row, hash) as u32));
-                piece.origins.push((hash, from.map(|(number, _)| number as u32)));
+                target = Some(Target::New(chunk.new.add(row, hash) as u32));
+                chunk.origins.push((hash, from.map(|(number, _)| number as u32)));
             }
             None => {}
             Some(name) => {
                 target = None;
-                piece
-                    .excluding
-                    .extend(Some(name).filter(|it| from.is_none() && !piece.excluding.contains(it)));
+                chunk.excluding_constraints.extend(
+                    Some(name).filter(|it| from.is_none() && !chunk.excluding_constraints.contains(it)),
+                );
                 // This state is never stored, so `check_invariants` does not see it.
                 if is_new {
                     violated(first_false(&formulas.invariants, None)?)?;
@@ -246,11 +251,11 @@ impl<'a> Worker<'a> {
         current: &[Value],
         targets: &[Target],
         states: &Rows,
-        piece: &Piece,
+        chunk: &ChunkResult,
     ) -> EvalResult<()> {
         let row = |target: &Target| match *target {
             Target::Known(number) => states.get(number as usize),
-            Target::New(number) => piece.new.get(number as usize),
+            Target::New(number) => chunk.new.get(number as usize),
         };
         for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_kinds) {
             let values = targets.iter().map(|it| self.codec.decode(row(it)[variable])).filter(|it| it != own);
@@ -259,7 +264,7 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    pub(super) fn check_invariants(&mut self, mut numbers: Range<usize>) -> Piece {
+    pub(super) fn check_invariants(&mut self, mut numbers: Range<usize>) -> ChunkResult {
         let states = self.shared.states();
         let machine = &mut self.evaluator.machine;
         let failure = numbers.find_map(|number| {
@@ -267,7 +272,7 @@ impl<'a> Worker<'a> {
             let cause = first_false(&self.formulas.invariants, machine).and_then(violated).err()?;
             Some(Failure { cause, state: Some(number), successor: None })
         });
-        Piece { failure, printed: mem::take(&mut machine.printed), ..Piece::default() }
+        ChunkResult { failure, printed: mem::take(&mut machine.printed), ..ChunkResult::default() }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Chooses paths that together take every transition, or a sample of them.
 //!
 //! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
-//! the subject has taken, so no path depends on a result that the code never chooses.
+//! the subject, which is the code under test, has taken, so no path depends on a result that the code never chooses.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter,
@@ -90,11 +90,11 @@ impl Walk<'_, '_> {
             };
             return Err(test.unusable(format!("no action was taken; {why}")).into());
         }
-        Ok(Coverage { is_counted, ..self.tally()? })
+        Ok(Coverage { is_counted, ..self.count_coverage()? })
     }
 
     /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
-    fn wander(&mut self, initial: &[usize]) -> Result<(), Halt> {
+    fn walk_randomly(&mut self, initial: &[usize]) -> Result<(), Halt> {
         self.take(initial[self.random(0) % initial.len()])?;
         while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
             let rank = |walk: &Self, edge: usize| {
@@ -112,7 +112,7 @@ impl Walk<'_, '_> {
         [self.test.seed, self.coverage.steps as u64, salt, 0].into_iter().fold(0, mix) as u32 as usize
     }
 
-    fn tally(&mut self) -> Result<Coverage, TestError> {
+    fn count_coverage(&mut self) -> Result<Coverage, TestError> {
         let initial = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
         for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_inside) {
@@ -136,7 +136,7 @@ impl Cover {
         }
         let initial = walk.aims(ROOT)?;
         while walk.coverage.steps < walk.test.max_steps {
-            walk.on_a_path(|walk| walk.wander(&initial))?;
+            walk.on_a_path(|walk| walk.walk_randomly(&initial))?;
             self.report_progress(walk);
         }
         Ok(true)

@@ -83,7 +83,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for Driven<'_
     fn take(&mut self, graph: &mut Graph<'_>, aim: usize, results: &Results) -> Result<Fit, Halt> {
         let step = graph.step(aim);
         let is_first = self.object.is_none();
-        let state = guarded(|| match &mut self.object {
+        let state = catch_failure(|| match &mut self.object {
             Some(object) => object.apply(&step).and_then(|()| object.state()),
             None => self.object.insert((self.new)(&step)?).state(),
         })?;
@@ -111,7 +111,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for Driven<'_
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {
-        guarded(|| {
+        catch_failure(|| {
             drop(self.object.take());
             Ok(())
         })
@@ -132,7 +132,7 @@ fn differences(graph: &mut Graph<'_>, edge: usize, seen: &[(usize, Json)]) -> Ve
 }
 
 /// Runs the user's code. An object that has panicked is only dropped afterwards, so no broken state is read.
-fn guarded<T>(code: impl FnOnce() -> Result<T, DriverError>) -> Result<T, Halt> {
+fn catch_failure<T>(code: impl FnOnce() -> Result<T, DriverError>) -> Result<T, Halt> {
     let error = match catch_unwind(AssertUnwindSafe(code)) {
         Ok(Ok(value)) => return Ok(value),
         Ok(Err(error)) => {

@@ -14,19 +14,23 @@ pub(super) struct Naming {
     /// The name of each action of the translation, followed by those for unnamed steps and for initial states.
     pub(super) names: Vec<Name>,
     /// The actions that the user has listed.
-    chosen: BTreeSet<usize>,
+    requested: BTreeSet<usize>,
     /// The definitions that only lead to the actions.
-    lists: BTreeSet<usize>,
+    dispatchers: BTreeSet<usize>,
     /// The actions among which those definitions choose.
-    listed: BTreeSet<usize>,
+    alternatives: BTreeSet<usize>,
 }
 
 impl Naming {
     pub(super) fn new(model: &Translated, wanted: &[String]) -> Result<Naming, String> {
         let titles = model.actions.iter().map(|it| it.title().unwrap_or_default());
         let names = titles.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
-        let mut naming =
-            Naming { names, chosen: BTreeSet::new(), lists: BTreeSet::new(), listed: BTreeSet::new() };
+        let mut naming = Naming {
+            names,
+            requested: BTreeSet::new(),
+            dispatchers: BTreeSet::new(),
+            alternatives: BTreeSet::new(),
+        };
         for name in wanted {
             let is_it = |index: &usize| model.actions[*index].title().as_ref() == Some(name);
             let found: Vec<_> = (0..model.actions.len()).filter(is_it).collect();
@@ -37,42 +41,46 @@ impl Naming {
                     Vec::from_iter(known).join(", ")
                 ));
             }
-            naming.chosen.extend(found);
+            naming.requested.extend(found);
         }
         if let Some(next) = &model.spec.next {
-            naming.find_lists(next, false);
+            naming.find_dispatchers(next, false);
         }
         Ok(naming)
     }
 
     /// Returns whether a choice leads to a named action within this formula. `is_choice` says whether one encloses the formula.
-    fn find_lists(&mut self, expr: &Expr, is_choice: bool) -> bool {
+    fn find_dispatchers(&mut self, expr: &Expr, is_choice: bool) -> bool {
         match expr {
             Expr::Action(label, body) if label.is_named => {
                 // Below the first choice, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
                 let is_plain = label.arguments.as_ref().is_some_and(Vec::is_empty);
-                let may_be_list = !is_choice || is_group(body) || is_plain && has_named_alternative(body);
-                let is_list = may_be_list && self.find_lists(body, is_choice);
-                self.lists.extend(is_list.then_some(label.action));
-                self.listed.extend((is_choice && !is_list).then_some(label.action));
-                is_choice || is_list
+                let may_dispatch = !is_choice || is_group(body) || is_plain && has_named_alternative(body);
+                let is_dispatcher = may_dispatch && self.find_dispatchers(body, is_choice);
+                self.dispatchers.extend(is_dispatcher.then_some(label.action));
+                self.alternatives.extend((is_choice && !is_dispatcher).then_some(label.action));
+                is_choice || is_dispatcher
             }
-            Expr::Action(_, body) | Expr::Scope(_, body) => self.find_lists(body, is_choice),
-            Expr::And(one, other) => self.find_lists(one, is_choice) | self.find_lists(other, is_choice),
+            Expr::Action(_, body) | Expr::Scope(_, body) => self.find_dispatchers(body, is_choice),
+            Expr::And(one, other) => {
+                self.find_dispatchers(one, is_choice) | self.find_dispatchers(other, is_choice)
+            }
             Expr::Or(one, other) | Expr::If(_, one, other) => {
-                self.find_lists(one, true) | self.find_lists(other, true)
+                self.find_dispatchers(one, true) | self.find_dispatchers(other, true)
             }
-            Expr::Case(arms) => arms.iter().fold(false, |found, (_, it)| found | self.find_lists(it, true)),
-            Expr::Exists(_, _, body) => self.find_lists(body, true),
+            Expr::Case(arms) => {
+                arms.iter().fold(false, |found, (_, it)| found | self.find_dispatchers(it, true))
+            }
+            Expr::Exists(_, _, body) => self.find_dispatchers(body, true),
             _ => false,
         }
     }
 
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
-        let top = step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.lists.contains(&it.action));
+        let top = step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
-        let listed = step.calls.iter().find(|it| self.listed.contains(&it.action));
-        innermost(&self.chosen).or(top).or(listed).or(innermost(&self.lists)).or(step.call())
+        let alternatives = step.calls.iter().find(|it| self.alternatives.contains(&it.action));
+        innermost(&self.requested).or(top).or(alternatives).or(innermost(&self.dispatchers)).or(step.call())
     }
 
     /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.

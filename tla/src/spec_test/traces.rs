@@ -21,7 +21,7 @@ const ACTION: &str = "mbt::actionTaken";
 const ARGUMENTS: &str = "mbt::args";
 
 /// Each trace begins with this text. A file without it is never replaced.
-const MARK: &str = r##"{"#meta":{"format":"ITF","description":"Created by Synod","##;
+const FILE_SIGNATURE: &str = r##"{"#meta":{"format":"ITF","description":"Created by Synod","##;
 const EXTENSION: &str = ".itf.json";
 
 pub(super) struct Traces<'a> {
@@ -39,20 +39,21 @@ impl<'a> Traces<'a> {
     pub(super) fn new(folder: &'a Path, graph: &Graph<'_>, test: &SpecTest) -> Result<Self, TestError> {
         let kind = if test.replay.is_some() { ".counterexample" } else { "" };
         let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
-        fs::create_dir_all(folder).map_err(at(folder))?;
+        fs::create_dir_all(folder).map_err(file_error(folder))?;
         let old = old_traces(folder, &prefix)?;
-        let staging = TempDir::new_in(folder).map_err(at(folder))?;
+        let staging = TempDir::new_in(folder).map_err(file_error(folder))?;
         let source = json!(test.tla.file_name().unwrap_or_default().to_string_lossy());
         let vars: Json = graph.model.spec.vars.iter().map(|it| &**it).chain([ACTION, ARGUMENTS]).collect();
-        let head = format!(r#"{MARK}"source":{source}}},"vars":{vars},"states":["#);
+        let head = format!(r#"{FILE_SIGNATURE}"source":{source}}},"vars":{vars},"states":["#);
         Ok(Traces { folder, staging, old, prefix, head, states: Vec::new(), written: 0 })
     }
 
     /// Replaces the old traces with the new ones.
     pub(super) fn publish(self) -> Result<(), TestError> {
-        self.old.iter().try_for_each(|path| fs::remove_file(path).map_err(at(path)))?;
+        self.old.iter().try_for_each(|path| fs::remove_file(path).map_err(file_error(path)))?;
         for name in (1..=self.written).map(|it| self.name(it)) {
-            fs::rename(self.staging.path().join(&name), self.folder.join(name)).map_err(at(self.folder))?;
+            fs::rename(self.staging.path().join(&name), self.folder.join(name))
+                .map_err(file_error(self.folder))?;
         }
         Ok(())
     }
@@ -80,23 +81,24 @@ impl Subject for Traces<'_> {
         self.written += 1;
         let text = format!("{}\n{}\n]}}\n", self.head, self.states.join(",\n"));
         self.states.clear();
-        Ok(fs::write(self.staging.path().join(self.name(self.written)), text).map_err(at(self.folder))?)
+        Ok(fs::write(self.staging.path().join(self.name(self.written)), text)
+            .map_err(file_error(self.folder))?)
     }
 }
 
 fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
     let mut old = Vec::new();
-    for entry in fs::read_dir(folder).map_err(at(folder))? {
-        let path = entry.map_err(at(folder))?.path();
+    for entry in fs::read_dir(folder).map_err(file_error(folder))? {
+        let path = entry.map_err(file_error(folder))?.path();
         let number =
             path.file_name().and_then(|it| it.to_str()?.strip_prefix(prefix)?.strip_suffix(EXTENSION));
         if !number.is_some_and(|it| it.len() >= 6 && it.bytes().all(|it| it.is_ascii_digit())) {
             continue;
         }
-        let mut start = [0; MARK.len()];
+        let mut start = [0; FILE_SIGNATURE.len()];
         let is_read =
             path.is_file() && File::open(&path).and_then(|mut it| it.read_exact(&mut start)).is_ok();
-        if !is_read || start != MARK.as_bytes() {
+        if !is_read || start != FILE_SIGNATURE.as_bytes() {
             let why = "this file is not a trace as Synod wrote it; move it, or name another folder".into();
             return Err(TlaError::BadModule { path, why }.into());
         }
@@ -105,6 +107,6 @@ fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
     Ok(old)
 }
 
-fn at(path: &Path) -> impl Fn(io::Error) -> TestError {
+fn file_error(path: &Path) -> impl Fn(io::Error) -> TestError {
     move |source| TlaError::Files { path: path.into(), source }.into()
 }
