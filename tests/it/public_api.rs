@@ -5,13 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::files::{File, files};
 
-/// The crates that the manual tells users to depend on, and those that these re-export.
+/// The algorithms, the crates that the manual tells users to depend on, and those that these re-export.
 const DOCUMENTED: &str = "
-    atomic-commit atomic-commit/coordinator chain-replication concurrency/nets concurrency/pi crdt kv
-    lab/core lab/library lab/maelstrom lab/programs linearizability linearizability/core
-    linearizability/histories linearizability/isolation mapreduce mapreduce-files model-check paxos protocol
-    quorum/hashing raft rpc/policies runtime runtime/driver runtime/log simulator storage storage/crash
-    synod telemetry text tla vector-clock";
+    atomic-commit atomic-commit/coordinator broadcast byzantine chain-replication concurrency
+    concurrency/nets concurrency/pi crdt dht gossip kv lab/core lab/library lab/maelstrom lab/programs
+    linearizability linearizability/core linearizability/histories linearizability/isolation mapreduce
+    mapreduce-files model-check paxos protocol quorum quorum/hashing raft rpc rpc/policies runtime
+    runtime/driver runtime/log simulator snapshot storage storage/crash synod telemetry text tla
+    transactions vector-clock";
 
 const MEMBERS_OF_SIMULATED: &str = "
     ASKS_IN_ORDER CAN_BE_CLONED COMPOSE FAULTS HAS_LEADER KINDS LECTURE SAME_ON_ALL_NODES SERVES_WITHIN
