@@ -166,13 +166,14 @@ fn a_run_is_judged_again_from_its_file() {
 fn a_run_without_operations_is_judged_elsewhere() {
     let dir = folder("lin-elsewhere");
     let mut messages = Vec::new();
-    for (algorithm, code) in [("mapreduce", 2), ("crdt", 3)] {
+    for (algorithm, code) in [("mapreduce", 2), ("dynamo", 2), ("crdt", 3)] {
         let run = format!("run {algorithm} --seed 1 --ops 3 --sim-time 2s --files history --out {algorithm}");
         exits(&dir, &run, 0);
         messages.push(output_of(&dir, &format!("lin {algorithm}/history.jsonl"), code));
     }
     assert_snapshot!(messages.concat(), @"
     error: mapreduce/history.jsonl: these are MapReduce jobs, not reads and writes; their results are compared with a sequential run by `synod run mapreduce`
+    error: dynamo/history.jsonl: these are calls to Dynamo, whose reads return concurrent versions and need not be linearizable; `synod run dynamo` checks them
     crdt/history.jsonl: ? not checked: no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly)
     ");
 }

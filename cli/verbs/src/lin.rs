@@ -223,6 +223,11 @@ fn other_file(text: &str) -> Option<&'static str> {
             "these are proposals to Paxos, which chooses one value once, not reads and writes; whether all clients learned \
              the same value is checked during the run: `synod run paxos`",
         )
+    } else if has("{\"asks\":{\"Get\":") || has("{\"asks\":{\"Put\":") {
+        Some(
+            "these are calls to Dynamo, whose reads return concurrent versions and need not be linearizable; \
+             `synod run dynamo` checks them",
+        )
     } else if has("\"job\":") {
         Some(
             "these are MapReduce jobs, not reads and writes; their results are compared with a sequential run by \
