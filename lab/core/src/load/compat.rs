@@ -1,7 +1,7 @@
 //! Reads and writes the lab's settings among the parameters of a workload.
 //!
 //! The released `Config` cannot gain a field, and `Simulated::drawn_load` returns only these parameters.
-use synod_simulator::{Config, ConfigError};
+use synod_simulator::Config;
 
 use super::{MIXED, WorkloadParams};
 
@@ -92,10 +92,4 @@ impl UntimedLimits {
         }
         config
     }
-}
-
-/// Returns the error for a scenario's call that is not a request. The released `ConfigError` has no variant for it, and `Liars` prints
-/// any text.
-pub(crate) fn invalid_call(request: &str, examples: &str) -> ConfigError {
-    ConfigError::Liars(format!("the call \"{request}\" is not a request; examples: {examples}"))
 }

@@ -11,10 +11,7 @@ use synod_simulator::{
 };
 
 use super::{RequestOf, Simulated, new_config, safety_checks};
-use crate::{
-    load::{Load, compat::invalid_call},
-    monitor::LinearizabilityMonitor,
-};
+use crate::{load::Load, monitor::LinearizabilityMonitor};
 
 /// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
 ///
@@ -58,7 +55,9 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
 fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
-        let wrong = |examples: String| invalid_call(&request, &examples);
+        let wrong = |examples: String| {
+            ConfigError::other(format!("the call \"{request}\" is not a request; examples: {examples}"))
+        };
         requests.push((client, A::typed(client, &request).map_err(wrong)?));
     }
     Ok(requests)
