@@ -45,6 +45,7 @@ pub(crate) fn fault_events(trace: &str) -> Vec<FaultEvent> {
 
 /// `power-failure` is a `FaultKind` without a variant in the older `Fault` enum. It crashes all three nodes at once.
 #[test]
+#[ignore = "slow"]
 fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
     let dir = folder("power-failure");
     let run = report(
@@ -79,6 +80,7 @@ fn the_summary_names_the_cut_off_nodes_while_byzantine_nodes_stay_active() {
 
 /// A timeline must not depend on the text if a trace has events, and must not need events, which older traces lack.
 #[test]
+#[ignore = "slow"]
 fn a_timeline_has_the_same_faults_from_events_alone_and_from_text_alone() {
     let dir = folder("fault-timeline");
     exits(

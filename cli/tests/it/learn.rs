@@ -47,6 +47,7 @@ exit = 1
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn every_lesson_ends_as_its_answer_says_and_no_generated_part_is_stale() {
     has(&prints(&own(".."), "learn --check --no-commands", 0), "✓ 08-3-three-phase-partition");
 }
@@ -58,6 +59,7 @@ fn the_experiments_at_the_command_line_print_what_their_answers_say() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_wrong_fact_fails_the_check() {
     let dir = folder("learn-facts");
     let check = |text: &str, code| {

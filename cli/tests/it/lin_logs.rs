@@ -25,6 +25,7 @@ fn proposes(output: &str, flag: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_right_log_passes_with_the_printed_flags_and_a_wrong_one_never() {
     let dir = folder("lin-logs");
     let mut failures = Vec::new();

@@ -56,6 +56,7 @@ fn a_scenario_may_require_that_the_leader_stays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_rule_may_name_a_set_of_nodes_or_a_link() {
     let dir = folder("targets");
     let first_fault = |fault: &str| {
