@@ -171,6 +171,8 @@ const RULES: &[Rule] = &[
         "it reads source text and starts Cargo, and so builds in seconds",
     ),
     rule("teaching-open-judge", &["lab-maelstrom"], ANY, "it sees a submission only as a program"),
+    rule("simulator-tests", &[], &[], "it has only tests"),
+    rule("tla-tests", &[], &[], "it has only tests"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
     // The lab, and what builds on it.
     rule(
@@ -243,12 +245,13 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     // One unit test needs the steps of some node.
     ("lab-core", &["raft"]),
     ("storage", &["storage-crash"]),
+    ("simulator-tests", &["simulator"]),
     // Real nodes store CRDTs in this encoding, so the tests open samples of it.
     ("crdt", &["protocol-codec"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),
     // These tests need runs of real algorithms.
-    ("tla", &[PARTS, "lab", "lab-checks"]),
+    ("tla-tests", &[PARTS, "lab", "lab-checks"]),
     ("cli-debugger", &["lab"]),
     ("cli-verbs", &["lab"]),
     ("tests", &["lab-checks"]),
@@ -357,7 +360,7 @@ fn each_kind_of_wrong_dependency_is_refused() {
         "synod-telemetry => tokio-stream",
         "synod-telemetry -> opentelemetry",
         "synod-tests => synod-raft",
-        "synod-tla => synod-lab",
+        "synod-tla-tests => synod-lab",
         "synod-cli -> tokiology",
         "synod-cli-verbs => synod-lab",
         // A new family needs no line in the rules.

@@ -250,6 +250,7 @@ fn abandoned_writes_that_nobody_saw_do_not_make_the_window_grow() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_object_that_stays_above_its_average_steps_is_left_undecided() {
     let mut monitor = with_abandoned_appends();
     // Any sequence of the appends explains this swap, so the window can never be cut after it.

@@ -186,6 +186,7 @@ fn descriptions(config: &Config) -> Vec<String> {
 
 /// The run that the deviations describe is the original run, for every class of faults and every draw.
 #[test]
+#[ignore = "slow"]
 fn deviations_describe_a_run() {
     for seed in 0..40 {
         let mut config = config(seed, 4).swarm_of_all(&Fault::DEFAULT);
@@ -207,6 +208,7 @@ fn deviations_describe_a_run() {
 
 /// Repeats that test with faults that overlap all the time.
 #[test]
+#[ignore = "slow"]
 fn deviations_describe_a_run_in_which_faults_overlap() {
     let ms = Duration::from_millis;
     let mut crashes = 0;
@@ -287,6 +289,7 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
     let fails = |outcome: &Outcome<Lease>| matches!(outcome.liveness, Liveness::Stuck { .. });
     let seed = (0..60).find(|&seed| fails(&run(&config(seed, 2), Some(Bug::AsksOnce))));

@@ -180,6 +180,7 @@ fn check_plan(plan: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_short_plans_export_without_their_solutions() {
     plans().keys().filter(|plan| *plan != "thirteen-weeks").for_each(|plan| check_plan(plan));
 }

@@ -1,7 +1,7 @@
 //! Validates the golden dialogues of chain replication against its specs.
 //!
 //! `accepted` asserts that the spec allows them, and returns the number of states that it visited.
-use std::{fs, path::Path};
+use std::fs;
 
 use synod_chain_replication::Reads;
 use synod_lab::{
@@ -23,7 +23,7 @@ mod script;
 
 #[test]
 fn dialogues_are_behaviours_of_the_spec() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../chain-replication/tests/dialogues");
+    let folder = crate::tla_folder().join("../chain-replication/tests/dialogues");
     let specs = SpecDir::unpack().expect("a temporary folder");
     let mut of_chain = 0;
     let mut of_craq = 0;

@@ -1,10 +1,7 @@
 //! Validates the golden dialogues of atomic commit against its specs.
 //!
 //! `follow` checks that the spec allows them.
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::{fs, path::PathBuf};
 
 use serde_json::json;
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
@@ -39,7 +36,7 @@ const OUTSIDE_THE_MODEL: &str = "d09_a_partition";
 const OF_PAXOS_COMMIT: [&str; 3] = ["d11_paxos_commit", "d12_a_leader_dies", "d13_a_participant_dies"];
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../atomic-commit/tests/dialogues")
+    crate::tla_folder().join("../atomic-commit/tests/dialogues")
 }
 
 /// Asserts that the spec accepts each dialogue, with one successor state per event.

@@ -1,6 +1,6 @@
 //! The shared tests of trace validation: an algorithm's runs are behaviours of its spec, and corrupted copies are not.
 //!
-//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla …_conform -- --include-ignored` validates that many runs.
+//! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla-tests …_conform -- --include-ignored` validates that many runs.
 //!
 //! A simulated run is converted to events, one for each action of the spec, and `follow` validates them. `beyond` marks a fault outside
 //! the algorithm's assumptions. `Original` is an accepted trace, against which copies are checked quickly.

@@ -27,7 +27,7 @@ fn a_pre_vote() -> Vec<Value> {
 }
 
 fn followed(events: &[Value]) -> Followed {
-    let specs = SpecDir::open(Path::new(env!("CARGO_MANIFEST_DIR"))).expect("the specs of this checkout");
+    let specs = SpecDir::open(crate::tla_folder()).expect("the specs of this checkout");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
     follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
 }
@@ -229,7 +229,7 @@ fn an_exported_trace_has_the_same_verdict() {
 #[test]
 #[ignore = "slow"]
 fn the_examples_for_tlc_are_accepted() {
-    let folders = fs::read_dir(env!("CARGO_MANIFEST_DIR")).expect("the crate is there").flatten();
+    let folders = fs::read_dir(crate::tla_folder()).expect("the crate is there").flatten();
     let files = folders.filter_map(|folder| fs::read_dir(folder.path()).ok()).flatten().flatten();
     let is_example = |path: &PathBuf| path.to_string_lossy().ends_with("TraceExample.tla");
     let examples: Vec<PathBuf> = files.map(|file| file.path()).filter(is_example).collect();

@@ -36,3 +36,8 @@ mod chain_dialogues;
 // Specs drive code that is no `Node`.
 mod spec_test;
 mod two_phase;
+
+/// Returns the folder `tla/` of this checkout, which has the specs.
+fn tla_folder() -> &'static std::path::Path {
+    std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("this is tla/tests")
+}

@@ -7,7 +7,6 @@ use std::{
     collections::BTreeSet,
     fs,
     num::NonZero,
-    path::Path,
     sync::atomic::{AtomicUsize, Ordering},
     thread,
 };
@@ -140,5 +139,5 @@ pub(crate) fn complaints<T: Sync>(items: &[T], check: impl Fn(&T) -> Result<(), 
 }
 
 pub(crate) fn checkout_specs() -> SpecDir {
-    SpecDir::open(Path::new(env!("CARGO_MANIFEST_DIR"))).expect("the specs of this checkout")
+    SpecDir::open(crate::tla_folder()).expect("the specs of this checkout")
 }

@@ -4,7 +4,7 @@
 //!
 //! A refusal means that the engine leaves the spec to TLC. `typo_error` instead returns an error that blames the spec. An expected verdict
 //! is the name of the violated property, or the number of states if all hold.
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use insta::assert_snapshot;
 use serde_json::json;
@@ -14,7 +14,7 @@ use synod_tla::{Engine, Followed, Module, Report, SpecDir, TlaError, Verdict, Vi
 use crate::typos::typo_error;
 
 fn specs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
+    crate::tla_folder().join("tests/specs")
 }
 
 pub(crate) fn verdict_text(report: &Report) -> String {
@@ -27,7 +27,7 @@ pub(crate) fn verdict_text(report: &Report) -> String {
 /// An empty temporary folder.
 pub(crate) fn scratch() -> SpecDir {
     // `copy` takes only the specs and cfgs that lie directly in a folder, and `src` has none.
-    SpecDir::at(Path::new(env!("CARGO_MANIFEST_DIR"))).copy("src").expect("a temporary folder")
+    SpecDir::at(crate::tla_folder()).copy("src").expect("a temporary folder")
 }
 
 pub(crate) fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {

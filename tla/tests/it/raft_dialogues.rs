@@ -1,7 +1,7 @@
 //! Validates the golden dialogues of Raft against `Raft.tla`.
 //!
 //! `accepted` asserts that the spec allows them, and returns the number of states that it visited.
-use std::{fs, path::Path};
+use std::fs;
 
 use serde_json::json;
 use synod_lab::{conform::names, raft::Raft};
@@ -20,7 +20,7 @@ mod script;
 
 #[test]
 fn dialogues_are_behaviours_of_the_spec() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft/tests/dialogues");
+    let folder = crate::tla_folder().join("../raft/tests/dialogues");
     let specs = SpecDir::unpack().expect("a temporary folder");
     let mut played = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
