@@ -1,4 +1,4 @@
-//! The actions of the model.
+//! [`Action`]: the transitions of the model checker, and their text in a counterexample.
 use std::{fmt, sync::Arc};
 
 use synod_protocol::{Input, Node, NodeId, Place};

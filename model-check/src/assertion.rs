@@ -25,7 +25,7 @@ fn store_message(info: &PanicHookInfo<'_>) {
 
 /// # Errors
 /// Returns the message and source location of the node's panic.
-pub(crate) fn inside_node<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+pub(crate) fn catch_node_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     IN_NODE.set(true);
     // Unwinding is safe, because no state is built from a node that panicked.
     let result = panic::catch_unwind(AssertUnwindSafe(run));

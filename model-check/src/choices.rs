@@ -3,6 +3,8 @@
 //! A step is first taken without a choice. If the node asks for one, the step leads to a state with a violation that lists all
 //! combinations, and [`Cluster::branch`] replaces the action by one [`Action::Choosing`] for each. That takes every action twice, so a
 //! search does it only after it has met a choice.
+//!
+//! The opening is the scripted sequence of actions between the first boots and the start of the search.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::{Choice, Node, NodeId};
@@ -51,18 +53,18 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Boots all nodes and executes the opening. If a node chooses in its boot, the initial state comes before that, and has an
     /// [`Action::Start`] for each combination.
-    pub(crate) fn begin(&mut self) {
+    pub(crate) fn build_initial_states(&mut self) {
         let unbooted = self.start.clone();
         let mut starts = vec![(Vec::new(), unbooted.clone())];
         for id in (1..=self.scope.nodes).map(NodeId) {
             let earlier = std::mem::take(&mut starts);
-            let is_few = |all: &[Vec<u32>], count: usize| all.len() * count <= MAX_COMBINATIONS;
+            let is_within_limit = |all: &[Vec<u32>], count: usize| all.len() * count <= MAX_COMBINATIONS;
             let count = earlier.len();
             for (chosen, before) in earlier {
                 let mut after = before.clone();
                 self.boot(&mut after, id);
                 match after.choosing.take().as_deref() {
-                    Some(Choosing::Open(_, all)) if is_few(all, count) => {
+                    Some(Choosing::Open(_, all)) if is_within_limit(all, count) => {
                         for values in all {
                             let mut chosen = Vec::clone(&chosen);
                             let mut after = before.clone();
@@ -102,7 +104,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     #[inline]
     pub(crate) fn branch(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>, from: usize) {
         // A search leaves this flag off until it meets a choice.
-        if !self.branches.load(Ordering::Relaxed) {
+        if !self.branches_on_choices.load(Ordering::Relaxed) {
             return;
         }
         for action in actions.split_off(from) {

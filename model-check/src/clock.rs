@@ -1,5 +1,7 @@
-//! Clocks for nodes that state a [bound](Node::clock_bound). The number of timers that have fired is the true time, so clocks add
-//! nothing to a state.
+//! The model checker's clocks, for nodes that state a [bound](Node::clock_bound) on their skew.
+//!
+//! True time advances by one tick whenever a timer fires. The remaining [`Budget`] already counts those timers, so clocks add nothing to
+//! a state.
 use std::time::Duration;
 
 use synod_protocol::{Node, NodeId, Time};

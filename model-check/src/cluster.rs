@@ -1,4 +1,4 @@
-//! The model: the enabled actions of each state, and their successors.
+//! [`Cluster`] is the model: the enabled actions of each state, and their successors.
 //!
 //! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`] checks the clients' history.
 //! Numbered rules are those of the contract in [`synod_protocol`].
@@ -63,7 +63,7 @@ pub struct Cluster<N: Node, W> {
     /// The states after the first boots and the opening, if a node chooses in its boot.
     pub(crate) starts: Vec<(Action<N>, State<N, W>)>,
     /// Whether the search branches over random choices.
-    pub(crate) branches: AtomicBool,
+    pub(crate) branches_on_choices: AtomicBool,
     /// Whether any step has asked for a choice.
     pub(crate) has_met_choice: AtomicBool,
     /// Whether the search has called [`Watch::settled`].
@@ -91,7 +91,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         install_hook();
         let placeholder_disk = Shared::new(N::Durable::default());
         let server = || Shared::new(Server::down(placeholder_disk.clone(), 0));
-        let clients = vec![Client { id: None, made: 0, is_open: false }; scope.scripts.len()];
+        let clients = vec![Client { id: None, calls_made: 0, is_open: false }; scope.scripts.len()];
         let start = State {
             servers: (0..scope.nodes).map(|_| server()).collect(),
             network: Network::default(),
@@ -105,11 +105,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         };
         let has_clients = !scope.scripts.is_empty();
         // Without clients, there is no consistency guarantee to check.
-        let promised = promise.filter(|_| has_clients).map(|promise| promise.name);
+        let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
         let always = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
         let properties =
-            Properties::new(scope.budget, has_clients, promised, &always, W::SOMETIMES, has_clocks);
+            Properties::new(scope.budget, has_clients, guarantee, &always, W::SOMETIMES, has_clocks);
         let step_cache = Memo::new();
         let watch_cache = Memo::new();
         let synced = Memo::new();
@@ -120,7 +120,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             opening: Vec::new(),
             start,
             starts: Vec::new(),
-            branches: AtomicBool::new(true),
+            branches_on_choices: AtomicBool::new(true),
             has_met_choice: AtomicBool::new(false),
             has_settled: Arc::default(),
             properties,
@@ -131,7 +131,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             synced,
             symmetry: None,
         };
-        cluster.begin();
+        cluster.build_initial_states();
         cluster
     }
 
@@ -172,7 +172,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
             Opening::Call(script, _) => {
                 let client = &state.clients[usize::from(*script)];
-                let is_stuck = client.is_open || self.request(*script, client.made).is_none();
+                let is_stuck = client.is_open || self.request(*script, client.calls_made).is_none();
                 is_stuck.then_some("the client has no request left, or still waits for a response")
             }
             Opening::Lose(_) | Opening::Settle => None,
@@ -216,7 +216,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             addresses.push((packet.from, packet.to, packet.kind()));
             packets.push(packet);
         }
-        for index in in_order(&addresses) {
+        for index in sorted_indices(&addresses) {
             self.take_opening_action(Action::Deliver { packet: packets[index].clone(), again: false });
         }
     }
@@ -310,7 +310,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let length = self.scope.scripts[usize::from(script)].len();
             let may_ask = match client.is_open {
                 true => budget_left.retries > 0,
-                false => budget_left.requests > 0 && usize::from(client.made) < length,
+                false => budget_left.requests > 0 && usize::from(client.calls_made) < length,
             };
             if may_ask {
                 for (via, _) in up() {
@@ -325,7 +325,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if !server.is_up() {
                 actions.push(Action::Boot { node });
             } else if budget_left.crashes > 0 && self.may_crash(state, node) {
-                self.crashes(state, node, server, actions);
+                self.push_crash_actions(state, node, server, actions);
             }
         }
         // An action in which a node makes random choices becomes one action for each combination.
@@ -347,7 +347,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Drop { packet } => {
                 state.budget_left.drops -= 1;
                 state.reached_goals |= goal::DROPPED;
-                self.take(&mut state, &packet).is_some()
+                self.take_packet(&mut state, &packet).is_some()
             }
             Action::Fire { node, timer } => {
                 state.budget_left.timers = state.budget_left.timers.checked_sub(1)?;
@@ -399,7 +399,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Takes a packet from the network. This means that it has left its sender: the records that it waited for are
     /// durable, and all outputs before it have left, too.
-    fn take(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
+    fn take_packet(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
         let flight = state.network.take(packet)?;
         if let Place::Node(sender) = packet.from {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
@@ -407,7 +407,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 let server = &mut state.servers[sender.0 as usize - 1];
                 let mut key = Digest::new(7);
                 (&*server, flight.awaited_records).hash(&mut key);
-                let synced = self.synced.get(key.finish(), || {
+                let synced = self.synced.get_or_insert_with(key.finish(), || {
                     let mut synced = Server::clone(server);
                     synced.sync(flight.awaited_records as usize);
                     Shared::new(synced)
@@ -420,7 +420,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Delivers a packet, and returns whether it was in flight. With `again`, a duplicate stays in the network.
     fn deliver(&self, state: &mut State<N, W>, packet: &Arc<Packet<N>>, again: bool) -> bool {
-        let Some(flight) = self.take(state, packet) else { return false };
+        let Some(flight) = self.take_packet(state, packet) else { return false };
         if again {
             state.budget_left.duplicates -= 1;
             state.reached_goals |= goal::DUPLICATED;
@@ -431,17 +431,19 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 // A delivery counts even if the node stays the same: the packet is gone, and the records that it waited for are durable.
                 self.step(state, to, Some(input), packet.digest());
             }
-            (Content::Answer(caller, Answer::Done(response)), _) => self.returned(state, *caller, response),
+            (Content::Answer(caller, Answer::Done(response)), _) => {
+                self.complete_call(state, *caller, response)
+            }
             _ => {}
         }
         true
     }
 
     fn call(&self, state: &mut State<N, W>, script: u8, via: NodeId) -> bool {
-        let given = state.clients.iter().filter(|client| client.id.is_some()).count();
+        let assigned_ids = state.clients.iter().filter(|client| client.id.is_some()).count();
         let client = &mut state.clients[usize::from(script)];
-        client.id.get_or_insert(ClientId(given as u32 + 1));
-        client.made += 1;
+        client.id.get_or_insert(ClientId(assigned_ids as u32 + 1));
+        client.calls_made += 1;
         client.is_open = true;
         state.budget_left.requests -= 1;
         state.history = Shared::new(state.history.called(script));
@@ -450,10 +452,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     fn send_current_request(&self, state: &mut State<N, W>, script: u8, via: NodeId) -> bool {
         let client = state.clients[usize::from(script)];
-        let (Some(id), Some(request)) = (client.id, self.request(script, client.made - 1)) else {
+        let (Some(id), Some(request)) = (client.id, self.request(script, client.calls_made - 1)) else {
             return false;
         };
-        let caller = Caller { client: id, number: u64::from(client.made), via };
+        let caller = Caller { client: id, number: u64::from(client.calls_made), via };
         let input = Input::Request(caller, request.clone());
         if !self.scope.requests_travel {
             return self.handle(state, via, &input);
@@ -466,11 +468,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Returns the index of the script that awaits a response to this call.
     pub(crate) fn waiting_client(state: &State<N, W>, caller: Caller) -> Option<usize> {
         state.clients.iter().position(|client| {
-            client.is_open && client.id == Some(caller.client) && u64::from(client.made) == caller.number
+            client.is_open
+                && client.id == Some(caller.client)
+                && u64::from(client.calls_made) == caller.number
         })
     }
 
-    fn returned(&self, state: &mut State<N, W>, caller: Caller, response: &N::Response) {
+    fn complete_call(&self, state: &mut State<N, W>, caller: Caller, response: &N::Response) {
         let Some(script) = Self::waiting_client(state, caller) else { return };
         state.clients[script].is_open = false;
         state.history = Shared::new(state.history.returned(script as u8, response.clone()));
@@ -518,7 +522,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 }
 
 /// Returns the indices of these addresses in sorted order.
-fn in_order(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
+fn sorted_indices(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
     let mut indices: Vec<usize> = (0..addresses.len()).collect();
     indices.sort_by_key(|index| addresses[*index]);
     indices

@@ -1,4 +1,4 @@
-//! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract).
+//! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in [`synod_protocol`]).
 //!
 //! An output may leave only when the records written before it are durable. With `Cursors::Records`, a crash chooses only how many
 //! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
@@ -10,7 +10,7 @@ use crate::{
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Lists every possible crash of this node.
-    pub(crate) fn crashes(
+    pub(crate) fn push_crash_actions(
         &self,
         state: &State<N, W>,
         node: NodeId,
@@ -73,10 +73,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn discard_disks(&self, state: &mut State<N, W>) {
         state.network.mark_all_sent();
         for server in state.servers.iter_mut().filter(|server| server.is_up()) {
-            let mut lasting = Server::clone(server);
-            lasting.unsynced.clear();
-            lasting.disk = self.placeholder_disk.clone();
-            *server = Shared::new(lasting);
+            let mut diskless = Server::clone(server);
+            diskless.unsynced.clear();
+            diskless.disk = self.placeholder_disk.clone();
+            *server = Shared::new(diskless);
         }
     }
 }

@@ -275,7 +275,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
         // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends the first attempt, and the
         // second one branches.
-        cluster.branches.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
+        cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
         let mut attempt = || {
             Ok::<_, CheckError>(match (engine, judge.as_deref_mut()) {
                 (Engine::Bfs | Engine::Simulation { .. }, Some(judge)) => {
@@ -293,7 +293,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             })
         };
         let (mut found, mut path_violation) = attempt()?;
-        if cluster.has_met_choice.load(Ordering::Relaxed) && !cluster.branches.swap(true, Ordering::Relaxed) {
+        if cluster.has_met_choice.load(Ordering::Relaxed)
+            && !cluster.branches_on_choices.swap(true, Ordering::Relaxed)
+        {
             (found, path_violation) = attempt()?;
         }
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
@@ -304,10 +306,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let (path, last) = cluster.replay(&found.path.unwrap_or_default());
         let violation = last.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
-            return Err(CheckError::ReadsTheClock(violation.story.clone()));
+            return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
         }
         if let Some(violation) = violation.iter().find(|violation| violation.property == TOO_MANY_CHOICES) {
-            return Err(CheckError::TooManyChoices(violation.story.clone()));
+            return Err(CheckError::TooManyChoices(violation.message().to_owned()));
         }
         let reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
         let failure = violation.map(|violation| (violation, path)).or(path_violation);

@@ -15,11 +15,11 @@ use crate::{Action, Cluster, State, Watch};
 pub(crate) trait Explorable: Send + Sync {
     fn violation(&self) -> Option<&Violation>;
     /// Returns the number of enabled actions.
-    fn actions(&self) -> usize;
+    fn action_count(&self) -> usize;
     /// Returns an id of the link on which this action delivers, or `None` if the action uses the budget.
     fn link(&self, index: usize) -> Option<u64>;
     /// Returns the state after an action, or `None` if the action changes nothing.
-    fn after(&self, index: usize) -> Option<AnyState>;
+    fn successor(&self, index: usize) -> Option<AnyState>;
     #[cfg(feature = "stateright")]
     fn details(&self) -> &dyn crate::with_stateright::Details;
 }
@@ -57,7 +57,7 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
         self.state.violation()
     }
 
-    fn actions(&self) -> usize {
+    fn action_count(&self) -> usize {
         self.enabled().len()
     }
 
@@ -78,7 +78,7 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
         }
     }
 
-    fn after(&self, index: usize) -> Option<AnyState> {
+    fn successor(&self, index: usize) -> Option<AnyState> {
         let after = self.cluster.successor(&self.state, self.enabled()[index].clone())?;
         Some(AnyState::new(&self.cluster, after))
     }

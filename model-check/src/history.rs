@@ -10,7 +10,7 @@ pub(crate) struct Client {
     /// The id is assigned at the first call (1, 2, 3, …), so that replaying a list of actions gives the same ids.
     pub(crate) id: Option<ClientId>,
     /// How many calls it made.
-    pub(crate) made: u8,
+    pub(crate) calls_made: u8,
     pub(crate) is_open: bool,
 }
 
@@ -18,7 +18,7 @@ impl Client {
     /// Packs the client's state into one number.
     pub(crate) fn packed(self) -> u64 {
         let id = self.id.map_or(0, |id| id.0);
-        u64::from(id) << 32 | u64::from(self.made) << 1 | u64::from(self.is_open)
+        u64::from(id) << 32 | u64::from(self.calls_made) << 1 | u64::from(self.is_open)
     }
 }
 
@@ -64,16 +64,16 @@ impl<N: Node> Copy for Promise<N> {}
 impl<N: Node> History<N> {
     #[must_use]
     pub(crate) fn called(&self, script: u8) -> Self {
-        self.with(Event { script, returned: None })
+        self.with_event(Event { script, returned: None })
     }
 
     #[must_use]
     pub(crate) fn returned(&self, script: u8, response: N::Response) -> Self {
-        self.with(Event { script, returned: Some(response) })
+        self.with_event(Event { script, returned: Some(response) })
     }
 
     /// Appends an event, and keeps the trailing run of calls, or of returns, sorted by client.
-    fn with(&self, event: Event<N::Response>) -> Self {
+    fn with_event(&self, event: Event<N::Response>) -> Self {
         let mut events = self.events.clone();
         let stays_before = |other: &Event<_>| {
             other.returned.is_some() != event.returned.is_some() || other.script <= event.script
@@ -90,17 +90,17 @@ impl<N: Node> History<N> {
     ) -> Vec<Call<'a, N>> {
         let mut calls: Vec<Call<'a, N>> = Vec::new();
         let mut open = vec![None; scripts.len()];
-        let mut made = vec![0_u64; scripts.len()];
+        let mut calls_made = vec![0_u64; scripts.len()];
         for (event, at) in self.events.iter().zip(0..) {
             let script = usize::from(event.script);
             match &event.returned {
                 None => {
                     open[script] = Some(calls.len());
-                    made[script] += 1;
+                    calls_made[script] += 1;
                     calls.push(ClientCall {
                         client: clients[script].id.unwrap_or(ClientId(0)),
-                        number: made[script],
-                        request: &scripts[script][made[script] as usize - 1],
+                        number: calls_made[script],
+                        request: &scripts[script][calls_made[script] as usize - 1],
                         called: at,
                         returned: None,
                         reached: true,

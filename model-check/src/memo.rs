@@ -68,7 +68,7 @@ impl<T: Clone> Memo<T> {
         Memo { shards }
     }
 
-    pub(crate) fn get(&self, key: u64, make: impl FnOnce() -> T) -> T {
+    pub(crate) fn get_or_insert_with(&self, key: u64, make: impl FnOnce() -> T) -> T {
         // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the middle.
         let shard = &self.shards[(key >> 32) as usize % SHARDS];
         let known = lock(shard);

@@ -132,7 +132,7 @@ impl<N: Node> Network<N> {
                 outputs.push((flight.send_order, flight.awaited_records));
             }
         }
-        in_order(outputs)
+        sorted(outputs)
     }
 
     pub(crate) fn retain(&mut self, keep: impl FnMut(&InFlight<N>) -> bool) {
@@ -185,7 +185,7 @@ impl<N: Node> Network<N> {
     }
 }
 
-fn in_order(mut outputs: Vec<(u32, u32)>) -> Vec<(u32, u32)> {
+fn sorted(mut outputs: Vec<(u32, u32)>) -> Vec<(u32, u32)> {
     outputs.sort_unstable();
     outputs
 }

@@ -1,8 +1,8 @@
 //! Checks whole paths, for checkers whose memory cannot be part of a state.
 //!
-//! An observer sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead, it replays the first
-//! path on which the search reached each state (a shortest one), or each random walk. The search merges paths that end in the same state,
-//! so the observer misses a violation that only another path to that state would show.
+//! Such a checker, a [`WayJudge`], sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead,
+//! it replays the first path on which the search reached each state (a shortest one), or each random walk. The search merges paths that
+//! end in the same state, so the checker misses a violation that only another path to that state would show.
 use std::{ops::Range, sync::Arc};
 
 use synod_protocol::{Node, Violation};
@@ -68,10 +68,10 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
         });
         return (found, result);
     }
-    let known = bfs::Visited::new(limits, progress);
-    let found = bfs::explore(cluster, threads, &known);
+    let visited = bfs::Visited::new(limits, progress);
+    let found = bfs::explore(cluster, threads, &visited);
     let result =
-        if found.path.is_none() { check_each_path(cluster, &known.into_tree(), judge) } else { None };
+        if found.path.is_none() { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
     (found, result)
 }
 

@@ -23,13 +23,13 @@ impl Properties {
     pub(crate) fn new(
         budget: Budget,
         has_clients: bool,
-        promised: Option<&'static str>,
+        guarantee: Option<&'static str>,
         always: &[&'static str],
         sometimes: &[&'static str],
         has_clocks: bool,
     ) -> Self {
         let no_clock = (!has_clocks).then_some(READS_THE_CLOCK);
-        let always = always.iter().copied().chain(promised).chain([ASSERTION]).chain(no_clock).collect();
+        let always = always.iter().copied().chain(guarantee).chain([ASSERTION]).chain(no_clock).collect();
         // Whether the budget allows each of `goal::NAMES`: crash, lost record, restart, drop, duplicate, retry, returned call.
         let possible = [
             budget.crashes > 0,

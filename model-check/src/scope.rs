@@ -1,4 +1,5 @@
-//! The configuration of a model check.
+//! The configuration of a model check: a [`Scope`], the scripted steps before its search ([`Opening`]), and what a crash can cut off
+//! ([`Cursors`]).
 use synod_protocol::{Node, NodeId, liars::Liars};
 
 use crate::Budget;

@@ -1,4 +1,4 @@
-//! One server: the node if it is up, its disk, its timers.
+//! One [`Server`] in a state of the model: the node if it is up, its disk and its timers.
 use std::hash::{Hash, Hasher};
 
 use synod_protocol::{Digest, Durable, Node, Shared};

@@ -1,4 +1,4 @@
-//! Runs one step of one node, and applies its effects.
+//! Runs one step of one node in a state of the model, applies its effects, and shows it to the monitor of invariants.
 //!
 //! A node takes the same step in many states, so the results of steps and of the [`Watch`] are cached by digest. Each kind of key has its
 //! own arbitrary seed.
@@ -13,7 +13,7 @@ use synod_protocol::{
 
 use crate::{
     Cluster, Cursors, Moment, State, Watch,
-    assertion::inside_node,
+    assertion::catch_node_panic,
     choices::{Choosing, MAX_COMBINATIONS, TOO_MANY_CHOICES, combinations},
     cluster::{ASSERTION, READS_THE_CLOCK, goal, violated},
     network::{Content, InFlight, Packet},
@@ -82,7 +82,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         now.inspect(|now| key.word(now.0));
         values.iter().for_each(|value| key.word(u64::from(*value) + 1));
         let key = key.finish();
-        let stepped = self.step_cache.get(key, || {
+        let stepped = self.step_cache.get_or_insert_with(key, || {
             Arc::new(StepResult::with_choices(id, input, values, &|values| {
                 let mut effects = Effects::default();
                 effects.dictate_choices(values);
@@ -113,7 +113,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if state.violation.is_none() {
             state.violation = watched.violation;
         }
-        let has_output = self.execute_effects(state, id, &stepped.outputs);
+        let has_output = self.send_outputs(state, id, &stepped.outputs);
         state.servers[index] = after.clone();
         let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
         has_output || stepped.wrote || stepped.is_changed || has_ticked || state.violation.is_some()
@@ -134,13 +134,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let clock = now.unwrap_or_default();
         let node = match (input, before.node().cloned()) {
             (Some(input), Some(mut node)) => {
-                inside_node(|| effects.step(clock, &mut node, input)).map(|()| node)
+                catch_node_panic(|| effects.step(clock, &mut node, input)).map(|()| node)
             }
             (Some(_), None) => return StepResult::failed(None),
             (None, _) => {
                 let durable = N::Durable::clone(&before.disk);
                 effects.set_disk(before.wipes.into());
-                inside_node(|| effects.boot(clock, id, &self.scope.config, durable))
+                catch_node_panic(|| effects.boot(clock, id, &self.scope.config, durable))
             }
         };
         let node = match node {
@@ -184,19 +184,22 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut key = Digest::new(8);
         (&state.watch, step).hash(&mut key);
         state.servers.iter().for_each(|server| key.word(server.digest()));
-        self.watch_cache.get(key.finish(), || {
+        self.watch_cache.get_or_insert_with(key.finish(), || {
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
-            let lies = moment.liars.is_liar(moment.node);
-            let violation =
-                if lies { None } else { watch.watch(&moment, &mut reached_goals).err().map(Arc::new) };
+            let is_byzantine = moment.liars.is_liar(moment.node);
+            let violation = if is_byzantine {
+                None
+            } else {
+                watch.watch(&moment, &mut reached_goals).err().map(Arc::new)
+            };
             let watch = if watch == *state.watch { state.watch.clone() } else { Shared::new(watch) };
             WatchResult { watch, reached_goals: reached_goals.bits, violation }
         })
     }
 
     /// Puts the outputs of a step in flight. Returns whether there were any that a node or a waiting client can receive.
-    fn execute_effects(
+    fn send_outputs(
         &self,
         state: &mut State<N, W>,
         id: NodeId,

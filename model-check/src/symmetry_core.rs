@@ -65,5 +65,5 @@ fn fingerprint(state: &AnyState) -> u64 {
 
 /// Returns the index and successor of each action that changes the state.
 fn steps(state: &AnyState) -> impl Iterator<Item = (usize, AnyState)> {
-    (0..state.0.actions()).filter_map(|index| Some((index, state.0.after(index)?)))
+    (0..state.0.action_count()).filter_map(|index| Some((index, state.0.successor(index)?)))
 }

@@ -25,9 +25,9 @@ struct Walks<'a> {
     limits: &'a Limits,
     progress: &'a Progress<'a>,
     /// The number of walks that all threads have started, which is also the number of the next one.
-    begun: AtomicU64,
+    started: AtomicU64,
     generated: AtomicU64,
-    deepest: AtomicU64,
+    max_depth: AtomicU64,
     stop: AtomicBool,
     /// The number of the first walk that found a violation, and its path.
     found: Mutex<Option<(u64, Vec<usize>)>>,
@@ -66,9 +66,9 @@ impl<'a> Walks<'a> {
             seed,
             limits,
             progress,
-            begun: AtomicU64::new(0),
+            started: AtomicU64::new(0),
             generated: AtomicU64::new(1),
-            deepest: AtomicU64::new(0),
+            max_depth: AtomicU64::new(0),
             stop: AtomicBool::new(false),
             found: Mutex::new(None),
         }
@@ -81,15 +81,18 @@ impl<'a> Walks<'a> {
 
     fn walk_until_stopped(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
         while !self.stop.load(Ordering::Relaxed) {
-            let number = self.begun.fetch_add(1, Ordering::Relaxed);
+            let number = self.started.fetch_add(1, Ordering::Relaxed);
             if self.has_earlier_failure(number) {
                 return;
             }
             let path = self.walk(number);
-            self.deepest.fetch_max(path.len() as u64, Ordering::Relaxed);
-            let has_broken = lock(&self.found).is_some();
+            self.max_depth.fetch_max(path.len() as u64, Ordering::Relaxed);
+            let has_violation = lock(&self.found).is_some();
             // If the initial state has no actions, every walk is empty.
-            if path.is_empty() || !(self.progress)(self.counts()) || !(has_broken || should_continue(&path)) {
+            if path.is_empty()
+                || !(self.progress)(self.counts())
+                || !(has_violation || should_continue(&path))
+            {
                 self.stop.store(true, Ordering::Relaxed);
             }
         }
@@ -110,9 +113,9 @@ impl<'a> Walks<'a> {
         let is_quick = |state: &AnyState, index: usize| {
             state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow_quarters)
         };
-        while !self.is_too_far(path.len() as u64) {
+        while !self.is_at_limit(path.len() as u64) {
             // The indices of the candidate actions.
-            let mut actions: Vec<usize> = (0..state.0.actions()).collect();
+            let mut actions: Vec<usize> = (0..state.0.action_count()).collect();
             random = mix64(random);
             if !random.is_multiple_of(unrestricted_one_in)
                 && actions.iter().any(|index| is_quick(&state, *index))
@@ -125,7 +128,7 @@ impl<'a> Walks<'a> {
                 }
                 random = mix64(random);
                 let action = actions.swap_remove((random % actions.len() as u64) as usize);
-                if let Some(after) = state.0.after(action) {
+                if let Some(after) = state.0.successor(action) {
                     break (action, after);
                 }
             };
@@ -140,12 +143,12 @@ impl<'a> Walks<'a> {
         path
     }
 
-    fn is_too_far(&self, depth: u64) -> bool {
+    fn is_at_limit(&self, depth: u64) -> bool {
         let is_enough = self.limits.states.is_some_and(|max| self.generated.load(Ordering::Relaxed) >= max);
         if is_enough {
             self.stop.store(true, Ordering::Relaxed);
         }
-        is_enough || self.limits.depth.is_some_and(|deepest| depth >= deepest)
+        is_enough || self.limits.depth.is_some_and(|max_depth| depth >= max_depth)
     }
 
     fn record_violation(&self, number: u64, path: Vec<usize>) {
@@ -163,6 +166,6 @@ impl<'a> Walks<'a> {
     /// Walks do not remember the states that they have seen, so each generated state counts as a different one.
     fn counts(&self) -> Counts {
         let generated = self.generated.load(Ordering::Relaxed);
-        Counts { generated, unique: generated, depth: self.deepest.load(Ordering::Relaxed) }
+        Counts { generated, unique: generated, depth: self.max_depth.load(Ordering::Relaxed) }
     }
 }

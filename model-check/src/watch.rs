@@ -1,4 +1,6 @@
-//! Stateful invariants and coverage goals.
+//! The trait [`Watch`]: a monitor with which an algorithm states its invariants and coverage goals to the model checker.
+//!
+//! The checker shows it each step of a node as a [`Moment`], and it marks the goals that the step reached in [`Seen`].
 use synod_protocol::{Effect, Input, Node, NodeId, Shared, Value, Violation, liars::Liars};
 
 use crate::{Budget, Call, GoalResult, server::Server};
@@ -71,7 +73,7 @@ impl<'a> Search<'a> {
 
     /// Returns whether some path reached this coverage goal.
     pub fn reached(&self, goal: &str) -> bool {
-        self.sometimes.iter().any(|about| about.name == goal && about.did)
+        self.sometimes.iter().any(|result| result.name == goal && result.did)
     }
 }
 

@@ -79,7 +79,7 @@ pub(crate) struct AnyCluster {
     start: AnyState,
     properties: Properties,
     /// The depth limit. stateright's own limit would not check the states at that depth.
-    deepest: Option<u64>,
+    depth_limit: Option<u64>,
     stop: Arc<StopCondition>,
 }
 
@@ -87,9 +87,9 @@ pub(crate) struct AnyCluster {
 #[derive(Default)]
 struct StopCondition {
     /// If set, no state has actions, so the search ends.
-    is_on: AtomicBool,
-    /// Whether `is_on` or the depth limit has left a state unexpanded.
-    left_some_out: AtomicBool,
+    is_requested: AtomicBool,
+    /// Whether `is_requested` or the depth limit has left a state unexpanded.
+    is_truncated: AtomicBool,
 }
 
 /// A state that the search has reached.
@@ -145,8 +145,8 @@ impl fmt::Debug for AnyAction {
 }
 
 impl AnyCluster {
-    fn new(start: AnyState, properties: Properties, deepest: Option<u64>) -> AnyCluster {
-        AnyCluster { start, properties, deepest, stop: Arc::default() }
+    fn new(start: AnyState, properties: Properties, depth_limit: Option<u64>) -> AnyCluster {
+        AnyCluster { start, properties, depth_limit, stop: Arc::default() }
     }
 }
 
@@ -159,10 +159,10 @@ impl Model for AnyCluster {
     }
 
     fn actions(&self, Reached { state, depth }: &Reached, actions: &mut Vec<AnyAction>) {
-        let action_count = state.0.actions();
-        if self.deepest == Some(*depth) || self.stop.is_on.load(Ordering::Relaxed) {
+        let action_count = state.0.action_count();
+        if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
-                self.stop.left_some_out.store(true, Ordering::Relaxed);
+                self.stop.is_truncated.store(true, Ordering::Relaxed);
             }
             return;
         }
@@ -171,8 +171,8 @@ impl Model for AnyCluster {
     }
 
     fn next_state(&self, reached: &Reached, action: AnyAction) -> Option<Reached> {
-        let depth = reached.depth + u64::from(self.deepest.is_some());
-        Some(Reached { state: reached.state.0.after(action.action_index)?, depth })
+        let depth = reached.depth + u64::from(self.depth_limit.is_some());
+        Some(Reached { state: reached.state.0.successor(action.action_index)?, depth })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -276,7 +276,7 @@ fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
     let Properties { always, sometimes } = model.property_names();
     let always = always.iter().zip(holds).map(|(name, holds)| Property::always(name, holds));
     let sometimes = sometimes.iter().zip(reaches_goal);
-    always.chain(sometimes.map(|((name, _), comes)| Property::sometimes(name, comes))).collect()
+    always.chain(sometimes.map(|((name, _), is_reached)| Property::sometimes(name, is_reached))).collect()
 }
 
 /// How often `progress` is asked whether the search is to go on.
@@ -321,7 +321,7 @@ pub(crate) fn depth_first(
         let watcher = scope.spawn(|| {
             while !is_over.load(Ordering::Relaxed) {
                 if !progress(counts()) {
-                    stop.is_on.store(true, Ordering::Relaxed);
+                    stop.is_requested.store(true, Ordering::Relaxed);
                 }
                 thread::park_timeout(POLL_INTERVAL);
             }
@@ -334,8 +334,8 @@ pub(crate) fn depth_first(
         }
     });
     // stateright rebuilds a path by replaying its actions, so they must be enabled.
-    stop.is_on.store(false, Ordering::Relaxed);
-    let left_some_out = stop.left_some_out.load(Ordering::Relaxed);
+    stop.is_requested.store(false, Ordering::Relaxed);
+    let is_truncated = stop.is_truncated.load(Ordering::Relaxed);
     let found = checker.discoveries().into_iter().filter(|(name, _)| always.contains(name));
     let indices = |(_, path): (_, stateright::Path<_, AnyAction>)| -> Vec<usize> {
         path.into_actions().into_iter().map(|action| action.action_index).collect()
@@ -344,7 +344,7 @@ pub(crate) fn depth_first(
     let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
     let has_enough = limits.states.is_some_and(|max| counts.generated >= max);
-    let is_exhausted = path.is_none() && !left_some_out && !has_enough;
+    let is_exhausted = path.is_none() && !is_truncated && !has_enough;
     Ok(SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() })
 }
 

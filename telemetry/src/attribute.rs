@@ -1,7 +1,7 @@
 //! Span attributes, and the keys that this crate uses.
 //!
-//! A story is one activity of a run that gets a trace, such as a client's call or an election. A summary span stands for a whole exchange
-//! in it, such as a request with its retries and its reply.
+//! Each activity of a run, such as a client's call or an election, gets a trace. A summary span stands for a whole exchange, such as a
+//! request with its retries and its reply.
 use std::{borrow::Cow, fmt};
 
 use serde::Serialize;
@@ -43,11 +43,11 @@ pub mod key {
     pub const LOST: &str = "synod.lost";
     /// Marks a packet that the network duplicated from another, and the step that received it.
     pub const DUPLICATE: &str = "synod.duplicate";
-    /// The title of the story that sent a packet, if the packet belongs to another.
+    /// The title of the trace that sent a packet, if the packet belongs to another.
     pub const CAUSE: &str = "synod.cause";
-    /// The name of a message that belongs to another story than its cause.
+    /// The name of a message that belongs to another trace than its cause.
     pub const MESSAGE: &str = "synod.message";
-    /// The title of a story: on its root, and beside [`MESSAGE`].
+    /// The title of a trace: on its root, and beside [`MESSAGE`].
     pub const STORY: &str = "synod.story";
     /// The id of the trace in which that message is, beside [`MESSAGE`].
     pub const TRACE: &str = "synod.trace";
@@ -65,11 +65,11 @@ pub mod key {
     pub const TRIES: &str = "synod.tries";
     /// A task's title: `map 3`.
     pub const TASK: &str = "synod.task";
-    /// The reason why a story has gaps.
+    /// The reason why a trace has gaps.
     pub const LEFT_OUT: &str = "synod.left_out";
     /// The number of records that a step wrote.
     pub const RECORDS: &str = "synod.records";
-    /// The outcome of a story, on its root.
+    /// The outcome of a trace, on its root.
     pub const OUTCOME: &str = "synod.outcome";
     /// The kind of a response: `done` or `elsewhere`.
     pub const ANSWER: &str = "synod.answer";

@@ -1,7 +1,5 @@
-//! Deterministic trace and span ids: the same seed gives the same ids. A live export gets its own.
-//!
-//! A story is one activity that gets a trace, such as a client's call or an election. A row is a span that summarises an exchange of
-//! messages in it. A live export sends spans to a collector instead of a file.
+//! Deterministic trace and span ids ([`Ids`]): the same seed gives the same ids. A live export, which sends spans to a collector instead
+//! of a file, gets its own.
 #[cfg(feature = "grpc")]
 use std::fmt;
 use std::hash::Hasher;
@@ -20,13 +18,13 @@ pub(crate) struct Ids {
     run: u64,
 }
 
-/// The kind of a span, so that the root of story 3, packet 3 and step 3 differ.
+/// The kind of a span, so that the root of trace 3, packet 3 and step 3 differ.
 #[derive(Clone, Copy, Debug)]
 enum Role {
     Root,
     Packet,
     Step,
-    Row,
+    Summary,
 }
 
 impl Ids {
@@ -36,12 +34,12 @@ impl Ids {
         Ids { run: mix(hash(0, &run)) }
     }
 
-    pub(crate) fn trace(self, story: &str) -> TraceId {
-        let half = |which| u128::from(mix(hash(self.run ^ which, story)));
+    pub(crate) fn trace(self, trace_key: &str) -> TraceId {
+        let half = |which| u128::from(mix(hash(self.run ^ which, trace_key)));
         TraceId((half(1) << 64 | half(2)).max(1))
     }
 
-    /// Returns the root id of the run's `nth` story.
+    /// Returns the root id of the run's `nth` trace.
     pub(crate) fn root(self, nth: usize) -> SpanId {
         self.span(nth as u64, Role::Root)
     }
@@ -55,8 +53,8 @@ impl Ids {
     }
 
     /// Returns the id of a summary span. They are numbered within the run.
-    pub(crate) fn row(self, number: usize) -> SpanId {
-        self.span(number as u64, Role::Row)
+    pub(crate) fn summary_span(self, number: usize) -> SpanId {
+        self.span(number as u64, Role::Summary)
     }
 
     /// Returns a nonzero id. It is certain to be unique within the run, because `mix` is a bijection.

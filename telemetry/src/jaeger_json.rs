@@ -110,7 +110,7 @@ struct Tags<'a> {
 struct Tag<'a> {
     key: &'a str,
     #[serde(rename = "type")]
-    sort: &'static str,
+    value_type: &'static str,
     value: TagValue<'a>,
 }
 
@@ -142,7 +142,7 @@ impl<'a> JaegerSpan<'a> {
         let error = span.error.as_deref();
         let first = [
             Some(Tag::text("span.kind", kind)),
-            error.map(|_| Tag { key: "error", sort: "bool", value: TagValue::Truth(true) }),
+            error.map(|_| Tag { key: "error", value_type: "bool", value: TagValue::Truth(true) }),
             error.map(|error| Tag::text("otel.status_description", error)),
         ];
         let start_time = microseconds(span.start);
@@ -175,13 +175,13 @@ impl Serialize for Tags<'_> {
 
 impl<'a> Tag<'a> {
     fn text(key: &'a str, text: &'a str) -> Tag<'a> {
-        Tag { key, sort: "string", value: TagValue::Text(text) }
+        Tag { key, value_type: "string", value: TagValue::Text(text) }
     }
 
     fn of(attribute: &'a Attribute) -> Tag<'a> {
         /// JavaScript, which reads this file, would round greater numbers, so they are written as texts.
         const EXACT: u64 = 1 << 53;
-        let (sort, value) = match &attribute.value {
+        let (value_type, value) = match &attribute.value {
             Value::Text(text) => ("string", TagValue::Text(text)),
             Value::Number(number) if number.unsigned_abs() > EXACT => {
                 ("string", TagValue::Digits(number.to_string()))
@@ -190,7 +190,7 @@ impl<'a> Tag<'a> {
             Value::Decimal(decimal) => ("float64", TagValue::Decimal(*decimal)),
             Value::Truth(truth) => ("bool", TagValue::Truth(*truth)),
         };
-        Tag { key: &attribute.key, sort, value }
+        Tag { key: &attribute.key, value_type, value }
     }
 }
 

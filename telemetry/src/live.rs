@@ -21,7 +21,7 @@ pub(crate) mod client;
 mod environment;
 mod over_grpc;
 mod over_http;
-pub(crate) mod refusal;
+pub(crate) mod failure;
 mod target;
 #[cfg(feature = "nodes")]
 pub(crate) use target::unescaped;
@@ -31,7 +31,7 @@ mod tls;
 
 use backoff::jittered;
 use client::{Client, Payload};
-use refusal::{FailedAttempt, printable};
+use failure::{FailedAttempt, printable};
 
 /// The largest request, as protobuf. Collectors usually take 4 MiB over gRPC, and 20 MiB over HTTP.
 const REQUEST_BYTES: usize = 2 << 20;
@@ -215,14 +215,14 @@ impl Exporter {
         let patience = self.target.patience.connect;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
-            let refusal = match self.client.connect(patience) {
+            let failure = match self.client.connect(patience) {
                 Some(Ok(())) => return Ok(()),
-                Some(Err(refusal)) => refusal,
+                Some(Err(failure)) => failure,
                 None => return Err(format!("it took longer than {patience:?}")),
             };
-            match self.wait(&refusal, attempt, waited, Duration::MAX) {
+            match self.wait(&failure, attempt, waited, Duration::MAX) {
                 Some(wait) => waited += wait,
-                None => return Err(refusal.why),
+                None => return Err(failure.why),
             }
         }
         unreachable!("the waits come to an end")
@@ -294,28 +294,28 @@ impl Exporter {
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
             let attempt_timeout = patience.min(self.target.time_left(began));
-            let refusal = match self.client.send(payload(), attempt_timeout) {
+            let failure = match self.client.send(payload(), attempt_timeout) {
                 Some(Ok(answer)) => {
                     self.has_answered = true;
                     return Ok(answer);
                 }
-                Some(Err(refusal)) => refusal,
+                Some(Err(failure)) => failure,
                 // A server that stays silent this long is not a collector, or would not be helped by a retry.
                 None => {
                     let endpoint = self.target.endpoint();
                     return Err(ExportError::NoAnswer { endpoint, waited: patience, accepted });
                 }
             };
-            self.has_answered |= !refusal.is_unanswered;
-            if let Some(wait) = self.wait(&refusal, attempt, waited, self.target.time_left(began)) {
+            self.has_answered |= !failure.is_unanswered;
+            if let Some(wait) = self.wait(&failure, attempt, waited, self.target.time_left(began)) {
                 waited += wait;
                 continue;
             }
             if !self.has_answered {
                 let endpoint = self.target.endpoint();
-                return Err(ExportError::Unreachable { endpoint, why: refusal.why });
+                return Err(ExportError::Unreachable { endpoint, why: failure.why });
             }
-            let FailedAttempt { code, why, is_retryable, retry_after, .. } = refusal;
+            let FailedAttempt { code, why, is_retryable, retry_after, .. } = failure;
             let why = match (retry_after.filter(|asked| !asked.is_zero()), attempt) {
                 (Some(asked), 1) if is_retryable => format!("{why} (it asks for a retry after {asked:?})"),
                 (_, 1) => why,
@@ -329,19 +329,19 @@ impl Exporter {
     /// Sleeps before the next attempt, and returns the delay. Returns `None` if no attempt is left.
     fn wait(
         &self,
-        refusal: &FailedAttempt,
+        failure: &FailedAttempt,
         attempt: u32,
         waited: Duration,
         time_left: Duration,
     ) -> Option<Duration> {
         let Target { patience, mut backoff, .. } = self.target;
-        if refusal.is_unanswered && !self.has_answered {
+        if failure.is_unanswered && !self.has_answered {
             // Perhaps there is no collector at all.
             backoff.in_all = backoff.in_all.min(patience.connect);
         }
         // A collector that has answered before will probably be reachable again.
-        let is_retryable = refusal.is_retryable || refusal.is_unanswered && self.has_answered;
-        let asked = refusal.retry_after;
+        let is_retryable = failure.is_retryable || failure.is_unanswered && self.has_answered;
+        let asked = failure.retry_after;
         let wait = backoff.wait(attempt, waited, asked).filter(|wait| is_retryable && *wait <= time_left)?;
         // The jitter must not undercut the delay that the collector asked for.
         let pause = jittered(wait).max(asked.unwrap_or_default());

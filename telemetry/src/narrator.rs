@@ -1,7 +1,7 @@
 //! The [`Narrator`] trait, with which an algorithm groups its steps into traces and names their spans.
 //!
-//! A step is one input that a node handles, with its effects. A row is a span of a summary trace. A `Note` is an algorithm's description
-//! of an event, and a view is the summary of a node's state.
+//! A step is one input that a node handles, with its effects. A [`Story`] is the key of one trace. A row is a span of a summary trace. A
+//! `Note` is an algorithm's description of an event, and a view is the summary of a node's state.
 use std::{
     borrow::Cow,
     fmt::{self, Write},
@@ -17,25 +17,25 @@ use synod_protocol::{
 /// Stories with the same key share a trace. The trace begins when the story is first used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Story {
-    pub(crate) id: StoryId,
+    pub(crate) id: TraceName,
     /// `None`: the key is the title.
     title: Option<String>,
-    pub(crate) home: RootOwner,
-    pub(crate) sort: StoryKind,
+    pub(crate) owner: RootOwner,
+    pub(crate) trace_kind: TraceKind,
 }
 
 /// A call's id is not a string, because a real node looks each call up several times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum StoryId {
+pub(crate) enum TraceName {
     Text(String),
     Call(ClientId, u64),
 }
 
-impl fmt::Display for StoryId {
+impl fmt::Display for TraceName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            StoryId::Text(text) => f.write_str(text),
-            StoryId::Call(client, number) => write!(f, "{client}#{number}"),
+            TraceName::Text(text) => f.write_str(text),
+            TraceName::Call(client, number) => write!(f, "{client}#{number}"),
         }
     }
 }
@@ -49,7 +49,7 @@ pub(crate) enum RootOwner {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum StoryKind {
+pub(crate) enum TraceKind {
     /// The narrator reports the outcome. If the node crashes first, the crash is the outcome.
     Attempt,
     /// Like `Attempt`, but [`Spans::without_background`](crate::Spans::without_background) omits it.
@@ -63,13 +63,13 @@ pub(crate) enum StoryKind {
 impl Story {
     /// Creates the story of an operation that can succeed or fail, such as `election term=3 n2`. The title is the story's key. The root
     /// span takes its name from the words before the first number (`election`), because a tracing backend lists every distinct name.
-    pub fn attempt(home: NodeId, title: impl Into<String>) -> Story {
-        Story::new(RootOwner::Node(home), title.into(), StoryKind::Attempt)
+    pub fn attempt(owner: NodeId, title: impl Into<String>) -> Story {
+        Story::new(RootOwner::Node(owner), title.into(), TraceKind::Attempt)
     }
 
     /// Creates the story of a node's periodic work, such as `heartbeats term=3 n2`.
-    pub fn background(home: NodeId, title: impl Into<String>) -> Story {
-        Story::new(RootOwner::Node(home), title.into(), StoryKind::Background)
+    pub fn background(owner: NodeId, title: impl Into<String>) -> Story {
+        Story::new(RootOwner::Node(owner), title.into(), TraceKind::Background)
     }
 
     /// Creates the story of a node's heartbeats in one term, ballot or epoch. The trace of the leader's election links to it.
@@ -80,19 +80,19 @@ impl Story {
     /// Returns the story of a client's call, including its retries. It begins with the first request.
     pub fn call(client: ClientId, number: u64) -> Story {
         Story {
-            id: StoryId::Call(client, number),
+            id: TraceName::Call(client, number),
             title: None,
-            home: RootOwner::Clients,
-            sort: StoryKind::Call,
+            owner: RootOwner::Clients,
+            trace_kind: TraceKind::Call,
         }
     }
 
-    pub(crate) fn plain(home: RootOwner, title: impl Into<String>) -> Story {
-        Story::new(home, title.into(), StoryKind::Plain)
+    pub(crate) fn plain(owner: RootOwner, title: impl Into<String>) -> Story {
+        Story::new(owner, title.into(), TraceKind::Plain)
     }
 
-    fn new(home: RootOwner, title: String, sort: StoryKind) -> Story {
-        Story { id: StoryId::Text(title), title: None, home, sort }
+    fn new(owner: RootOwner, title: String, trace_kind: TraceKind) -> Story {
+        Story { id: TraceName::Text(title), title: None, owner, trace_kind }
     }
 
     pub(crate) fn titled(self, title: String) -> Story {
@@ -101,8 +101,8 @@ impl Story {
 
     pub(crate) fn key(&self) -> Cow<'_, str> {
         match &self.id {
-            StoryId::Text(text) => text.into(),
-            call @ StoryId::Call(..) => call.to_string().into(),
+            TraceName::Text(text) => text.into(),
+            call @ TraceName::Call(..) => call.to_string().into(),
         }
     }
 
@@ -112,7 +112,7 @@ impl Story {
 }
 
 /// Returns the generic prefix of a title. It ends before the first colon, bracket, or word that contains a number or a value.
-pub(crate) fn class_of(title: &str) -> &str {
+pub(crate) fn generic_prefix(title: &str) -> &str {
     let is_particular = |c: char| c.is_ascii_digit() || ":=\"'([{".contains(c);
     let Some(particular) = title.find(is_particular) else { return title };
     match title[particular..].starts_with([':', '(', '[', '{']) {
@@ -141,23 +141,23 @@ pub fn first_word(value: &dyn fmt::Display) -> String {
 pub struct Verdict {
     pub(crate) text: Cow<'static, str>,
     pub(crate) yes: Option<bool>,
-    pub(crate) about: Option<Story>,
+    pub(crate) cause: Option<Story>,
 }
 
 impl Verdict {
     /// Creates a consent, such as a granted vote. Its span says `yes`.
     pub fn yes() -> Verdict {
-        Verdict { text: "yes".into(), yes: Some(true), about: None }
+        Verdict { text: "yes".into(), yes: Some(true), cause: None }
     }
 
     /// Creates a refusal, with the refusing node's reason: `its log is older`.
     pub fn no(why: impl std::fmt::Display) -> Verdict {
-        Verdict { text: format!("no: {why}").into(), yes: Some(false), about: None }
+        Verdict { text: format!("no: {why}").into(), yes: Some(false), cause: None }
     }
 
     /// Creates a reply that is neither yes nor no: `passes it on`.
     pub fn says(what: impl Into<Cow<'static, str>>) -> Verdict {
-        Verdict { text: what.into(), yes: None, about: None }
+        Verdict { text: what.into(), yes: None, cause: None }
     }
 
     /// Returns the reply in a note, if there is one. A reason loses its leading "it", to keep the span's name short.
@@ -171,7 +171,7 @@ impl Verdict {
 
     /// Links the span to the story that caused this reply, such as the call that holds a lock.
     pub fn because_of(self, story: Story) -> Verdict {
-        Verdict { about: Some(story), ..self }
+        Verdict { cause: Some(story), ..self }
     }
 }
 
@@ -294,7 +294,7 @@ impl Round {
     }
 
     /// Lists the voter, the name and the end of the row of each vote.
-    pub(crate) fn rows(&self, end: Time) -> impl Iterator<Item = (NodeId, &'static str, Time)> {
+    pub(crate) fn vote_rows(&self, end: Time) -> impl Iterator<Item = (NodeId, &'static str, Time)> {
         let describe = |at: Option<Time>| if at.is_some() { "yes" } else { "no vote in time" };
         self.votes.iter().map(move |&(voter, at)| (voter, describe(at), at.unwrap_or(end)))
     }
@@ -429,7 +429,7 @@ pub trait Narrator<N: Node> {
 
     /// Names a call's span on a real node, such as `put`. The name must not contain a key or a value, which may be secret.
     fn request_name(&self, request: &N::Request) -> String {
-        first_word(&class_of(&self.request_title(request)))
+        first_word(&generic_prefix(&self.request_title(request)))
     }
 
     /// Returns a timer's name. The default is its `Debug` text.

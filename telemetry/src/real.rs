@@ -26,7 +26,7 @@ mod export;
 #[cfg(feature = "nodes")]
 pub use export::{Export, Meter};
 #[cfg(feature = "nodes")]
-mod link;
+mod signal_sender;
 #[cfg(feature = "nodes")]
 mod resource;
 #[cfg(feature = "nodes")]

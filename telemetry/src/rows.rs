@@ -1,8 +1,8 @@
-//! Summary traces ("stories"), whose spans ("rows") describe a run in the algorithm's terms and link to its messages.
+//! Builds the summary traces, which describe a run in the algorithm's terms. A [`Row`] is one of their spans, with its children.
 //!
-//! The span builder gives each message a span, in traces that show causality. An election is hard to read in those, so this module derives a second
-//! kind of trace from them: one for each leader change ([`leaders`]), each client call ([`calls`]), and each server that joins ([`tasks`]).
-//! Everything here is plain data and is compiled once, whatever the algorithm.
+//! The span builder gives each message a span, in message traces that show causality. An election is hard to read in those, so this
+//! module derives a summary from them for each leader change ([`leaders`]), each client call ([`calls`]), and each long task, such as a
+//! server that joins ([`tasks`]). Everything here is plain data and is compiled once, whatever the algorithm.
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use synod_protocol::{NodeId, Time};
@@ -10,7 +10,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{Round, Story, Task, Turn, Verdict},
+    narrator::{Round, Story as TraceKey, Task, Turn, Verdict},
     span::{Event, Kind, Link, Span, SpanId, Trace},
 };
 
@@ -29,11 +29,11 @@ const ELECTIONS: &str = "";
 #[derive(Debug, Default)]
 pub(crate) struct SummaryInput {
     /// The name of each message's request, by its span.
-    pub(crate) questions: HashMap<SpanId, &'static str>,
+    pub(crate) request_kinds: HashMap<SpanId, &'static str>,
     /// The receiver's reply, by the span of the receiving step.
-    pub(crate) verdicts: HashMap<SpanId, Verdict>,
+    pub(crate) reply_labels: HashMap<SpanId, Verdict>,
     /// The leadership changes, in order.
-    pub(crate) turns: Vec<RoleChange>,
+    pub(crate) role_changes: Vec<RoleChange>,
     /// The tasks, in the order in which they began.
     pub(crate) tasks: Vec<RecordedTask>,
     /// The voting rounds of each call by its key, and those of elections under [`ELECTIONS`]. Each has its end time, its node and its
@@ -45,11 +45,12 @@ pub(crate) struct SummaryInput {
     /// The calls that were recorded from their beginning: each one's key, and the trace with its messages.
     pub(crate) calls: Vec<(String, usize)>,
     /// The intervals in which no step was recorded.
-    pub(crate) left_out: Vec<(Time, Time)>,
+    pub(crate) skipped_intervals: Vec<(Time, Time)>,
     /// The row service of each node.
     pub(crate) nodes: BTreeMap<NodeId, String>,
 }
 
+/// A node begins or ends a campaign or a leadership. `turn` says which.
 #[derive(Clone, Debug)]
 pub(crate) struct RoleChange {
     pub(crate) at: Time,
@@ -60,11 +61,11 @@ pub(crate) struct RoleChange {
 }
 
 impl SummaryInput {
-    pub(crate) fn turn(&mut self, at: Time, node: NodeId, step: Option<SpanIndex>, turn: Turn) {
-        self.turns.push(RoleChange { at, node, step, turn });
+    pub(crate) fn record_role_change(&mut self, at: Time, node: NodeId, step: Option<SpanIndex>, turn: Turn) {
+        self.role_changes.push(RoleChange { at, node, step, turn });
     }
 
-    pub(crate) fn task(&mut self, at: Time, task: Task) {
+    pub(crate) fn record_task(&mut self, at: Time, task: Task) {
         match task {
             Task::Begins { title, node, part_of } => {
                 self.tasks.push(RecordedTask { title, node, part_of, began: at, ended: None });
@@ -78,18 +79,18 @@ impl SummaryInput {
         }
     }
 
-    pub(crate) fn round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: Round) {
+    pub(crate) fn record_round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: Round) {
         let keys = round.calls.iter().map(|call| call.key().into_owned());
         for key in keys.chain(round.calls.is_empty().then(|| ELECTIONS.to_owned())) {
             self.rounds.entry(key).or_default().push((at, node, step, round.clone()));
         }
     }
 
-    pub(crate) fn fault(&mut self, at: Time, what: &str) {
+    pub(crate) fn record_fault(&mut self, at: Time, what: &str) {
         self.faults.push(Event { at, name: what.to_owned().into(), attributes: Vec::new() });
     }
 
-    pub(crate) fn node(&mut self, node: NodeId, service: impl FnOnce() -> String) -> &str {
+    pub(crate) fn service_of_node(&mut self, node: NodeId, service: impl FnOnce() -> String) -> &str {
         self.nodes.entry(node).or_insert_with(service)
     }
 }
@@ -101,14 +102,14 @@ struct Row {
     /// The outcome, with its reason: `no: its log is older`.
     name: String,
     /// The kind of request: `vote`. It follows the name, because viewers truncate long names and the reason matters more.
-    about: Option<String>,
+    request_kind: Option<String>,
     start: Time,
     end: Time,
     attributes: Vec<Attribute>,
     events: Vec<Event>,
     links: Vec<Link>,
     error: Option<String>,
-    rows: Vec<Row>,
+    children: Vec<Row>,
 }
 
 impl Row {
@@ -116,32 +117,32 @@ impl Row {
         Row { service: service.into(), name: name.into(), start, end: end.max(start), ..Row::default() }
     }
 
-    fn about(mut self, what: impl Into<String>) -> Row {
-        self.about = Some(what.into());
+    fn with_request_kind(mut self, what: impl Into<String>) -> Row {
+        self.request_kind = Some(what.into());
         self
     }
 
     /// Records that a message did not arrive.
-    fn lost(&mut self, why: String) {
+    fn mark_lost(&mut self, why: String) {
         self.attributes.push(Attribute::new(key::LOST, true));
         self.error = Some(why);
     }
 
     fn has_lost(&self) -> bool {
         self.attributes.iter().any(|attribute| attribute.key == key::LOST)
-            || self.rows.iter().any(Row::has_lost)
+            || self.children.iter().any(Row::has_lost)
     }
 
-    fn with(mut self, key: &'static str, value: impl Into<Value>) -> Row {
+    fn with_attribute(mut self, key: &'static str, value: impl Into<Value>) -> Row {
         self.attributes.push(Attribute::new(key, value));
         self
     }
 
     /// Cuts off everything after `end`.
-    fn until(mut self, end: Time) -> Row {
+    fn truncated_at(mut self, end: Time) -> Row {
         self.end = self.end.min(end);
-        self.rows.retain(|row| row.start < end);
-        self.rows = self.rows.into_iter().map(|row| row.until(end)).collect();
+        self.children.retain(|row| row.start < end);
+        self.children = self.children.into_iter().map(|row| row.truncated_at(end)).collect();
         self
     }
 }
@@ -149,32 +150,32 @@ impl Row {
 /// The position of a message's or step's span: the index of its trace, and its index in that trace.
 type SpanIndex = (usize, usize);
 
-/// The message traces, with their notes.
+/// The message traces of a finished run, indexed for building the summaries.
 struct MessageTraces<'a> {
     services: &'a [String],
     traces: &'a [Trace],
     summary_input: &'a SummaryInput,
     /// The index of each message trace, by its key.
-    story_of: &'a HashMap<String, usize>,
+    trace_index: &'a HashMap<String, usize>,
     /// The spans that each span caused.
     children: HashMap<SpanId, Vec<SpanIndex>>,
     /// The messages of a call, or of the step of a round, that are in another trace.
     linked_messages: HashMap<SpanId, Vec<SpanIndex>>,
     /// The index of each call, by its key.
     call_index: HashMap<&'a str, usize>,
-    /// The number of leader changes. Their stories are numbered first, and the calls follow.
-    changes: usize,
+    /// The number of leader changes. Their summaries are numbered first, and the calls follow.
+    leader_change_count: usize,
     ids: Ids,
     end: Time,
 }
 
-/// Makes the stories of a run, and puts them before its messages.
-pub(crate) fn add(
+/// Makes the summaries of a run, and puts them before its messages.
+pub(crate) fn prepend_summaries(
     algorithm: &str,
     services: &mut Vec<String>,
     traces: &mut Vec<Trace>,
     summary_input: &SummaryInput,
-    story_of: &HashMap<String, usize>,
+    trace_index: &HashMap<String, usize>,
     ids: Ids,
     end: Time,
 ) {
@@ -182,27 +183,27 @@ pub(crate) fn add(
         services,
         traces,
         summary_input,
-        story_of,
+        trace_index,
         children: HashMap::new(),
         linked_messages: HashMap::new(),
         call_index: summary_input.calls.iter().zip(0..).map(|((key, _), nth)| (&**key, nth)).collect(),
-        changes: 0,
+        leader_change_count: 0,
         ids,
         end,
     };
     recorded.index();
-    let mut changes = leaders::stories(&recorded, algorithm);
-    recorded.changes = changes.len();
-    let calls = calls::stories(&recorded, &changes);
+    let mut leader_changes = leaders::summaries(&recorded, algorithm);
+    recorded.leader_change_count = leader_changes.len();
+    let calls = calls::summaries(&recorded, &leader_changes);
     // For the calls, a change ends with the victory. Its own trace also covers the winner's announcement.
-    for change in &mut changes {
-        change.end = change.rows.iter().map(|row| row.end).fold(change.end, Time::max);
+    for change in &mut leader_changes {
+        change.end = change.children.iter().map(|row| row.end).fold(change.end, Time::max);
     }
-    let tasks = tasks::stories(&recorded, algorithm);
-    let stories: Vec<Row> = changes.into_iter().chain(calls).chain(tasks).collect();
+    let tasks = tasks::summaries(&recorded, algorithm);
+    let summaries: Vec<Row> = leader_changes.into_iter().chain(calls).chain(tasks).collect();
     let mut builder =
-        TraceBuilder { ids, services: services.clone(), rows: stories.len(), traces: Vec::new() };
-    stories.into_iter().enumerate().for_each(|(nth, story)| builder.add_trace(nth, story));
+        TraceBuilder { ids, services: services.clone(), row_count: summaries.len(), traces: Vec::new() };
+    summaries.into_iter().enumerate().for_each(|(nth, summary)| builder.add_trace(nth, summary));
     builder.traces.append(traces);
     *services = builder.services;
     *traces = builder.traces;
@@ -251,26 +252,28 @@ impl<'a> MessageTraces<'a> {
         service.strip_suffix(MESSAGES).unwrap_or(service)
     }
 
-    /// Returns the attribute that explains a story's gaps, or `None` if no step of this interval was omitted.
-    fn left_out(&self, start: Time, end: Time) -> Option<Attribute> {
+    /// Returns the attribute that explains a summary's gaps, or `None` if no step of this interval was omitted.
+    fn gap_attribute(&self, start: Time, end: Time) -> Option<Attribute> {
         let is_in_it = |(from, to): &(Time, Time)| *from <= end && start <= *to;
         let why = "the run was long, and some of these steps were left out; --whole keeps them";
-        self.summary_input.left_out.iter().any(is_in_it).then(|| Attribute::new(key::LEFT_OUT, why))
+        self.summary_input.skipped_intervals.iter().any(is_in_it).then(|| Attribute::new(key::LEFT_OUT, why))
     }
 
-    /// Returns a link to the messages of a story, if there were any.
-    fn messages_of(&self, story: &Story) -> Option<Link> {
-        self.story_of.get(&*story.key()).map(|trace| self.link((*trace, 0)))
+    /// Returns a link to the message trace with this key, if there is one.
+    fn link_to_messages(&self, trace_key: &TraceKey) -> Option<Link> {
+        self.trace_index.get(&*trace_key.key()).map(|trace| self.link((*trace, 0)))
     }
 
-    /// Returns a link to the story of a call, if it was recorded.
-    fn call(&self, story: &Story) -> Option<Link> {
-        self.call_index.get(&*story.key()).map(|nth| link(self.ids, self.changes + nth))
+    /// Returns a link to the summary of a call, if it was recorded.
+    fn link_to_call(&self, trace_key: &TraceKey) -> Option<Link> {
+        self.call_index
+            .get(&*trace_key.key())
+            .map(|nth| link_to_summary(self.ids, self.leader_change_count + nth))
     }
 }
 
 /// Returns a span's string attribute with this key.
-fn text<'a>(span: &'a Span, key: &str) -> Option<&'a str> {
+fn text_attribute<'a>(span: &'a Span, key: &str) -> Option<&'a str> {
     let attribute = span.attributes.iter().find(|attribute| attribute.key == key)?;
     match &attribute.value {
         Value::Text(text) => Some(text),
@@ -278,9 +281,9 @@ fn text<'a>(span: &'a Span, key: &str) -> Option<&'a str> {
     }
 }
 
-/// Returns a link to the story with this number.
-fn link(ids: Ids, nth: usize) -> Link {
-    Link { trace: ids.trace(&format!("story {nth}")), span: ids.row(nth) }
+/// Returns a link to the summary with this number.
+fn link_to_summary(ids: Ids, nth: usize) -> Link {
+    Link { trace: ids.trace(&format!("story {nth}")), span: ids.summary_span(nth) }
 }
 
 /// Makes traces of rows.
@@ -288,31 +291,31 @@ struct TraceBuilder {
     ids: Ids,
     services: Vec<String>,
     /// The number of rows that have an id so far.
-    rows: usize,
+    row_count: usize,
     traces: Vec<Trace>,
 }
 
 impl TraceBuilder {
-    fn add_trace(&mut self, nth: usize, mut story: Row) {
+    fn add_trace(&mut self, nth: usize, mut summary: Row) {
         // A search matches single spans, and users search by the root's service, so the root needs the attribute too.
-        if !story.attributes.iter().any(|attribute| attribute.key == key::LOST) && story.has_lost() {
-            story.attributes.push(Attribute::new(key::LOST, true));
+        if !summary.attributes.iter().any(|attribute| attribute.key == key::LOST) && summary.has_lost() {
+            summary.attributes.push(Attribute::new(key::LOST, true));
         }
-        let Link { trace, span } = link(self.ids, nth);
+        let Link { trace, span } = link_to_summary(self.ids, nth);
         let mut spans = Vec::new();
-        self.row(story, span, None, &mut spans);
+        self.append_spans(summary, span, None, &mut spans);
         self.traces.push(Trace { id: trace, background: false, spans });
     }
 
     /// Appends the span of a row, and then those of its descendants.
-    fn row(&mut self, row: Row, id: SpanId, parent: Option<SpanId>, spans: &mut Vec<Span>) {
+    fn append_spans(&mut self, row: Row, id: SpanId, parent: Option<SpanId>, spans: &mut Vec<Span>) {
         let service = self.services.iter().position(|service| *service == row.service);
         let service = service.unwrap_or_else(|| {
             self.services.push(row.service);
             self.services.len() - 1
         });
-        let name = match row.about {
-            Some(about) => format!("{} ({about})", row.name),
+        let name = match row.request_kind {
+            Some(request_kind) => format!("{} ({request_kind})", row.name),
             None => row.name,
         };
         let mut span = Span::new(id, name, service, Kind::Internal, row.start);
@@ -324,9 +327,9 @@ impl TraceBuilder {
         span.links = row.links;
         span.error = row.error;
         spans.push(span);
-        for below in row.rows {
-            self.rows += 1;
-            self.row(below, self.ids.row(self.rows), Some(id), spans);
+        for child in row.children {
+            self.row_count += 1;
+            self.append_spans(child, self.ids.summary_span(self.row_count), Some(id), spans);
         }
     }
 }

@@ -3,8 +3,8 @@
 //! Times count from the start of the run, and an [`Epoch`] turns them into dates on export. The same spans can thus go to files, whose
 //! bytes must not depend on the date, and to a live Jaeger, which hides spans older than its search window.
 //!
-//! A message trace has a span for each packet and step of one activity, such as a call or an election. A summary trace, or story, has one
-//! span for each request with its reply. Only summary spans carry the attribute `key::TIME`, which is how they are recognised.
+//! A message trace has a span for each packet and step of one activity, such as a call or an election. A summary trace has one span for
+//! each request with its reply. Only summary spans carry the attribute `key::TIME`, which is how they are recognised.
 use std::{
     borrow::Cow,
     collections::{BTreeSet, HashMap},
@@ -72,7 +72,7 @@ pub struct Span {
 /// OpenTelemetry's `SpanKind`, of which a recorded run uses three.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
-    /// A story, or a step that no packet caused.
+    /// A root, a summary span, or a step that no packet caused.
     Internal,
     /// A packet, from when it is sent until it is delivered or dropped.
     Producer,
@@ -151,7 +151,7 @@ pub enum Detail {
     Everything,
 }
 
-/// The event that ends the story of a change of leader.
+/// The event that ends the summary trace of a change of leader.
 pub(crate) const LEADS: &str = "there is a leader";
 
 impl Trace {
@@ -165,7 +165,7 @@ impl Trace {
         self.spans.first().is_some_and(|root| root.attributes.iter().any(|it| it.key == key::CLIENT))
     }
 
-    /// Returns when there was a leader again, if this is the story of a change of leader.
+    /// Returns when there was a leader again, if this is the summary trace of a change of leader.
     pub fn leads_at(&self) -> Option<Time> {
         self.spans.first()?.events.iter().find(|event| event.name == LEADS).map(|event| event.at)
     }
@@ -203,18 +203,18 @@ impl Spans {
     /// Removes the traces that this level of detail excludes.
     pub fn with_detail(self, detail: Detail) -> Spans {
         match detail {
-            Detail::Stories => self.only(|trace| trace.is_story()),
+            Detail::Stories => self.retain_traces(|trace| trace.is_story()),
             Detail::Messages => self.without_background(),
             Detail::Everything => self,
         }
     }
 
-    /// Leaves out the stories that their narrator calls background, and links into them.
+    /// Leaves out the traces that their narrator calls background, and links into them.
     pub fn without_background(self) -> Spans {
-        self.only(|trace| !trace.background)
+        self.retain_traces(|trace| !trace.background)
     }
 
-    fn only(mut self, is_wanted: impl Fn(&Trace) -> bool) -> Spans {
+    fn retain_traces(mut self, is_wanted: impl Fn(&Trace) -> bool) -> Spans {
         self.traces.retain(is_wanted);
         let kept: BTreeSet<TraceId> = self.traces.iter().map(|trace| trace.id).collect();
         for span in self.traces.iter_mut().flat_map(|trace| &mut trace.spans) {
@@ -225,8 +225,8 @@ impl Spans {
 
     /// Returns the trace, the end time and the title of each leader change.
     pub fn leaders(&self) -> impl Iterator<Item = (TraceId, Time, &str)> {
-        let stories = self.traces.iter().filter(|trace| trace.is_story());
-        stories.filter_map(|trace| Some((trace.id, trace.leads_at()?, &*trace.spans[0].name)))
+        let summaries = self.traces.iter().filter(|trace| trace.is_story());
+        summaries.filter_map(|trace| Some((trace.id, trace.leads_at()?, &*trace.spans[0].name)))
     }
 
     /// Returns the call for which a client waited longest, answered or not. The first wins a tie. Returns `None` if there are no calls.

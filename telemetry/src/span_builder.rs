@@ -1,9 +1,9 @@
-//! Turns the steps of a run into spans.
+//! [`SpanBuilder`] turns the steps of a run into spans.
 //!
 //! A packet is one span, from when it is sent until it is delivered or dropped. The receiving step is its child, and lasts until its own
 //! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (outputs wait for earlier writes).
 //!
-//! The algorithm's [`Narrator`] assigns each step to a [`Story`]: an activity with a trace of its own, such as a call or an election.
+//! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an election.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_protocol::{
@@ -14,16 +14,16 @@ use thiserror::Error;
 use crate::{
     attribute::{Attribute, key},
     ids::Ids,
-    narrator::{Narrator, RootOwner, Story},
+    narrator::{Narrator, RootOwner, Story as TraceKey},
     rows::{self, MESSAGES, SummaryInput},
     span::{Event, Kind, Span, SpanId, Spans, Trace},
     trace_file::Header,
 };
 
-mod stories;
-use stories::{SpanIndex, Stories};
+mod traces;
+use traces::{OpenTraces, SpanIndex};
 mod calls;
-mod left_out;
+mod skipped_steps;
 mod nodes;
 use nodes::Output;
 mod packets;
@@ -92,7 +92,7 @@ pub enum TellError {
 pub struct SpanBuilder<N, R> {
     header: Header,
     narrator: R,
-    stories: Stories,
+    traces: OpenTraces,
     /// The number of the current step.
     number: u64,
     now: Time,
@@ -100,13 +100,13 @@ pub struct SpanBuilder<N, R> {
     packets: BTreeMap<PacketId, Packet>,
     /// Each node's unsent outputs, by step number and effect index.
     outputs: BTreeMap<NodeId, BTreeMap<(u64, u32), Output>>,
-    /// Each node's boot count, and the story of its current incarnation.
+    /// Each node's boot count, and the trace of its current incarnation.
     incarnations: BTreeMap<NodeId, (u32, Option<usize>)>,
     /// The input for the summary traces, which are built at the end.
     summary_input: SummaryInput,
     /// The first step after those that were left out. What began before it may be unknown.
-    resumed: Option<u64>,
-    was_left_out: bool,
+    resumed_at_step: Option<u64>,
+    is_skipping: bool,
     node: PhantomData<fn() -> N>,
 }
 
@@ -116,15 +116,15 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         SpanBuilder {
             header: header.clone(),
             narrator,
-            stories: Stories::new(Ids::of_run(header)),
+            traces: OpenTraces::new(Ids::of_run(header)),
             number: 0,
             now: Time::ZERO,
             packets: BTreeMap::new(),
             outputs: BTreeMap::new(),
             incarnations: BTreeMap::new(),
             summary_input: SummaryInput::default(),
-            resumed: None,
-            was_left_out: false,
+            resumed_at_step: None,
+            is_skipping: false,
             node: PhantomData,
         }
     }
@@ -149,8 +149,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.number = step.number;
         self.now = step.at;
         self.narrator.watch(step);
-        if std::mem::take(&mut self.was_left_out) {
-            self.resumed = Some(step.number);
+        if std::mem::take(&mut self.is_skipping) {
+            self.resumed_at_step = Some(step.number);
         }
         match &step.what {
             StepKind::Booted { effects, view, .. } => {
@@ -158,49 +158,51 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 if self.narrator.leader(view) == Some(node) && !self.incarnations.contains_key(&node) {
                     self.summary_input.first_leader = Some(node);
                 }
-                self.booted(node, effects);
+                self.on_booted(node, effects);
             }
             StepKind::Handled { packet, input, effects, view, .. } => {
                 let node = node_of(step)?;
                 let handler = match (&**input, packet) {
-                    (Input::Timer(timer), _) => self.fired(node, *timer, effects, view),
-                    (input, Some(packet)) => self.arrived(*packet, RootOwner::Node(node), kind_of(input))?,
+                    (Input::Timer(timer), _) => self.on_timer(node, *timer, effects, view),
+                    (input, Some(packet)) => {
+                        self.on_arrived(*packet, RootOwner::Node(node), kind_of(input))?
+                    }
                     // A message without a packet is the harness's notice that a connection is back.
-                    (Input::Message(peer, notice), None) => self.reconnected(node, *peer, notice),
+                    (Input::Message(peer, notice), None) => self.on_reconnected(node, *peer, notice),
                     (_, None) => return Err(TellError::NoPacket { step: step.number }),
                 };
-                self.effects(node, handler, effects);
+                self.record_effects(node, handler, effects);
                 // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
                 for round in self.narrator.rounds() {
-                    self.summary_input.round(self.now, node, (handler.story, handler.span), round);
+                    self.summary_input.record_round(self.now, node, (handler.trace, handler.span), round);
                 }
             }
             StepKind::Sent { packet, cause, effect, .. } => {
-                self.sent(node_of(step)?, *packet, *cause, *effect)?;
+                self.on_sent(node_of(step)?, *packet, *cause, *effect)?;
             }
-            StepKind::Dropped { packet, why } => self.dropped(*packet, *why)?,
-            StepKind::Duplicated { packet, twin } => self.duplicated(*packet, *twin)?,
+            StepKind::Dropped { packet, why } => self.on_dropped(*packet, *why)?,
+            StepKind::Duplicated { packet, twin } => self.on_duplicated(*packet, *twin)?,
             StepKind::Synced { .. } | StepKind::Chose { .. } => {}
             StepKind::Crashed { records } => {
                 let kept = vec![Attribute::new(key::RECORDS, *records)];
-                self.went_down(node_of(step)?, "crashed", kept);
+                self.on_node_down(node_of(step)?, "crashed", kept);
             }
             StepKind::Ended { why } => {
                 let why = vec![Attribute::new(key::FAULT, why.to_string())];
-                self.went_down(node_of(step)?, "disk failed", why);
+                self.on_node_down(node_of(step)?, "disk failed", why);
             }
             StepKind::Wiped => {
                 let why =
                     vec![Attribute::new(key::FAULT, "its disk was replaced by an empty one".to_owned())];
-                self.went_down(node_of(step)?, "wiped", why);
+                self.on_node_down(node_of(step)?, "wiped", why);
             }
-            StepKind::Called { packet, caller, request } => self.called(*packet, *caller, request),
-            StepKind::Returned { packet, caller, answer } => self.returned(*packet, *caller, answer)?,
-            StepKind::GaveUp { caller } => self.gave_up(*caller),
+            StepKind::Called { packet, caller, request } => self.on_called(*packet, *caller, request),
+            StepKind::Returned { packet, caller, answer } => self.on_returned(*packet, *caller, answer)?,
+            StepKind::GaveUp { caller } => self.on_gave_up(*caller),
             StepKind::Fault { what } => {
-                let faults = self.story(Story::plain(RootOwner::Network, "faults"));
+                let faults = self.find_or_begin_trace(TraceKey::plain(RootOwner::Network, "faults"));
                 self.add_root_event(faults, "fault", fault_attributes(what, event));
-                self.summary_input.fault(self.now, what);
+                self.summary_input.record_fault(self.now, what);
             }
         }
         Ok(())
@@ -210,30 +212,38 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub fn finish(mut self) -> Spans {
         let end = self.now;
         for Packet { producer, .. } in self.packets.into_values() {
-            self.stories.extend(producer, end);
-            self.stories.span_mut(producer).attributes.push(Attribute::new(key::FATE, "in_flight"));
+            self.traces.extend(producer, end);
+            self.traces.span_mut(producer).attributes.push(Attribute::new(key::FATE, "in_flight"));
         }
         for output in self.outputs.into_values().flat_map(BTreeMap::into_values) {
-            self.stories.extend(output.cause, end);
+            self.traces.extend(output.cause, end);
         }
-        for story in self.incarnations.into_values().filter_map(|(_, story)| story) {
-            self.stories.extend(SpanIndex::root_of(story), end);
+        for trace in self.incarnations.into_values().filter_map(|(_, trace)| trace) {
+            self.traces.extend(SpanIndex::root_of(trace), end);
         }
-        let ids = self.stories.ids;
-        let (mut services, mut traces, story_of) = self.stories.close();
+        let ids = self.traces.ids;
+        let (mut services, mut traces, trace_index) = self.traces.close();
         let Header { algorithm, seed, .. } = self.header;
         // This derives the summary traces of leader changes and calls from the message traces.
-        rows::add(&algorithm, &mut services, &mut traces, &self.summary_input, &story_of, ids, end);
+        rows::prepend_summaries(
+            &algorithm,
+            &mut services,
+            &mut traces,
+            &self.summary_input,
+            &trace_index,
+            ids,
+            end,
+        );
         // Simultaneous spans are moved a microsecond apart, so that viewers keep their order.
         traces.iter_mut().for_each(Trace::spread);
         let end = traces.iter().map(|trace| trace.spans[0].end).max().unwrap_or(end);
         Spans { algorithm, seed, services, traces, end }
     }
 
-    fn service(&mut self, home: RootOwner) -> usize {
-        self.stories.service(home, || match home {
+    fn service(&mut self, owner: RootOwner) -> usize {
+        self.traces.service(owner, || match owner {
             RootOwner::Node(node) => {
-                self.summary_input.node(node, || self.narrator.service(node)).to_owned() + MESSAGES
+                self.summary_input.service_of_node(node, || self.narrator.service(node)).to_owned() + MESSAGES
             }
             RootOwner::Clients => CLIENTS.to_owned() + MESSAGES,
             RootOwner::Network => "network".to_owned() + MESSAGES,
@@ -242,37 +252,37 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Returns the attribute that names a packet's receiver.
     fn receiver_attribute(&mut self, node: NodeId) -> Attribute {
-        let service = self.summary_input.node(node, || self.narrator.service(node)).to_owned();
+        let service = self.summary_input.service_of_node(node, || self.narrator.service(node)).to_owned();
         Attribute::new(key::TO, service)
     }
 
-    /// Returns the index of a story, and begins the story if necessary.
-    fn story(&mut self, story: Story) -> usize {
-        if let Some(begun) = self.stories.find(&story) {
+    /// Returns the index of a trace, and begins the trace if necessary.
+    fn find_or_begin_trace(&mut self, trace_key: TraceKey) -> usize {
+        if let Some(begun) = self.traces.find(&trace_key) {
             return begun;
         }
-        let service = self.service(story.home);
-        self.stories.begin(story, service, self.now)
+        let service = self.service(trace_key.owner);
+        self.traces.begin(trace_key, service, self.now)
     }
 
-    fn add_root_event(&mut self, story: usize, name: &'static str, attributes: Vec<Attribute>) {
-        self.stories.add_root_event(story, Event { at: self.now, name: name.into(), attributes });
+    fn add_root_event(&mut self, trace: usize, name: &'static str, attributes: Vec<Attribute>) {
+        self.traces.add_root_event(trace, Event { at: self.now, name: name.into(), attributes });
     }
 
-    /// Adds a step's span. `parent` is the packet that the step receives, or the story's root.
+    /// Adds a step's span. `parent` is the packet that the step receives, or the trace's root.
     fn add_step(
         &mut self,
-        story: usize,
-        home: RootOwner,
+        trace: usize,
+        owner: RootOwner,
         name: String,
         parent: SpanId,
         kind: Kind,
     ) -> SpanIndex {
-        let service = self.service(home);
-        let mut span = Span::new(self.stories.ids.step(self.number), name, service, kind, self.now);
+        let service = self.service(owner);
+        let mut span = Span::new(self.traces.ids.step(self.number), name, service, kind, self.now);
         span.parent = Some(parent);
         span.attributes.push(Attribute::new(key::STEP, self.number));
-        self.stories.add(story, span)
+        self.traces.add(trace, span)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Numbers that JSON cannot carry as numbers.
+//! [`Text`] writes ids and 64-bit numbers as strings in the JSON files for OTLP and Jaeger.
 use std::fmt;
 
 use serde::{Serialize, Serializer};

@@ -1,10 +1,11 @@
 //! Tests the model checker on small nodes: what it finds, counts and refuses.
 //!
-//! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `Leaders` checks for one leader per term. It is correct only if votes are
+//! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `LeaderWatch` checks for one leader per term. It is correct only if votes are
 //!   persisted, and not sent before their fsync (`EARLY`).
-//! * `Hasty` sends an item to n2 and then records it as sent, and `Handover` checks that it arrived. Only `Cursors::Both` lets a crash
-//!   keep that record and lose the earlier message.
-//! * `Counter` counts requests on disk, with a response (`Ask::Aloud`) or without. `Highest` notices when a restart loses two of them.
+//! * `SendThenRecord` sends an item to n2 and then records it as sent, and `ArrivalWatch` checks that it arrived. Only `Cursors::Both`
+//!   lets a crash keep that record and lose the earlier message.
+//! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without. `RollbackWatch` notices when a
+//!   restart loses two of them.
 //!
 //! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
 //! number of threads, the limits, and a progress callback that returns whether to continue. `check_ways` also passes each path to a
@@ -28,9 +29,12 @@ use synod_protocol::{
     liars::{Change, Liars, Mutation},
 };
 use synod_tests_child::redacted;
-use toys::{ARRIVED, Ask, Counter, FELL_BACK, Handover, Hasty, Highest, Leaders, ONE_LEADER, Voter};
+use toys::{
+    ARRIVED, ArrivalWatch, Command, Counter, LeaderWatch, ONE_LEADER, ROLLED_BACK, RollbackWatch,
+    SendThenRecord, Voter,
+};
 
-fn explored<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Checked<N> {
+fn check_all<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Checked<N> {
     cluster.check(engine, 1, &Limits::default(), &|_| true).expect("the node can be checked")
 }
 
@@ -38,18 +42,18 @@ fn budget(text: &str) -> Budget {
     text.parse().expect("a budget")
 }
 
-fn voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, Leaders> {
+fn voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
     Cluster::new(Scope::new("votes", "", 3, 3, budget(text)), None)
 }
 
-fn property<N: Node>(checked: &Checked<N>) -> &str {
+fn violated_property<N: Node>(checked: &Checked<N>) -> &str {
     checked.counterexample.as_ref().map_or("none", |found| &found.violation.property)
 }
 
 #[test]
-fn a_forgotten_vote_is_found_and_the_way_is_a_shortest_one() {
-    let found = explored(voters::<false>("crashes=1,timers=2"), Engine::Bfs);
-    assert_eq!(property(&found), ONE_LEADER);
+fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
+    let found = check_all(voters::<false>("crashes=1,timers=2"), Engine::Bfs);
+    assert_eq!(violated_property(&found), ONE_LEADER);
     let counterexample = found.counterexample.expect("it is violated");
     // Two nodes become candidates. The third votes, forgets its vote and votes again, and both votes arrive.
     assert_eq!(counterexample.actions.len(), 8, "{:#?}", counterexample.actions);
@@ -60,8 +64,8 @@ fn a_forgotten_vote_is_found_and_the_way_is_a_shortest_one() {
 fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
     for cursors in [Cursors::Records, Cursors::Both] {
         let scope = Scope { cursors, ..Scope::new("votes", "", 3, 3, budget("crashes=1,timers=2")) };
-        let found = explored(Cluster::<Voter<true, true>, Leaders>::new(scope, None), Engine::Bfs);
-        assert_eq!(property(&found), ONE_LEADER);
+        let found = check_all(Cluster::<Voter<true, true>, LeaderWatch>::new(scope, None), Engine::Bfs);
+        assert_eq!(violated_property(&found), ONE_LEADER);
         let actions = found.counterexample.expect("it is violated").actions;
         assert!(
             actions.iter().any(|action| matches!(action, Action::Crash { lose: 1.., .. })),
@@ -75,11 +79,11 @@ fn a_vote_that_is_written_is_kept_in_every_state() {
     for (text, unique, generated) in
         [("crashes=1,timers=2", 7_536, 19_879), ("drops=1,duplicates=1,timers=2", 11_131, 42_118)]
     {
-        let checked = explored(voters::<true>(text), Engine::Bfs);
-        assert_eq!(property(&checked), "none", "{text}");
+        let checked = check_all(voters::<true>(text), Engine::Bfs);
+        assert_eq!(violated_property(&checked), "none", "{text}");
         assert!(checked.is_exhausted);
         assert_eq!((checked.counts.unique, checked.counts.generated), (unique, generated), "{text}");
-        assert!(checked.sometimes.iter().all(|about| about.did), "{text}: {:?}", checked.sometimes);
+        assert!(checked.sometimes.iter().all(|goal| goal.did), "{text}: {:?}", checked.sometimes);
     }
 }
 
@@ -87,8 +91,8 @@ fn a_vote_that_is_written_is_kept_in_every_state() {
 #[cfg(feature = "stateright")]
 fn the_engines_agree_on_what_there_is() {
     let text = "crashes=1,drops=1,timers=1";
-    let ours = explored(voters::<true>(text), Engine::Bfs);
-    let theirs = explored(voters::<true>(text), Engine::Dfs { symmetry: false });
+    let ours = check_all(voters::<true>(text), Engine::Bfs);
+    let theirs = check_all(voters::<true>(text), Engine::Dfs { symmetry: false });
     assert_eq!(ours.counts.unique, theirs.counts.unique);
     assert_eq!(ours.counts.generated, theirs.counts.generated);
     assert!(ours.is_exhausted && theirs.is_exhausted);
@@ -110,7 +114,7 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
             let cluster = voters::<false>("crashes=1,timers=2").with_symmetry(Some(Symmetry::new()));
             let checked = cluster.check(Engine::Dfs { symmetry }, 1, &limits, &|_| true);
             let checked = checked.expect("the node can be checked");
-            assert_eq!(property(&checked), if depth < 8 { "none" } else { ONE_LEADER }, "{depth}");
+            assert_eq!(violated_property(&checked), if depth < 8 { "none" } else { ONE_LEADER }, "{depth}");
             assert!(!checked.is_exhausted && checked.counts.depth <= depth, "{depth}: {:?}", checked.counts);
             let actions = checked.counterexample.map_or(0, |found| found.actions.len() as u64);
             assert!(actions <= depth, "{actions} actions, and {depth} were allowed");
@@ -153,13 +157,13 @@ fn a_search_that_is_not_built_in_is_refused() {
 
 #[test]
 fn random_walks_find_a_violation_and_exhaust_nothing() {
-    let wrong = explored(voters::<false>("crashes=1,timers=2"), Engine::Simulation { seed: 1 });
-    assert_eq!(property(&wrong), ONE_LEADER);
+    let wrong = check_all(voters::<false>("crashes=1,timers=2"), Engine::Simulation { seed: 1 });
+    assert_eq!(violated_property(&wrong), ONE_LEADER);
     let limits = Limits { states: Some(5_000), ..Limits::default() };
     let right =
         voters::<true>("crashes=1,timers=2").check(Engine::Simulation { seed: 1 }, 1, &limits, &|_| true);
     let right = right.expect("the node can be checked");
-    assert_eq!((property(&right), right.is_exhausted), ("none", false));
+    assert_eq!((violated_property(&right), right.is_exhausted), ("none", false));
 }
 
 /// The path can be replayed, and is the same for any number of threads.
@@ -180,14 +184,14 @@ fn a_random_walk_can_be_walked_again() {
 
 /// Each state appears on one path, and each path is checked from where it leaves the previous one.
 #[test]
-fn a_judge_of_ways_sees_every_state_once() {
-    // The count begins with the initial state. `same` is the length of the prefix that a path shares with the previous one.
+fn a_path_checker_sees_every_state_once() {
+    // The count begins with the initial state. `shared_prefix` is the length of the prefix that a path shares with the previous one.
     let mut states = 1;
     let mut before = Vec::new();
     let (checked, _) = voters::<true>("crashes=1,timers=1")
-        .check_ways("", Engine::Bfs, 1, &Limits::default(), &|_| true, &mut |same, actions| {
-            assert!(actions.starts_with(&before[..same]) && actions.len() > same);
-            states += (actions.len() - same) as u64;
+        .check_ways("", Engine::Bfs, 1, &Limits::default(), &|_| true, &mut |shared_prefix, actions| {
+            assert!(actions.starts_with(&before[..shared_prefix]) && actions.len() > shared_prefix);
+            states += (actions.len() - shared_prefix) as u64;
             before = actions.to_vec();
             None
         })
@@ -197,14 +201,16 @@ fn a_judge_of_ways_sees_every_state_once() {
 }
 
 #[test]
-fn what_a_judge_of_ways_objects_to_is_a_counterexample() {
+fn what_a_path_checker_rejects_is_a_counterexample() {
     for engine in [Engine::Bfs, Engine::Simulation { seed: 3 }] {
         let limits = Limits { states: Some(10_000), ..Limits::default() };
         let objection = || Violation::new("Peace", "somebody went down");
-        let judge = &mut |same: usize, actions: &[Action<_>]| {
-            let crash =
-                actions.iter().skip(same).position(|action| matches!(action, Action::Crash { .. }))?;
-            Some((same + crash + 1, objection()))
+        let judge = &mut |shared_prefix: usize, actions: &[Action<_>]| {
+            let crash = actions
+                .iter()
+                .skip(shared_prefix)
+                .position(|action| matches!(action, Action::Crash { .. }))?;
+            Some((shared_prefix + crash + 1, objection()))
         };
         let checked =
             voters::<true>("crashes=1,timers=1").check_ways("", engine, 1, &limits, &|_| true, judge);
@@ -233,17 +239,17 @@ fn any_number_of_threads_comes_to_the_same() {
 #[test]
 fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
     let cursors = |cursors| {
-        let scope = Scope::<Hasty> {
+        let scope = Scope::<SendThenRecord> {
             scripts: vec![vec![()]],
             cursors,
             ..Scope::new("handover", "", 2, (), budget("crashes=1,requests=1"))
         };
-        explored(Cluster::<_, Handover>::new(scope, None), Engine::Bfs)
+        check_all(Cluster::<_, ArrivalWatch>::new(scope, None), Engine::Bfs)
     };
     let one = cursors(Cursors::One);
-    assert_eq!((property(&one), one.is_exhausted), ("none", true));
+    assert_eq!((violated_property(&one), one.is_exhausted), ("none", true));
     let both = cursors(Cursors::Both);
-    assert_eq!(property(&both), ARRIVED);
+    assert_eq!(violated_property(&both), ARRIVED);
     let actions = both.counterexample.expect("it is violated").actions;
     assert!(
         actions.contains(&Action::Crash { node: NodeId(1), lose: 0, unsent: 2 }),
@@ -255,15 +261,15 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct NeverDone;
 
-impl Watch<Hasty> for NeverDone {
+impl Watch<SendThenRecord> for NeverDone {
     const ALWAYS: &'static [&'static str] = &["Never done"];
     const SOMETIMES: &'static [&'static str] = &[];
 
-    fn watch(&mut self, _: &Moment<'_, Hasty>, _: &mut Seen) -> Result<(), Violation> {
+    fn watch(&mut self, _: &Moment<'_, SendThenRecord>, _: &mut Seen) -> Result<(), Violation> {
         Ok(())
     }
 
-    fn settled(&self, nodes: &mut dyn Iterator<Item = &Hasty>) -> Result<(), Violation> {
+    fn settled(&self, nodes: &mut dyn Iterator<Item = &SendThenRecord>) -> Result<(), Violation> {
         match nodes.next() {
             Some(first) if first.view() => Err(Violation::new("Never done", "n1 is done")),
             _ => Ok(()),
@@ -278,30 +284,35 @@ fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
     #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
     struct BreaksTheLast;
 
-    impl Watch<Hasty> for BreaksTheLast {
+    impl Watch<SendThenRecord> for BreaksTheLast {
         const ALWAYS: &'static [&'static str] =
             &["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q"];
         const SOMETIMES: &'static [&'static str] = &[];
 
-        fn watch(&mut self, moment: &Moment<'_, Hasty>, _: &mut Seen) -> Result<(), Violation> {
+        fn watch(&mut self, moment: &Moment<'_, SendThenRecord>, _: &mut Seen) -> Result<(), Violation> {
             if moment.input.is_some() { Err(Violation::new("q", "a node got an input")) } else { Ok(()) }
         }
     }
 
-    let scope =
-        Scope::<Hasty> { scripts: vec![vec![()]], ..Scope::new("many", "", 2, (), budget("requests=1")) };
-    let checked = explored(Cluster::<_, BreaksTheLast>::new(scope, None), Engine::Dfs { symmetry: false });
-    assert_eq!(property(&checked), "q");
+    let scope = Scope::<SendThenRecord> {
+        scripts: vec![vec![()]],
+        ..Scope::new("many", "", 2, (), budget("requests=1"))
+    };
+    let checked = check_all(Cluster::<_, BreaksTheLast>::new(scope, None), Engine::Dfs { symmetry: false });
+    assert_eq!(violated_property(&checked), "q");
 }
 
 #[test]
 fn a_quiet_state_of_the_opening_is_judged() {
-    let scope = Scope::<Hasty> {
+    let scope = Scope::<SendThenRecord> {
         scripts: vec![vec![()]],
         opening: vec![Opening::Call(0, NodeId(1)), Opening::Settle],
         ..Scope::new("handover", "", 2, (), budget("requests=0"))
     };
-    assert_eq!(property(&explored(Cluster::<_, NeverDone>::new(scope, None), Engine::Bfs)), "Never done");
+    assert_eq!(
+        violated_property(&check_all(Cluster::<_, NeverDone>::new(scope, None), Engine::Bfs)),
+        "Never done"
+    );
 }
 
 #[test]
@@ -315,23 +326,23 @@ fn mutations_that_nothing_carries_out_are_refused() {
         seed: 0,
     };
     let liars = Liars { nodes: 2, mutations: vec![rule], ..Liars::default() };
-    let scope = Scope::<Hasty> { liars, ..Scope::new("handover", "", 2, (), budget("requests=0")) };
+    let scope = Scope::<SendThenRecord> { liars, ..Scope::new("handover", "", 2, (), budget("requests=0")) };
     let refused =
-        Cluster::<_, Handover>::new(scope, None).check(Engine::Bfs, 1, &Limits::default(), &|_| true);
+        Cluster::<_, ArrivalWatch>::new(scope, None).check(Engine::Bfs, 1, &Limits::default(), &|_| true);
     assert!(matches!(refused, Err(CheckError::Liars(_))), "{refused:?}");
 }
 
-fn counter(ask: &[Ask], text: &str) -> Scope<Counter> {
-    Scope { scripts: vec![ask.to_vec()], ..Scope::new("counter", "", 1, (), budget(text)) }
+fn counter(commands: &[Command], text: &str) -> Scope<Counter> {
+    Scope { scripts: vec![commands.to_vec()], ..Scope::new("counter", "", 1, (), budget(text)) }
 }
 
 #[test]
 fn a_crash_may_lose_what_earlier_steps_wrote() {
-    let two = [vec![Ask::Silently], vec![Ask::Silently]];
+    let two = [vec![Command::IncrementSilently], vec![Command::IncrementSilently]];
     let scope = Scope { scripts: two.to_vec(), ..counter(&[], "crashes=1,requests=2") };
-    let checked = explored(Cluster::<_, Highest>::new(scope, None), Engine::Bfs);
+    let checked = check_all(Cluster::<_, RollbackWatch>::new(scope, None), Engine::Bfs);
     assert!(checked.is_exhausted);
-    assert!(checked.sometimes.iter().any(|about| about.name == FELL_BACK && about.did), "{checked:?}");
+    assert!(checked.sometimes.iter().any(|goal| goal.name == ROLLED_BACK && goal.did), "{checked:?}");
 }
 
 #[test]
@@ -345,33 +356,40 @@ fn responses_are_checked_in_every_state() {
             wrong.map(|response| Violation::new("Each call counts once", format!("{response} were counted")))
         },
     };
-    let check =
-        |text| explored(Cluster::<_, ()>::new(counter(&[Ask::Aloud], text), Some(promise)), Engine::Bfs);
-    assert_eq!(property(&check("requests=1")), "none");
+    let check = |text| {
+        check_all(
+            Cluster::<_, ()>::new(counter(&[Command::IncrementAndReply], text), Some(promise)),
+            Engine::Bfs,
+        )
+    };
+    assert_eq!(violated_property(&check("requests=1")), "none");
     // The counter does not recognise a retry, so it counts the one call twice.
-    assert_eq!(property(&check("requests=1,retries=1")), "Each call counts once");
+    assert_eq!(violated_property(&check("requests=1,retries=1")), "Each call counts once");
 }
 
 #[test]
 fn a_request_on_its_way_may_come_twice() {
-    let scope =
-        Scope { requests_travel: true, ..counter(&[Ask::Silently], "requests=1,duplicates=1,drops=1") };
-    let checked = explored(Cluster::<_, ()>::new(scope, None), Engine::Bfs);
+    let scope = Scope {
+        requests_travel: true,
+        ..counter(&[Command::IncrementSilently], "requests=1,duplicates=1,drops=1")
+    };
+    let checked = check_all(Cluster::<_, ()>::new(scope, None), Engine::Bfs);
     // The states: not sent; in flight; lost; delivered; delivered with a copy in flight; that copy lost; delivered twice.
     assert_eq!(checked.counts.unique, 7);
 }
 
 #[test]
 fn an_assertion_of_the_node_is_a_violation() {
-    let checked = explored(Cluster::<_, ()>::new(counter(&[Ask::Panic], "requests=1"), None), Engine::Bfs);
-    assert_eq!(property(&checked), ASSERTION);
-    let message = checked.counterexample.expect("it is violated").violation.story;
+    let checked =
+        check_all(Cluster::<_, ()>::new(counter(&[Command::Panic], "requests=1"), None), Engine::Bfs);
+    assert_eq!(violated_property(&checked), ASSERTION);
+    let message = checked.counterexample.expect("it is violated").violation.message().to_owned();
     assert_snapshot!(redacted(&message), @"n1, handling the request Panic (call 1 of c1): Counting: no more numbers (model-check/tests/it/toys.rs:[line])");
 }
 
 #[test]
 fn a_node_that_reads_the_clock_is_refused() {
-    let cluster = Cluster::<_, ()>::new(counter(&[Ask::ReadTheClock], "requests=1"), None);
+    let cluster = Cluster::<_, ()>::new(counter(&[Command::ReadTheClock], "requests=1"), None);
     let refused = cluster.check(Engine::Bfs, 1, &Limits::default(), &|_| true);
     assert!(matches!(refused, Err(CheckError::ReadsTheClock(_))), "{refused:?}");
 }

@@ -1,7 +1,7 @@
 //! Symmetric nodes, and a node that wrongly claims to be symmetric.
 //!
 //! `voters::<PERSIST>(budget)` is a Raft-like election among three nodes, which can elect two leaders unless votes are persisted.
-//! `property` names the violated invariant. With `Cursors::Both`, a crash depends on the order of sends, and so on node ids.
+//! `violated_property` names the violated invariant. With `Cursors::Both`, a crash depends on the order of sends, and so on node ids.
 //!
 //! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
 //! number of threads, the limits, and a progress callback that returns whether to continue.
@@ -12,25 +12,25 @@ use synod_model_check::{CheckError, Cluster, Cursors, Engine, Limits, Scope, Sym
 use synod_protocol::{Caller, Effects, Names, Never, Node, NodeId, Renamed, macros::Message};
 
 use crate::{
-    budget, explored, property,
-    toys::{Leaders, ONE_LEADER, Voter},
-    voters,
+    budget, check_all,
+    toys::{LeaderWatch, ONE_LEADER, Voter},
+    violated_property, voters,
 };
 
 const SYMMETRIC: Engine = Engine::Dfs { symmetry: true };
-const PLAIN: Engine = Engine::Dfs { symmetry: false };
+const UNREDUCED: Engine = Engine::Dfs { symmetry: false };
 
-fn symmetric_voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, Leaders> {
+fn symmetric_voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
     voters::<PERSIST>(text).with_symmetry(Some(Symmetry::new()))
 }
 
 #[test]
 fn of_states_that_renaming_makes_of_each_other_one_is_left() {
     let counts = ["crashes=1,timers=1", "crashes=1,timers=2"].map(|text| {
-        let full = explored(voters::<true>(text), PLAIN);
-        let reduced = explored(symmetric_voters::<true>(text), SYMMETRIC);
+        let full = check_all(voters::<true>(text), UNREDUCED);
+        let reduced = check_all(symmetric_voters::<true>(text), SYMMETRIC);
         assert!(full.is_exhausted && reduced.is_exhausted);
-        assert_eq!((property(&full), property(&reduced)), ("none", "none"));
+        assert_eq!((violated_property(&full), violated_property(&reduced)), ("none", "none"));
         (full.counts.unique, reduced.counts.unique)
     });
     assert_eq!(counts, [(261, 54), (7_536, 1_281)]);
@@ -39,14 +39,14 @@ fn of_states_that_renaming_makes_of_each_other_one_is_left() {
 
 #[test]
 fn what_is_wrong_is_found_among_them_and_its_path_is_a_real_one() {
-    let found = explored(symmetric_voters::<false>("crashes=1,timers=2"), SYMMETRIC);
-    assert_eq!(property(&found), ONE_LEADER);
+    let found = check_all(symmetric_voters::<false>("crashes=1,timers=2"), SYMMETRIC);
+    assert_eq!(violated_property(&found), ONE_LEADER);
     assert!(!found.counterexample.expect("it is violated").actions.is_empty());
 }
 
 #[test]
 fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
-    let refused = |cluster: Cluster<Voter<true>, Leaders>| {
+    let refused = |cluster: Cluster<Voter<true>, LeaderWatch>| {
         cluster.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is refused")
     };
     assert_eq!(refused(voters("timers=1")), CheckError::NoSymmetry);
@@ -54,7 +54,8 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     let ordered = Cluster::new(scope, None).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
-    let asymmetric = Cluster::<Elder, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
+    let asymmetric =
+        Cluster::<FollowsHigherId, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
     let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
     let error = asymmetric.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
     assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
@@ -75,7 +76,7 @@ fn there_are_n_factorial_ways_to_name_n_nodes_and_the_first_changes_none() {
 
 /// Claims symmetry, but listens only to greater ids.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Elder {
+struct FollowsHigherId {
     id: NodeId,
     follows: Option<NodeId>,
 }
@@ -83,7 +84,7 @@ struct Elder {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 struct Hello;
 
-impl Node for Elder {
+impl Node for FollowsHigherId {
     type Config = ();
     type Message = Hello;
     type Timer = ();
@@ -96,7 +97,7 @@ impl Node for Elder {
 
     fn boot(id: NodeId, (): &(), (): (), out: &mut Effects<Self>) -> Self {
         out.set_timer((), Duration::ZERO..Duration::from_millis(1));
-        Elder { id, follows: None }
+        FollowsHigherId { id, follows: None }
     }
 
     fn on_timer(&mut self, (): (), out: &mut Effects<Self>) {
@@ -116,9 +117,9 @@ impl Node for Elder {
     fn view(&self) {}
 }
 
-impl Renamed for Elder {
+impl Renamed for FollowsHigherId {
     fn renamed(&self, names: &Names) -> Self {
-        Elder { id: names.of(self.id), follows: self.follows.renamed(names) }
+        FollowsHigherId { id: names.of(self.id), follows: self.follows.renamed(names) }
     }
 }
 

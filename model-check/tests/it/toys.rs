@@ -114,12 +114,12 @@ impl<const PERSIST: bool, const EARLY: bool> Node for Voter<PERSIST, EARLY> {
 
 /// The leader of each term.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Leaders(Vec<(u64, NodeId)>);
+pub(crate) struct LeaderWatch(Vec<(u64, NodeId)>);
 
 pub(crate) const ONE_LEADER: &str = "One leader per term";
 pub(crate) const LEADER: &str = "a leader is elected";
 
-impl<const PERSIST: bool, const EARLY: bool> Watch<Voter<PERSIST, EARLY>> for Leaders {
+impl<const PERSIST: bool, const EARLY: bool> Watch<Voter<PERSIST, EARLY>> for LeaderWatch {
     const ALWAYS: &'static [&'static str] = &[ONE_LEADER];
     const SOMETIMES: &'static [&'static str] = &[LEADER];
 
@@ -162,18 +162,18 @@ impl Renamed for Vote {
     }
 }
 
-impl Renamed for Leaders {
+impl Renamed for LeaderWatch {
     fn renamed(&self, names: &Names) -> Self {
         let mut leaders: Vec<_> = self.0.iter().map(|(term, leader)| (*term, names.of(*leader))).collect();
         leaders.sort_unstable();
-        Leaders(leaders)
+        LeaderWatch(leaders)
     }
 }
 
 /// Node 1 sends an item to node 2, and then records that. This is a bug: a crash may keep the record and lose the message, and then the
 /// item is never sent.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Hasty {
+pub(crate) struct SendThenRecord {
     disk: Stable<Done>,
 }
 
@@ -184,7 +184,7 @@ pub(crate) struct Done(bool);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub(crate) struct Item;
 
-/// Each event begins a spec action. `Hasty` needs two, because a single action may not write a record after an output.
+/// Each event begins a spec action. `SendThenRecord` needs two, because a single action may not write a record after an output.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub(crate) enum Part {
     #[event(action = "Part")]
@@ -200,7 +200,7 @@ impl Durable for Done {
     }
 }
 
-impl Node for Hasty {
+impl Node for SendThenRecord {
     type Config = ();
     type Message = Item;
     type Timer = ();
@@ -212,7 +212,7 @@ impl Node for Hasty {
     type View = bool;
 
     fn boot(_: NodeId, (): &(), durable: Done, _: &mut Effects<Self>) -> Self {
-        Hasty { disk: Stable::recovered(durable) }
+        SendThenRecord { disk: Stable::recovered(durable) }
     }
 
     fn on_message(&mut self, _: NodeId, _: &Item, out: &mut Effects<Self>) {
@@ -238,20 +238,20 @@ impl Node for Hasty {
 
 /// Checks that the item has arrived if node 1 has recorded it as sent. The field says whether it has arrived.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Handover(bool);
+pub(crate) struct ArrivalWatch(bool);
 
 pub(crate) const ARRIVED: &str = "What was handed over has arrived";
 
-impl Watch<Hasty> for Handover {
+impl Watch<SendThenRecord> for ArrivalWatch {
     const ALWAYS: &'static [&'static str] = &[ARRIVED];
     const SOMETIMES: &'static [&'static str] = &[];
 
-    fn watch(&mut self, moment: &Moment<'_, Hasty>, _: &mut Seen) -> Result<(), Violation> {
+    fn watch(&mut self, moment: &Moment<'_, SendThenRecord>, _: &mut Seen) -> Result<(), Violation> {
         self.0 |= matches!(moment.input, Some(Input::Message(..)));
         Ok(())
     }
 
-    fn settled(&self, nodes: &mut dyn Iterator<Item = &Hasty>) -> Result<(), Violation> {
+    fn settled(&self, nodes: &mut dyn Iterator<Item = &SendThenRecord>) -> Result<(), Violation> {
         match nodes.next() {
             Some(first) if first.disk.0 && !self.0 => {
                 Err(Violation::new(ARRIVED, "n1 says so, and n2 was handed nothing"))
@@ -261,7 +261,7 @@ impl Watch<Hasty> for Handover {
     }
 }
 
-/// Counts calls, and does one of the things that are asked of it.
+/// A counter on disk, which also misbehaves on command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Counter {
     disk: Stable<Count>,
@@ -271,21 +271,21 @@ pub(crate) struct Counter {
 pub(crate) struct Count(u64);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct More;
+pub(crate) struct Increment;
 
 impl Durable for Count {
-    type Record = More;
-    fn apply(&mut self, _: &More) {
+    type Record = Increment;
+    fn apply(&mut self, _: &Increment) {
         self.0 += 1;
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Ask {
+pub(crate) enum Command {
     /// Counts without a response, so its record stays unsynced.
-    Silently,
+    IncrementSilently,
     /// Counts and responds. It wrongly counts each retry again.
-    Aloud,
+    IncrementAndReply,
     ReadTheClock,
     Panic,
 }
@@ -294,10 +294,10 @@ impl Node for Counter {
     type Config = ();
     type Message = Never;
     type Timer = ();
-    type Request = Ask;
+    type Request = Command;
     type Response = u64;
     type Event = Never;
-    type Record = More;
+    type Record = Increment;
     type Durable = Count;
     type View = u64;
 
@@ -311,17 +311,17 @@ impl Node for Counter {
 
     fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {}
 
-    fn on_request(&mut self, from: Caller, ask: &Ask, out: &mut Effects<Self>) {
-        match ask {
-            Ask::Silently => self.disk.write(More, out),
-            Ask::Aloud => {
-                self.disk.write(More, out);
+    fn on_request(&mut self, from: Caller, command: &Command, out: &mut Effects<Self>) {
+        match command {
+            Command::IncrementSilently => self.disk.write(Increment, out),
+            Command::IncrementAndReply => {
+                self.disk.write(Increment, out);
                 out.reply(from, self.disk.0);
             }
-            Ask::ReadTheClock => {
+            Command::ReadTheClock => {
                 let _ = out.now();
             }
-            Ask::Panic => panic!("Counting: no more numbers"),
+            Command::Panic => panic!("Counting: no more numbers"),
         }
     }
 
@@ -332,19 +332,19 @@ impl Node for Counter {
 
 /// Remembers the highest count, to notice a restart that has lost two increments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Highest(u64);
+pub(crate) struct RollbackWatch(u64);
 
-pub(crate) const FELL_BACK: &str = "a counter lost both records of two steps";
+pub(crate) const ROLLED_BACK: &str = "a counter lost both records of two steps";
 
-impl Watch<Counter> for Highest {
+impl Watch<Counter> for RollbackWatch {
     const ALWAYS: &'static [&'static str] = &[];
-    const SOMETIMES: &'static [&'static str] = &[FELL_BACK];
+    const SOMETIMES: &'static [&'static str] = &[ROLLED_BACK];
 
     fn watch(&mut self, moment: &Moment<'_, Counter>, seen: &mut Seen) -> Result<(), Violation> {
         let now = moment.after.view();
         // A step without a previous state is a boot.
         if moment.before.is_none() && now + 2 <= self.0 {
-            seen.see(FELL_BACK);
+            seen.see(ROLLED_BACK);
         }
         self.0 = self.0.max(now);
         Ok(())

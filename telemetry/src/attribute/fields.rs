@@ -56,18 +56,18 @@ impl Fields {
 struct Elements<'a> {
     fields: &'a mut Fields,
     count: u64,
-    are_listed: bool,
+    emits_each: bool,
 }
 
 impl Elements<'_> {
     fn element<T: Serialize + ?Sized>(&mut self, value: &T) -> fmt::Result {
         let number = self.count;
         self.count += 1;
-        if self.are_listed { self.fields.within(number, value) } else { Ok(()) }
+        if self.emits_each { self.fields.within(number, value) } else { Ok(()) }
     }
 
     fn finish(self) -> fmt::Result {
-        if self.are_listed { Ok(()) } else { self.fields.within("count", &self.count) }
+        if self.emits_each { Ok(()) } else { self.fields.within("count", &self.count) }
     }
 }
 
@@ -162,10 +162,10 @@ impl<'a> ser::Serializer for &'a mut Fields {
         value.serialize(self)
     }
     fn serialize_seq(self, _: Option<usize>) -> Result<Elements<'a>, fmt::Error> {
-        Ok(Elements { fields: self, count: 0, are_listed: false })
+        Ok(Elements { fields: self, count: 0, emits_each: false })
     }
     fn serialize_tuple(self, len: usize) -> Result<Elements<'a>, fmt::Error> {
-        Ok(Elements { fields: self, count: 0, are_listed: len <= MAX_TUPLE })
+        Ok(Elements { fields: self, count: 0, emits_each: len <= MAX_TUPLE })
     }
     fn serialize_tuple_struct(self, _: &'static str, len: usize) -> Result<Elements<'a>, fmt::Error> {
         self.serialize_tuple(len)

@@ -12,9 +12,9 @@ use tokio::{
 };
 
 use super::{
+    failure::{FailedAttempt, with_causes},
     over_grpc::Grpc,
     over_http::Http,
-    refusal::{FailedAttempt, with_causes},
     target::{Protocol, Target},
 };
 
@@ -108,7 +108,7 @@ async fn stream(target: &Target) -> io::Result<Box<dyn Stream>> {
     // Without the feature, a target refuses an endpoint with `https`.
     #[cfg(feature = "tls")]
     if is_secured {
-        return super::tls::secured(host, tcp, target).await;
+        return super::tls::handshake(host, tcp, target).await;
     }
     Ok(Box::new(tcp))
 }

@@ -15,7 +15,7 @@ use super::{
 };
 
 /// The name and the value of a variable that is set.
-type Set = (&'static str, String);
+type SetVariable = (&'static str, String);
 
 impl Target {
     /// Creates a target for this endpoint, or else the environment's, or else a local collector. It reads `OTEL_EXPORTER_OTLP_ENDPOINT`,
@@ -35,17 +35,21 @@ impl Target {
         let either = |of_traces, of_all| get(of_traces).or_else(|| get(of_all));
         let mut warnings = Vec::new();
 
-        let named = either("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL");
-        let (protocol, is_json) = match named.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref()
-        {
-            Some("grpc") => (Some(Protocol::Grpc), false),
-            Some("http/protobuf") => (Some(Protocol::Http), false),
-            Some("http/json") => (Some(Protocol::Http), true),
-            _ => {
-                ignore(&mut warnings, named, "not a protocol; use grpc, http/protobuf or http/json");
-                (None, false)
-            }
-        };
+        let protocol_variable = either("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL");
+        let (protocol, is_json) =
+            match protocol_variable.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref() {
+                Some("grpc") => (Some(Protocol::Grpc), false),
+                Some("http/protobuf") => (Some(Protocol::Http), false),
+                Some("http/json") => (Some(Protocol::Http), true),
+                _ => {
+                    ignore(
+                        &mut warnings,
+                        protocol_variable,
+                        "not a protocol; use grpc, http/protobuf or http/json",
+                    );
+                    (None, false)
+                }
+            };
         // An explicit endpoint wins. One from a variable is parsed as not explicit (`false`), so the protocol variable overrides what its
         // port implies. As OpenTelemetry specifies, only the general variable gets `/v1/traces` appended.
         let mut target = if let Some(endpoint) = endpoint {
@@ -108,8 +112,8 @@ impl Target {
 }
 
 /// Warns that a variable is ignored, if it is set.
-fn ignore(warnings: &mut Vec<String>, set: Option<Set>, is: &str) {
-    warnings.extend(set.map(|(variable, value)| format!("{variable} is ignored: {value:?} is {is}")));
+fn ignore(warnings: &mut Vec<String>, set: Option<SetVariable>, problem: &str) {
+    warnings.extend(set.map(|(variable, value)| format!("{variable} is ignored: {value:?} is {problem}")));
 }
 
 fn missing_partner(variable: &'static str, other: &str) -> TargetError {

@@ -25,7 +25,7 @@ use tower::{ServiceExt, service_fn, util::BoxService};
 
 use super::{
     client::{Outcome, Payload, socket},
-    refusal::{FailedAttempt, HttpResponse, printable},
+    failure::{FailedAttempt, HttpResponse, printable},
     target::{AGENT, Target},
 };
 
@@ -63,8 +63,9 @@ impl Grpc {
             Some(channel) => channel,
             None => self.open().await?,
         };
-        let outcome = self.call(channel.clone(), payload).await.map_err(|status| refusal(&status));
-        if !outcome.as_ref().is_err_and(|refusal| refusal.is_unanswered) {
+        let outcome =
+            self.call(channel.clone(), payload).await.map_err(|status| failure_from_status(&status));
+        if !outcome.as_ref().is_err_and(|failure| failure.is_unanswered) {
             self.channel = Some(channel);
         }
         outcome.map(Option::unwrap_or_default)
@@ -92,7 +93,7 @@ impl Grpc {
                 let method = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
                 let method = hyper::http::uri::PathAndQuery::from_static(method);
                 let mut client = compressing!(tonic::client::Grpc::new(service));
-                client.ready().await.map_err(|refusal| Status::from_error(refusal.into()))?;
+                client.ready().await.map_err(|failure| Status::from_error(failure.into()))?;
                 client.unary(self.request(spans), method, tonic_prost::ProstCodec::default()).await?
             }
             #[cfg(feature = "nodes")]
@@ -154,10 +155,10 @@ fn with_valid_details(headers: HeaderMap) -> HeaderMap {
 }
 
 /// The OTLP specification lists the retryable codes. `ResourceExhausted` is retryable only if the collector says when.
-fn refusal(status: &Status) -> FailedAttempt {
-    // tonic wraps the errors of `send_and_validate` in a status, and those are already refusals.
-    if let Some(refusal) = FailedAttempt::within(status) {
-        return refusal;
+fn failure_from_status(status: &Status) -> FailedAttempt {
+    // tonic wraps the errors of `send_and_validate` in a status, and those are already failures.
+    if let Some(failure) = FailedAttempt::find_in(status) {
+        return failure;
     }
     let retry_after = status.get_details_retry_info().map(|info| info.retry_delay.unwrap_or_default());
     let is_retryable = match status.code() {
@@ -181,8 +182,8 @@ mod tests {
 
     type Headers<'a> = &'a [(&'static str, &'static str)];
 
-    /// Exports to a collector that gives this answer, and returns the refusal.
-    fn refusal_of(
+    /// Exports to a collector that gives this answer, and returns the failure.
+    fn failure_of(
         status: u16,
         headers: Headers<'_>,
         body: &'static [u8],
@@ -198,7 +199,7 @@ mod tests {
         let service = service_fn(move |_| ready(grpc_response(answer.take().expect("one request"))));
         let mut client = TraceServiceClient::new(BoxService::new(service));
         let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
-        refusal(
+        failure_from_status(
             &runtime.block_on(client.export(ExportTraceServiceRequest::default())).expect_err("it refuses"),
         )
     }
@@ -206,29 +207,30 @@ mod tests {
     /// This is the table of the OTLP specification. Code 8 is missing because no `RetryInfo` comes with it.
     #[test]
     fn the_code_says_whether_to_try_again() {
-        let is_retryable = |code: &i32| refusal(&Status::new(Code::from_i32(*code), "")).is_retryable;
+        let is_retryable =
+            |code: &i32| failure_from_status(&Status::new(Code::from_i32(*code), "")).is_retryable;
         assert_eq!((1..=16).filter(is_retryable).collect::<Vec<_>>(), [1, 4, 10, 11, 14, 15]);
     }
 
     #[test]
     fn a_malformed_answer_is_an_error_and_no_panic() {
         let status = [(STATUS, "14"), ("grpc-message", "%1b[2Jno%0aroom%"), (DETAILS, "no base64!")];
-        for refusal in [refusal_of(200, &status, b"", &[]), refusal_of(200, &[], b"", &status)] {
-            assert_eq!((refusal.retry_after, refusal.is_retryable), (None, true));
-            assert_eq!(refusal.why, "[2Jno room%");
+        for failure in [failure_of(200, &status, b"", &[]), failure_of(200, &[], b"", &status)] {
+            assert_eq!((failure.retry_after, failure.is_retryable), (None, true));
+            assert_eq!(failure.why, "[2Jno room%");
         }
         for body in [&b""[..], b"\x01\0\0\0\0", b"\0\0\0\0\x01\xff"] {
-            assert_eq!(refusal_of(200, &[], body, &[(STATUS, "0")]).code, Code::Internal, "{body:?}");
+            assert_eq!(failure_of(200, &[], body, &[(STATUS, "0")]).code, Code::Internal, "{body:?}");
         }
     }
 
     #[test]
     fn an_answer_without_a_grpc_status_is_judged_by_its_http_status() {
         let page = [("content-type", "text/html")];
-        let busy = refusal_of(503, &page, b"<html>", &[]);
+        let busy = failure_of(503, &page, b"<html>", &[]);
         assert!(busy.is_retryable && busy.why.starts_with("HTTP 503"), "{busy:?}");
-        assert_eq!(refusal_of(200, &page, b"<html>", &[]).code, Code::Unimplemented);
-        let cut = refusal_of(200, &[("content-type", "application/grpc")], b"", &[]);
+        assert_eq!(failure_of(200, &page, b"<html>", &[]).code, Code::Unimplemented);
+        let cut = failure_of(200, &[("content-type", "application/grpc")], b"", &[]);
         assert!(cut.is_retryable && cut.is_unanswered, "{cut:?}");
     }
 }

@@ -25,7 +25,7 @@ use tonic::Code;
 
 use super::{
     client::{Outcome, Payload, socket},
-    refusal::{FailedAttempt, HttpResponse, printable},
+    failure::{FailedAttempt, HttpResponse, printable},
     target::{AGENT, Target},
 };
 
@@ -62,7 +62,7 @@ impl Http {
         let exported = match payload {
             Payload::Spans(resource, spans) => {
                 let mut exporter =
-                    self.configured(SpanExporter::builder().with_http()).build().map_err(unsent)?;
+                    self.configured(SpanExporter::builder().with_http()).build().map_err(build_failure)?;
                 exporter.set_resource(resource);
                 exporter.export(spans).await
             }
@@ -70,12 +70,14 @@ impl Http {
             Payload::Metrics(metrics) => {
                 use opentelemetry_sdk::metrics::exporter::PushMetricExporter;
                 let builder = self.configured(opentelemetry_otlp::MetricExporter::builder().with_http());
-                builder.build().map_err(unsent)?.export(metrics).await
+                builder.build().map_err(build_failure)?.export(metrics).await
             }
             #[cfg(feature = "nodes")]
             Payload::EncodedSpans(spans) => return self.send_encoded(spans.encode_to_vec()).await,
         };
-        lock(&self.0.outcome).take().unwrap_or_else(|| exported.map(|()| Default::default()).map_err(unsent))
+        lock(&self.0.outcome)
+            .take()
+            .unwrap_or_else(|| exported.map(|()| Default::default()).map_err(build_failure))
     }
 
     fn configured<B: WithExportConfig + WithHttpConfig>(&self, builder: B) -> B {
@@ -98,12 +100,12 @@ impl Http {
 
         let target = &self.0.target;
         if target.is_json {
-            body = serde_json::to_vec(&ExportTraceServiceRequest::decode(&*body).map_err(unsent)?)
-                .map_err(unsent)?;
+            body = serde_json::to_vec(&ExportTraceServiceRequest::decode(&*body).map_err(build_failure)?)
+                .map_err(build_failure)?;
         }
         if target.compresses {
             let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-            body = encoder.write_all(&body).and_then(|()| encoder.finish()).map_err(unsent)?;
+            body = encoder.write_all(&body).and_then(|()| encoder.finish()).map_err(build_failure)?;
         }
         self.0.post(body.into(), target.compresses).await
     }
@@ -134,7 +136,7 @@ impl Connection {
         let Target { uri, headers: own_headers, is_json, .. } = &self.target;
         let request = Request::post(uri.path_and_query().map_or("/", |path| path.as_str()));
         let request = request.header(HOST, uri.authority().map_or("", |authority| authority.as_str()));
-        let mut request = request.body(Full::new(body)).map_err(unsent)?;
+        let mut request = request.body(Full::new(body)).map_err(build_failure)?;
         let headers = request.headers_mut();
         headers.extend(own_headers.clone());
         headers.insert(USER_AGENT, AGENT);
@@ -164,7 +166,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// Reports that a request could not be built. A retry would fail in the same way.
-fn unsent(error: impl ToString) -> FailedAttempt {
+fn build_failure(error: impl ToString) -> FailedAttempt {
     FailedAttempt::with_status(Code::Internal, error.to_string(), false, None)
 }
 

@@ -7,7 +7,7 @@ use std::{
 use hyper::{HeaderMap, Uri, header::HeaderValue};
 use thiserror::Error;
 
-use super::{Backoff, ExportError, Patience, refusal::with_causes};
+use super::{Backoff, ExportError, Patience, failure::with_causes};
 
 /// The transport of OTLP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -81,7 +81,7 @@ impl Target {
     /// a port for gRPC, because HTTP's default port is never intended.
     pub(super) fn parse(
         endpoint: &str,
-        named: Option<Protocol>,
+        configured: Option<Protocol>,
         is_explicit: bool,
     ) -> Result<Target, ExportError> {
         let bad = |why: &str| ExportError::BadEndpoint { endpoint: endpoint.to_owned(), why: why.to_owned() };
@@ -124,7 +124,7 @@ impl Target {
             Some(4317) => Some(Protocol::Grpc),
             _ => None,
         };
-        let protocol = if is_explicit { implied.or(named) } else { named.or(implied) };
+        let protocol = if is_explicit { implied.or(configured) } else { configured.or(implied) };
         target.protocol = protocol.unwrap_or(Protocol::Grpc);
         if target.protocol == Protocol::Grpc {
             if is_explicit && target.uri.port().is_none() && !is_secured {

@@ -9,14 +9,16 @@ use super::{
     target::{Protocol, Target},
 };
 
-pub(super) async fn secured(host: &str, tcp: TcpStream, target: &Target) -> io::Result<Box<dyn Stream>> {
+pub(super) async fn handshake(host: &str, tcp: TcpStream, target: &Target) -> io::Result<Box<dyn Stream>> {
     let mut builder = TlsConnector::builder();
     builder.request_alpns(match target.protocol {
         Protocol::Grpc => &["h2"],
         Protocol::Http => &["http/1.1"],
     });
     if let Some(path) = &target.certificates {
-        for certificate in Certificate::stack_from_pem(&read(path)?).map_err(|error| bad(path, &error))? {
+        for certificate in
+            Certificate::stack_from_pem(&read(path)?).map_err(|error| file_error(path, &error))?
+        {
             builder.add_root_certificate(certificate);
         }
     }
@@ -24,7 +26,7 @@ pub(super) async fn secured(host: &str, tcp: TcpStream, target: &Target) -> io::
         let identity = Identity::from_pkcs8(&read(certificate)?, &read(key)?);
         builder.identity(identity.map_err(|error| {
             let why = format!("{error}; the key must be PKCS #8: use `openssl pkcs8 -topk8 -nocrypt`");
-            bad(key, &why)
+            file_error(key, &why)
         })?);
     }
     let connector = builder.build().map_err(io::Error::other)?;
@@ -33,9 +35,9 @@ pub(super) async fn secured(host: &str, tcp: TcpStream, target: &Target) -> io::
 }
 
 fn read(path: &Path) -> io::Result<Vec<u8>> {
-    fs::read(path).map_err(|error| bad(path, &error))
+    fs::read(path).map_err(|error| file_error(path, &error))
 }
 
-fn bad(path: &Path, why: &dyn std::fmt::Display) -> io::Error {
+fn file_error(path: &Path, why: &dyn std::fmt::Display) -> io::Error {
     io::Error::other(format!("{}: {why}", path.display()))
 }

@@ -5,14 +5,14 @@
 //!     raft-n1   last heartbeat to n3
 //!     raft-n3   election: won, 2 of 3 votes
 //!       raft-n1 n1: not reached (vote)
-//!       raft-n2 n2: yes (vote)                      from the question to the answer
+//!       raft-n2 n2: yes (vote)                      from the request to the reply
 //! ```
 //!
 //! No node sees the whole run, so each candidate writes the rows of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
 //! a packet: a voter sends its reason, and the winner sends the losers the trace that their rows belong to.
 //!
-//! A row is a span of this trace. A question is a request for a vote or pre-vote, and a `Verdict` is the voter's yes or no with its
-//! reason. A `Turn` is a change of this node's role, such as starting a campaign or winning.
+//! A row is a span of this trace. A `Verdict` is a voter's yes or no with its reason. A `Turn` is a change of this node's role, such as
+//! starting a campaign or winning.
 use std::mem;
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -30,9 +30,9 @@ use crate::{
 };
 
 /// A winner waits this many nanoseconds for late votes before it writes its trace.
-const LATE_VOTES: u64 = 500_000_000;
+const LATE_VOTES_NANOS: u64 = 500_000_000;
 /// A node that hears of no winner for this many nanoseconds writes its campaigns as a trace of their own.
-const NO_WINNER: u64 = 5_000_000_000;
+const NO_WINNER_NANOS: u64 = 5_000_000_000;
 /// Viewers sort rows by their start in microseconds.
 const MICROSECOND: u64 = 1_000;
 
@@ -43,10 +43,11 @@ pub(super) struct SpanWriter<'a> {
     pub(super) now: u64,
 }
 
+/// Tracks the campaigns of this node until their rows can be written.
 pub(super) struct Elections {
     node: NodeId,
     /// The id of the latest request. It starts at random, so that a late reply to an earlier incarnation matches nothing.
-    questions: u64,
+    last_request_id: u64,
     /// The last leader, and when this node last heard it or was it. The time is missing if no message of it was recognised.
     leader: Option<(NodeId, Option<u64>)>,
     /// The campaigns of this node that are not written, oldest first.
@@ -60,33 +61,34 @@ struct Campaign {
     /// The first step, in the trace that has the messages.
     step: Context,
     /// The current phase of the campaign: `pre-vote`, and then `vote`.
-    question: &'static str,
+    phase: &'static str,
     /// The term of the election, such as `term 4`, if the campaign got that far.
     election: Option<String>,
-    asked: Vec<Question>,
+    requests: Vec<VoteRequest>,
     /// When the node gave up, and why.
     ended: Option<(u64, &'static str)>,
 }
 
 /// A vote request. Retransmissions count once.
-struct Question {
+struct VoteRequest {
     id: u64,
     to: NodeId,
     what: &'static str,
     start: u64,
     /// The span of the first packet.
     packet: Option<Context>,
-    fate: Fate,
+    status: RequestStatus,
 }
 
-enum Fate {
-    Open,
+enum RequestStatus {
+    Pending,
     /// This node knows that the packet did not arrive.
     Lost(Loss),
     /// The verdict is `None` if the peer makes no spans, or runs an earlier release.
     Answered(u64, Option<Verdict>),
 }
 
+/// An election that this node has won, whose trace waits for late votes.
 struct Victory {
     root: Context,
     title: String,
@@ -95,7 +97,7 @@ struct Victory {
     /// The name of the event that made the node leader.
     event: &'static str,
     /// The previous leader, and when this node last heard it.
-    before: Option<(NodeId, Option<u64>)>,
+    previous_leader: Option<(NodeId, Option<u64>)>,
     /// The last one was won.
     campaigns: Vec<Campaign>,
 }
@@ -103,28 +105,32 @@ struct Victory {
 /// Recording campaigns.
 impl Elections {
     pub(super) fn new(node: NodeId, seed: u64) -> Elections {
-        Elections { node, questions: mix(!seed) >> 24, leader: None, campaigns: Vec::new(), won: None }
+        Elections { node, last_request_id: mix(!seed) >> 24, leader: None, campaigns: Vec::new(), won: None }
     }
 
     /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
-    pub(super) fn turn(&mut self, turn: Turn, event: &'static str, step: Context, out: &mut SpanWriter<'_>) {
+    pub(super) fn on_role_change(
+        &mut self,
+        turn: Turn,
+        event: &'static str,
+        step: Context,
+        out: &mut SpanWriter<'_>,
+    ) {
         match turn {
-            Turn::Asks { question, election } => match self.current() {
+            Turn::Asks { question: phase, election } => match self.current_campaign() {
                 // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
                 // a new campaign.
-                Some(it)
-                    if it.question != question && it.asked.iter().all(|asked| asked.what != question) =>
-                {
-                    (it.question, it.election) = (question, election.or(it.election.take()));
+                Some(it) if it.phase != phase && it.requests.iter().all(|request| request.what != phase) => {
+                    (it.phase, it.election) = (phase, election.or(it.election.take()));
                 }
                 _ => {
                     self.give_up(out.now, "no majority answered in time");
                     let campaign =
-                        Campaign { began: out.now, step, question, election, asked: Vec::new(), ended: None };
+                        Campaign { began: out.now, step, phase, election, requests: Vec::new(), ended: None };
                     self.campaigns.extend(step.is_sampled.then_some(campaign));
                 }
             },
-            Turn::Leads { term, .. } => self.wins(&term, event, out),
+            Turn::Leads { term, .. } => self.record_victory(&term, event, out),
             Turn::Misses { leader } => self.note_known_leader(leader),
             Turn::Resigns { why } | Turn::GoesDown { how: why } => self.give_up(out.now, why),
         }
@@ -135,30 +141,30 @@ impl Elections {
         self.leader = self.leader.filter(|(known, _)| *known == leader).or(Some((leader, None)));
     }
 
-    fn current(&mut self) -> Option<&mut Campaign> {
+    fn current_campaign(&mut self) -> Option<&mut Campaign> {
         self.campaigns.last_mut().filter(|campaign| campaign.ended.is_none())
     }
 
     fn give_up(&mut self, now: u64, why: &'static str) {
-        if let Some(campaign) = self.current() {
+        if let Some(campaign) = self.current_campaign() {
             campaign.ended = Some((now, why));
         }
     }
 
-    fn wins(&mut self, term: &str, event: &'static str, out: &mut SpanWriter<'_>) {
+    fn record_victory(&mut self, term: &str, event: &'static str, out: &mut SpanWriter<'_>) {
         self.write_victory(out);
         let node = self.node;
-        let before = self.leader.take();
+        let previous_leader = self.leader.take();
         let Some(first) = self.campaigns.first() else { return };
-        let title = match before {
+        let title = match previous_leader {
             Some((leader, _)) if leader == node => format!("{term}: {node} leads again"),
             Some((leader, _)) => format!("{term}: {node} leads after {leader}"),
             None => format!("{term}: {node} leads"),
         };
-        let start = before.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
+        let start = previous_leader.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
         let root = out.new_trace();
         let campaigns = mem::take(&mut self.campaigns);
-        self.won = Some(Victory { root, title, start, at: out.now, event, before, campaigns });
+        self.won = Some(Victory { root, title, start, at: out.now, event, previous_leader, campaigns });
     }
 
     /// Records that this node has a quorum of unsolicited votes, and is about to lead.
@@ -166,12 +172,14 @@ impl Elections {
         let began = epoch + round.began.0;
         let what = round.what;
         let vote = |&(to, at): &(NodeId, Option<Time>)| {
-            let fate = at.map_or(Fate::Open, |at| Fate::Answered(epoch + at.0, Some(Verdict::yes())));
-            Question { id: 0, to, what, start: began, packet: None, fate }
+            let status = at.map_or(RequestStatus::Pending, |at| {
+                RequestStatus::Answered(epoch + at.0, Some(Verdict::yes()))
+            });
+            VoteRequest { id: 0, to, what, start: began, packet: None, status }
         };
         let election = Some(what.to_owned());
-        let asked = round.votes.iter().map(vote).collect();
-        self.campaigns.push(Campaign { began, step, question: what, election, asked, ended: None });
+        let requests = round.votes.iter().map(vote).collect();
+        self.campaigns.push(Campaign { began, step, phase: what, election, requests, ended: None });
     }
 
     /// Writes the row of the broadcast by which this node announces its victory, and returns the note for its messages.
@@ -206,50 +214,52 @@ impl Elections {
         write_without_winner(self.node, &mem::take(&mut self.campaigns), out);
     }
 
-    /// Returns the note for a message of this node. `question` says what the message asks.
+    /// Returns the note for a message of this node. `request_kind` says what the message asks.
     pub(super) fn note_for_message(
         &mut self,
         to: NodeId,
         now: u64,
-        question: &dyn Fn() -> Option<&'static str>,
+        request_kind: &dyn Fn() -> Option<&'static str>,
     ) -> Option<ElectionNote> {
-        let is_asking = |it: &&mut Campaign| it.ended.is_none() && question() == Some(it.question);
+        let is_asking = |it: &&mut Campaign| it.ended.is_none() && request_kind() == Some(it.phase);
         let Some(campaign) = self.campaigns.last_mut().filter(|_| to != self.node).filter(is_asking) else {
             return self.won.as_ref().map(|won| ElectionNote::Leads(won.root, won.start));
         };
-        let what = campaign.question;
-        if let Some(earlier) = campaign.asked.iter().find(|it| (it.to, it.what) == (to, what)) {
+        let what = campaign.phase;
+        if let Some(earlier) = campaign.requests.iter().find(|it| (it.to, it.what) == (to, what)) {
             return Some(ElectionNote::Asks(earlier.id));
         }
-        self.questions += 1;
-        campaign.asked.push(Question {
-            id: self.questions,
+        self.last_request_id += 1;
+        campaign.requests.push(VoteRequest {
+            id: self.last_request_id,
             to,
             what,
             start: now,
             packet: None,
-            fate: Fate::Open,
+            status: RequestStatus::Pending,
         });
-        Some(ElectionNote::Asks(self.questions))
+        Some(ElectionNote::Asks(self.last_request_id))
     }
 
     /// Returns the requests whose rows are not written yet, newest first.
-    fn asked(&mut self) -> impl Iterator<Item = &mut Question> {
+    fn unwritten_requests(&mut self) -> impl Iterator<Item = &mut VoteRequest> {
         let campaigns = self.won.iter_mut().flat_map(|won| &mut won.campaigns).chain(&mut self.campaigns);
-        campaigns.flat_map(|campaign| &mut campaign.asked).rev()
+        campaigns.flat_map(|campaign| &mut campaign.requests).rev()
     }
 
     /// Records that the request `id` was sent in this packet, or was dropped at the sender.
     pub(super) fn record_request_sent(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
-        let Some(question) = self.asked().find(|it| it.id == id && !matches!(it.fate, Fate::Answered(..)))
+        let Some(request) = self
+            .unwritten_requests()
+            .find(|it| it.id == id && !matches!(it.status, RequestStatus::Answered(..)))
         else {
             return;
         };
-        if question.packet.is_none() {
-            question.packet = Some(packet);
-            question.start = at;
+        if request.packet.is_none() {
+            request.packet = Some(packet);
+            request.start = at;
         }
-        question.fate = loss.map_or(Fate::Open, Fate::Lost);
+        request.status = loss.map_or(RequestStatus::Pending, RequestStatus::Lost);
     }
 
     /// Matches a received message with the vote request that it answers, if any. `asks` says that the message is itself a request, and
@@ -267,21 +277,22 @@ impl Elections {
         }
         match note {
             Some(ElectionNote::Answers(id, verdict)) => {
-                let is_meant =
-                    |it: &&mut Question| it.id == *id && !matches!(it.fate, Fate::Answered(_, Some(_)));
-                if let Some(question) = self.asked().find(is_meant) {
-                    question.fate = Fate::Answered(now, verdict.clone());
+                let is_meant = |it: &&mut VoteRequest| {
+                    it.id == *id && !matches!(it.status, RequestStatus::Answered(_, Some(_)))
+                };
+                if let Some(request) = self.unwritten_requests().find(is_meant) {
+                    request.status = RequestStatus::Answered(now, verdict.clone());
                 }
             }
             // If a peer writes no notes, its next message counts as the reply to the latest request.
             None if !asks => {
-                let is_meant = |it: &&mut Question| {
+                let is_meant = |it: &&mut VoteRequest| {
                     let is_in_trace =
                         it.packet.is_some_and(|packet| trace.is_none_or(|trace| trace == packet.trace));
-                    it.to == from && is_in_trace && matches!(it.fate, Fate::Open)
+                    it.to == from && is_in_trace && matches!(it.status, RequestStatus::Pending)
                 };
-                if let Some(question) = self.asked().find(is_meant) {
-                    question.fate = Fate::Answered(now, None);
+                if let Some(request) = self.unwritten_requests().find(is_meant) {
+                    request.status = RequestStatus::Answered(now, None);
                 }
             }
             _ => {}
@@ -293,38 +304,39 @@ impl Elections {
 impl Elections {
     /// Writes the finished campaigns. With `is_last`, the node is shutting down, so this waits for no more replies.
     pub(super) fn write_finished(&mut self, is_last: bool, out: &mut SpanWriter<'_>) {
-        if self.won.as_ref().is_some_and(|won| is_last || out.now - won.at >= LATE_VOTES) {
+        if self.won.as_ref().is_some_and(|won| is_last || out.now - won.at >= LATE_VOTES_NANOS) {
             self.write_victory(out);
         }
         if is_last {
             self.give_up(out.now, "it shuts down");
         }
-        if self.campaigns.first().is_some_and(|first| is_last || out.now - first.began >= NO_WINNER) {
+        if self.campaigns.first().is_some_and(|first| is_last || out.now - first.began >= NO_WINNER_NANOS) {
             let ended: Vec<_> = self.campaigns.extract_if(.., |campaign| campaign.ended.is_some()).collect();
             write_without_winner(self.node, &ended, out);
         }
     }
 
     fn write_victory(&mut self, out: &mut SpanWriter<'_>) {
-        let Some(Victory { root, title, start, at, event, before, campaigns }) = self.won.take() else {
+        let Some(Victory { root, title, start, at, event, previous_leader, campaigns }) = self.won.take()
+        else {
             return;
         };
         let node = self.node;
-        let why = match before {
+        let why = match previous_leader {
             Some((leader, _)) if leader == node => format!("{node} ceased to lead"),
             Some((leader, _)) => format!("{node} hears no more from {leader}"),
             None => format!("{node} has known no leader"),
         };
         out.write(root, None, Service::Algorithm, &title, (start, at), |span| {
             span.text(key::WHY, &why);
-            let mut asked = campaigns.iter().flat_map(|campaign| &campaign.asked);
-            if asked.any(|question| matches!(question.fate, Fate::Lost(_))) {
+            let mut requests = campaigns.iter().flat_map(|campaign| &campaign.requests);
+            if requests.any(|request| matches!(request.status, RequestStatus::Lost(_))) {
                 span.attributes(&[Attribute::new(key::LOST, true)]);
             }
             span.event(start, &why, &[]);
             span.event(at, event, &[]);
         });
-        if let Some((leader, Some(heard))) = before.filter(|(leader, _)| *leader != node) {
+        if let Some((leader, Some(heard))) = previous_leader.filter(|(leader, _)| *leader != node) {
             out.row(
                 root,
                 Service::Peer(leader),
@@ -361,7 +373,7 @@ fn write_campaigns(
             span.attributes(&[Attribute::new(key::TRIES, failed_pre_votes.len() as u64)]);
             span.link(last.step);
         });
-        last.write_questions(row, end, out);
+        last.write_requests(row, end, out);
     }
     for campaign in campaigns {
         let Some(election) = &campaign.election else { continue };
@@ -374,7 +386,7 @@ fn write_campaigns(
             span.link(campaign.step);
             campaign.ended.inspect(|(_, why)| span.error(why));
         });
-        campaign.write_questions(row, end, out);
+        campaign.write_requests(row, end, out);
     }
 }
 
@@ -382,43 +394,43 @@ impl Campaign {
     /// A campaign that was not won lasts until its last answer, or until the node gave up.
     fn end(&self, until: u64) -> u64 {
         let given_up = self.ended.map_or(until, |(at, _)| at.min(until));
-        self.asked.iter().map(|question| question.end(given_up)).max().unwrap_or(self.began)
+        self.requests.iter().map(|request| request.end(given_up)).max().unwrap_or(self.began)
     }
 
     /// Counts the timely votes and the voters, both including the candidate. Returns `None` if a voter sent no verdict.
     fn votes(&self, end: u64) -> Option<(usize, usize)> {
         let mut yes = 1;
         let mut all = 1;
-        for question in self.asked.iter().filter(|question| question.what == self.question) {
+        for request in self.requests.iter().filter(|request| request.what == self.phase) {
             all += 1;
-            if let Fate::Answered(at, verdict) = &question.fate {
+            if let RequestStatus::Answered(at, verdict) = &request.status {
                 yes += usize::from(*at <= end && verdict.as_ref()?.yes == Some(true));
             }
         }
         Some((yes, all))
     }
 
-    fn write_questions(&self, row: Context, end: u64, out: &mut SpanWriter<'_>) {
+    fn write_requests(&self, row: Context, end: u64, out: &mut SpanWriter<'_>) {
         let mut earliest = self.began;
-        for question in &self.asked {
-            let text = match &question.fate {
-                Fate::Open => "no answer".to_owned(),
-                Fate::Lost(_) => "not reached".to_owned(),
-                Fate::Answered(_, None) => "answered".to_owned(),
-                Fate::Answered(at, Some(verdict)) if *at > end && verdict.yes == Some(true) => {
+        for request in &self.requests {
+            let text = match &request.status {
+                RequestStatus::Pending => "no answer".to_owned(),
+                RequestStatus::Lost(_) => "not reached".to_owned(),
+                RequestStatus::Answered(_, None) => "answered".to_owned(),
+                RequestStatus::Answered(at, Some(verdict)) if *at > end && verdict.yes == Some(true) => {
                     format!("{}, too late", verdict.text)
                 }
-                Fate::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
+                RequestStatus::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
             };
-            let name = format!("{}: {text} ({})", question.to, question.what);
-            let start = question.start.min(end).max(earliest);
+            let name = format!("{}: {text} ({})", request.to, request.what);
+            let start = request.start.min(end).max(earliest);
             earliest = start + MICROSECOND;
-            out.row(row, Service::Peer(question.to), &name, (start, question.end(end)), |span| {
-                question.packet.inspect(|packet| span.link(*packet));
-                match question.fate {
-                    Fate::Open => span.error("the request or its reply was lost, or is late"),
-                    Fate::Lost(why) => mark_lost(span, why),
-                    Fate::Answered(..) => {}
+            out.row(row, Service::Peer(request.to), &name, (start, request.end(end)), |span| {
+                request.packet.inspect(|packet| span.link(*packet));
+                match request.status {
+                    RequestStatus::Pending => span.error("the request or its reply was lost, or is late"),
+                    RequestStatus::Lost(why) => mark_lost(span, why),
+                    RequestStatus::Answered(..) => {}
                 }
             });
         }
@@ -430,12 +442,12 @@ pub(super) fn mark_lost(span: &mut Fields<'_>, why: Loss) {
     span.error(&format!("dropped: {why}"));
 }
 
-impl Question {
+impl VoteRequest {
     fn end(&self, until: u64) -> u64 {
-        match self.fate {
-            Fate::Open => until,
-            Fate::Lost(_) => self.start.min(until),
-            Fate::Answered(at, _) => at.min(until),
+        match self.status {
+            RequestStatus::Pending => until,
+            RequestStatus::Lost(_) => self.start.min(until),
+            RequestStatus::Answered(at, _) => at.min(until),
         }
     }
 }

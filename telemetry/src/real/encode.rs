@@ -63,7 +63,7 @@ impl Batch {
         let spans = self.spans.entry(head.service).or_default();
         let before = spans.len();
         // A span is field 2 of `ScopeSpans`, and gets two bytes for its length.
-        Fields(spans).sized::<2>(2, |span| {
+        Fields(spans).length_delimited::<2>(2, |span| {
             span.bytes(1, &head.context.trace.to_be_bytes());
             span.bytes(2, &head.context.span.to_be_bytes());
             if !head.tracestate.is_empty() {
@@ -83,6 +83,7 @@ impl Batch {
     }
 }
 
+/// The fields that every span has.
 pub(super) struct Head<'a> {
     pub(super) service: Service,
     pub(super) context: Context,
@@ -153,11 +154,11 @@ impl Fields<'_> {
     }
 
     pub(super) fn message(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
-        self.sized::<1>(field, fill);
+        self.length_delimited::<1>(field, fill);
     }
 
     /// Keeps `ROOM` bytes free for the length, and moves a message that needs more. Protobuf allows a varint to have leading zeros.
-    fn sized<const ROOM: usize>(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
+    fn length_delimited<const ROOM: usize>(&mut self, field: u32, fill: impl FnOnce(&mut Fields<'_>)) {
         encode_key(field, WireType::LengthDelimited, self.0);
         self.0.extend([0; ROOM]);
         let start = self.0.len();

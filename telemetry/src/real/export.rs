@@ -15,9 +15,9 @@ use std::{
 use super::{
     Batch, Measured, Measurement, Resource,
     encode::{Fields, Service},
-    link::{Link, Log, Unsent},
     metrics::Metrics,
     resource::Resources,
+    signal_sender::{Log, SignalSender, Unsent},
     variables::Variables,
 };
 use crate::{
@@ -33,7 +33,8 @@ const BATCH_OVERHEAD: usize = 1 << 10;
 /// The queue of metrics holds this many snapshots.
 const QUEUE_SNAPSHOTS: usize = 32;
 /// The default and the shortest time between two exports of the metrics.
-const INTERVAL: (Duration, Duration) = (Duration::from_secs(5), Duration::from_millis(100));
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(5);
+const MIN_INTERVAL: Duration = Duration::from_millis(100);
 const DROPPED: &str = "synod_spans_dropped_total";
 
 enum Job<T> {
@@ -116,7 +117,8 @@ impl Export {
         let has_metrics = is_wanted("OTEL_METRICS_EXPORTER");
         // Of the sampler's rules, only the share of traces to keep is needed here.
         let (_, ratio) = variables.rules();
-        let interval = variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(INTERVAL.0).max(INTERVAL.1);
+        let interval =
+            variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(DEFAULT_INTERVAL).max(MIN_INTERVAL);
         for (target, name) in
             [(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT"), (&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT")]
         {
@@ -137,13 +139,14 @@ impl Export {
             warnings: variables.warnings,
         };
         let log: Log = Arc::new(Mutex::new(log));
-        let mut link = Link::new(metrics.for_metrics(), "metrics", log.clone())?;
-        let metrics = Metrics::new(resources.of(Service::Node), move |metrics| link.send_metrics(metrics));
+        let mut signal_sender = SignalSender::new(metrics.for_metrics(), "metrics", log.clone())?;
+        let metrics =
+            Metrics::new(resources.of(Service::Node), move |metrics| signal_sender.send_metrics(metrics));
         let backlog = export.backlog.clone();
         spawn("otlp-metrics", move || export_metrics(&queued_snapshots, metrics, &backlog))?;
-        let link = Link::new(traces, "spans", log)?;
+        let signal_sender = SignalSender::new(traces, "spans", log)?;
         let backlog = export.backlog.clone();
-        spawn("otlp", move || export_spans(&queued_spans, link, &resources, &backlog))?;
+        spawn("otlp", move || export_spans(&queued_spans, signal_sender, &resources, &backlog))?;
         Ok(export)
     }
 
@@ -184,14 +187,19 @@ fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> Result<(), ExportE
     thread::Builder::new().name(name.into()).spawn(work).map(drop).map_err(ExportError::Runtime)
 }
 
-fn export_spans(queue: &Receiver<Job<Batch>>, mut link: Link, resources: &Resources, backlog: &Backlog) {
+fn export_spans(
+    queue: &Receiver<Job<Batch>>,
+    mut signal_sender: SignalSender,
+    resources: &Resources,
+    backlog: &Backlog,
+) {
     // During a shutdown, one failed attempt stands for the rest of the queue.
     let mut has_given_up = false;
     for job in queue {
         match job {
             Job::Send(batch) if has_given_up => backlog.remove(&batch, batch.count),
             Job::Send(batch) => {
-                let rejected = link.send_spans(|| request(resources, &batch), &backlog.is_stopping);
+                let rejected = signal_sender.send_spans(|| request(resources, &batch), &backlog.is_stopping);
                 has_given_up = rejected == Err(Unsent::Shutdown);
                 backlog.remove(&batch, rejected.unwrap_or(batch.count).min(batch.count));
             }

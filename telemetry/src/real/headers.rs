@@ -26,7 +26,7 @@ pub struct Headers {
 
 impl Headers {
     /// Keeps the parts of a client's headers that are valid and wanted.
-    pub(super) fn checked(&self, rules: &Rules) -> Headers {
+    pub(super) fn sanitized(&self, rules: &Rules) -> Headers {
         let tracestate = if rules.takes_trace_context { tracestate(&self.tracestate) } else { String::new() };
         let baggage = if rules.takes_baggage { baggage(&self.baggage) } else { String::new() };
         Headers { tracestate: tracestate.into(), baggage: baggage.into(), note: Arc::default() }

@@ -1,12 +1,11 @@
-//! Turns the steps of one real node into spans.
+//! [`NodeSpans`] turns the steps of one real node into spans.
 //!
 //! A packet's span belongs to its sender, and lasts from the sending step until the packet leaves, so it measures the wait for fsync. The
 //! receiving step, in another process, is its child. Every packet is a child of its trace's root and links to its cause, so a trace has
 //! three levels however many hops it has. A call is one span, which includes the step that receives the request.
 //!
-//! The algorithm's `Narrator` names the spans, and assigns them to stories: activities with a trace of their own, such as a call or an
-//! election. It also reports what a message requests (its question), the reply (a verdict), changes of role (turns), and events for a
-//! story's root (milestones).
+//! The algorithm's `Narrator` names the spans, and assigns them to traces. It also reports what a message requests (`question`), the
+//! reply (`verdict`), changes of role (`turn`), and events for a trace's root (`milestones`). `OpenSpans` holds the unfinished spans.
 use serde::Serialize;
 use synod_protocol::{
     Answer, Caller, Effect, Event as _, Input, Message as _, Node, NodeId, Step, StepKind, Time,
@@ -21,7 +20,7 @@ use super::{
 use crate::{
     Detail,
     attribute::{Attribute, Value, key},
-    narrator::{Narrator, Story, StoryId, StoryKind, class_of},
+    narrator::{Narrator, Story as TraceKey, TraceKind, TraceName, generic_prefix},
 };
 
 /// Says which spans a [`NodeSpans`] makes, and where they go.
@@ -46,7 +45,7 @@ pub struct NodeSpans<N> {
 
 /// The input of a step.
 enum Cause<'a> {
-    /// A boot or a timer, with its name and the root of its story.
+    /// A boot or a timer, with its name and the root of its trace.
     Local([&'a str; 2], Option<SpanScope>),
     Message {
         from: NodeId,
@@ -111,12 +110,12 @@ impl<N: Node> NodeSpans<N> {
                 let note = note.as_ref();
                 match &**input {
                     Input::Timer(timer) => {
-                        let story = self.narrator.timer_story(node, *timer, effects, view);
-                        let root = story.and_then(|it| open_spans.story(it));
+                        let trace_key = self.narrator.timer_story(node, *timer, effects, view);
+                        let root = trace_key.and_then(|it| open_spans.find_or_begin_trace(it));
                         let title = self.narrator.timer_title(*timer);
                         self.node_step(
                             step.number,
-                            Cause::Local(["timer ", class_of(&title)], root),
+                            Cause::Local(["timer ", generic_prefix(&title)], root),
                             effects,
                         );
                     }
@@ -149,16 +148,16 @@ impl<N: Node> NodeSpans<N> {
                     None => {}
                 }
             }
-            StepKind::Sent { cause, effect, .. } => return open_spans.sent(*cause, *effect),
+            StepKind::Sent { cause, effect, .. } => return open_spans.mark_sent(*cause, *effect),
             StepKind::Called { caller, request, .. } => {
                 let name = &|| self.narrator.request_name(request);
-                return Some((open_spans.called(*caller, parent, headers, name), None));
+                return Some((open_spans.begin_call(*caller, parent, headers, name), None));
             }
             StepKind::Returned { caller, answer, .. } => {
-                let id = StoryId::Call(caller.client, caller.number);
+                let id = TraceName::Call(caller.client, caller.number);
                 match &**answer {
                     Answer::Done(it) => open_spans
-                        .returned(&id, self.narrator.outcome(it), &|| serde_json::to_string(it).ok()),
+                        .end_call(&id, self.narrator.outcome(it), &|| serde_json::to_string(it).ok()),
                     Answer::Elsewhere(_) => open_spans.end(&id, "elsewhere"),
                 }
             }
@@ -179,11 +178,13 @@ impl<N: Node> NodeSpans<N> {
         let now = open_spans.now;
         let (parent, call) = match &cause {
             Cause::Local(_, parent) | Cause::Message { packet: parent, .. } => (parent.as_ref(), None),
-            Cause::Request(caller) => (None, open_spans.story(Story::call(caller.client, caller.number))),
+            Cause::Request(caller) => {
+                (None, open_spans.find_or_begin_trace(TraceKey::call(caller.client, caller.number)))
+            }
         };
         let scope = call.unwrap_or_else(|| match parent {
             Some(parent) => open_spans.child(parent),
-            None => open_spans.new_trace(StoryKind::Plain),
+            None => open_spans.new_trace(TraceKind::Plain),
         });
         // The message may answer one of this node's vote requests.
         if let Cause::Message { from, question, note, .. } = &cause {
@@ -201,7 +202,7 @@ impl<N: Node> NodeSpans<N> {
         // messages that would otherwise go into the traces of its calls.
         let mut rounds = narrator.rounds();
         let announcement = rounds.extract_if(.., |round| round.is_announcement).next();
-        let batches = rounds.into_iter().filter_map(|round| open_spans.round(&round, scope.context));
+        let batches = rounds.into_iter().filter_map(|round| open_spans.write_round(&round, scope.context));
         let batch = batches.collect::<Vec<_>>().pop();
 
         // Only a step that handles a vote request needs a verdict, and the narrator may have to format a note to find one.
@@ -225,11 +226,12 @@ impl<N: Node> NodeSpans<N> {
                     }
                     if let Some(turn) = narrator.turn(node, event) {
                         let (elections, mut out) = open_spans.elections();
-                        elections.turn(turn, event.name(), scope.context, &mut out);
+                        elections.on_role_change(turn, event.name(), scope.context, &mut out);
                     }
                     for milestone in narrator.milestones(node, event) {
-                        open_spans
-                            .milestone(milestone, &|| (now, event.name(), fields_without_strings(event)));
+                        open_spans.record_milestone(milestone, &|| {
+                            (now, event.name(), fields_without_strings(event))
+                        });
                     }
                 }
                 Effect::Persist(_) => records += 1,
@@ -258,12 +260,13 @@ impl<N: Node> NodeSpans<N> {
                             .0
                             .note_for_message(*to, now, &|| narrator.question(message)),
                     };
-                    let stories = narrator.message_stories(node, *to, message);
-                    let (scope, stories) = match &batch {
-                        Some(batch) if !stories.is_empty() => (batch, Vec::new()),
-                        _ => (&scope, stories),
+                    let trace_keys = narrator.message_stories(node, *to, message);
+                    let (scope, trace_keys) = match &batch {
+                        Some(batch) if !trace_keys.is_empty() => (batch, Vec::new()),
+                        _ => (&scope, trace_keys),
                     };
-                    let output = open_spans.output((number, index), scope, stories, message.kind(), *to);
+                    let output =
+                        open_spans.queue_output((number, index), scope, trace_keys, message.kind(), *to);
                     output.attributes = fields(&output.scope, message);
                     output.note = note;
                     if let Some((what, note)) = &announcement
@@ -273,7 +276,7 @@ impl<N: Node> NodeSpans<N> {
                         output.note = Some(note.clone());
                     }
                 }
-                Effect::Reply(caller, _) => open_spans.reply((number, index), &scope, *caller),
+                Effect::Reply(caller, _) => open_spans.record_reply((number, index), &scope, *caller),
                 _ => {}
             }
         }

@@ -1,4 +1,6 @@
 //! The notes on packets, by which real nodes build one trace of a change of leader.
+//!
+//! An [`ElectionNote`] travels as text in a packet's headers. Its times are nanoseconds since 1970.
 use std::fmt;
 
 use super::Context;
@@ -9,6 +11,7 @@ use crate::narrator::Verdict;
 pub(super) enum ElectionNote {
     /// The packet is a candidate's request, with this id.
     Asks(u64),
+    /// The packet answers the request with this id. The `Verdict` is the voter's yes or no, with its reason.
     Answers(u64, Option<Verdict>),
     /// The sender has won. Its trace has this root, and begins at this time.
     Leads(Context, u64),

@@ -1,7 +1,7 @@
-//! The open spans of a real node: the root of each [`Story`], which is an activity with a trace of its own, and the packets that wait
-//! for an fsync.
+//! [`OpenSpans`] holds the unfinished spans of a real node: the roots of its traces, and the packets that wait for an fsync.
 //!
-//! Only calls and attempts, such as elections, end with an outcome. Nothing here depends on the algorithm, so it is compiled once.
+//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Only calls and attempts, such as elections, end
+//! with an outcome. Finished spans are encoded into a [`Batch`]. Nothing here depends on the algorithm, so it is compiled once.
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -22,7 +22,7 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     ids::{hash, mix},
-    narrator::{Milestone, RootOwner, Round, Story, StoryId, StoryKind, class_of},
+    narrator::{Milestone, RootOwner, Round, Story as TraceKey, TraceKind, TraceName, generic_prefix},
     span_builder::loss_name,
 };
 
@@ -34,7 +34,7 @@ const BATCH_BYTES: usize = 512 << 10;
 /// Heartbeats and the like begin a new trace after this time, so that no trace grows for ever.
 const MAX_BACKGROUND_NANOS: u64 = 5 * SECOND;
 /// A call or an attempt that has no outcome by then is sent without one.
-const MAX_STORY_NANOS: u64 = 15 * SECOND;
+const MAX_OUTCOME_WAIT_NANOS: u64 = 15 * SECOND;
 /// A packet's span links to at most this many other calls that it serves.
 const MAX_LINKS: usize = 16;
 const MAX_EVENTS: usize = 100;
@@ -54,7 +54,7 @@ pub(super) struct OpenSpans {
     pub(super) batch: Batch,
     /// When the batch was last handed to the exporter.
     sent_at: u64,
-    stories: HashMap<StoryId, OpenRoot, FastHasher>,
+    open_roots: HashMap<TraceName, OpenRoot, FastHasher>,
     /// The method of the next call.
     pub(super) method: Option<Method>,
     /// The unsent outputs, by step number and effect index.
@@ -87,7 +87,7 @@ pub(super) struct SpanScope {
 struct OpenRoot {
     scope: SpanScope,
     parent: Option<u64>,
-    sort: StoryKind,
+    trace_kind: TraceKind,
     name: String,
     start: u64,
     events: Vec<Event>,
@@ -146,7 +146,7 @@ impl OpenSpans {
             now: 0,
             batch: Batch::default(),
             sent_at: 0,
-            stories: HashMap::with_hasher(FastHasher(seed)),
+            open_roots: HashMap::with_hasher(FastHasher(seed)),
             method: None,
             outputs: BTreeMap::new(),
             last_packet: None,
@@ -182,64 +182,83 @@ impl OpenSpans {
         SpanScope { context: Context { trace, span, is_sampled }, root: Some(span), headers }
     }
 
-    /// Starts a trace with a random id. An attempt is sampled unless tracing is off; any other story only at full detail, and then by the
+    /// Starts a trace with a random id. An attempt is sampled unless tracing is off; any other trace only at full detail, and then by the
     /// ratio.
-    pub(super) fn new_trace(&mut self, sort: StoryKind) -> SpanScope {
+    pub(super) fn new_trace(&mut self, trace_kind: TraceKind) -> SpanScope {
         let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random() << 8);
-        match sort {
-            StoryKind::Attempt => self.root(trace | WITH_FIELDS, self.settings.ratio > 0.0, None),
+        match trace_kind {
+            TraceKind::Attempt => self.root(trace | WITH_FIELDS, self.settings.ratio > 0.0, None),
             _ => {
                 self.root(trace, self.settings.detail == Detail::Everything && self.is_in_ratio(trace), None)
             }
         }
     }
 
-    /// Finds the root of a story. A story of this node begins if it is not open. Other stories have their roots elsewhere.
-    pub(super) fn story(&mut self, story: Story) -> Option<SpanScope> {
-        if let Some(root) = self.stories.get(&story.id) {
+    /// Finds the root of a trace. A trace of this node begins if it is not open. Other traces have their roots elsewhere.
+    pub(super) fn find_or_begin_trace(&mut self, trace_key: TraceKey) -> Option<SpanScope> {
+        if let Some(root) = self.open_roots.get(&trace_key.id) {
             return Some(root.scope.clone());
         }
-        if story.home != RootOwner::Node(self.settings.node) {
+        if trace_key.owner != RootOwner::Node(self.settings.node) {
             return None;
         }
-        let scope = self.new_trace(story.sort);
-        let root = self.open_root(&scope, None, story.sort, class_of(&story.title()).to_owned());
-        // A story without an outcome is written at once, because its root would be lost if the process were killed.
-        if story.sort != StoryKind::Attempt {
-            self.write_root(&story.id, &root, None);
+        let scope = self.new_trace(trace_key.trace_kind);
+        let root =
+            self.open_root(&scope, None, trace_key.trace_kind, generic_prefix(&trace_key.title()).to_owned());
+        // A trace without an outcome is written at once, because its root would be lost if the process were killed.
+        if trace_key.trace_kind != TraceKind::Attempt {
+            self.write_root(&trace_key.id, &root, None);
         }
-        self.stories.insert(story.id, root);
+        self.open_roots.insert(trace_key.id, root);
         Some(scope)
     }
 
-    fn open_root(&self, scope: &SpanScope, parent: Option<u64>, sort: StoryKind, name: String) -> OpenRoot {
+    fn open_root(
+        &self,
+        scope: &SpanScope,
+        parent: Option<u64>,
+        trace_kind: TraceKind,
+        name: String,
+    ) -> OpenRoot {
         let scope = scope.clone();
         let start = self.now;
         let events = Vec::new();
-        OpenRoot { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
+        OpenRoot {
+            scope,
+            parent,
+            trace_kind,
+            name,
+            start,
+            events,
+            answered: None,
+            method: None,
+            status: None,
+        }
     }
 
     /// Opens the root span of a call. Without a parent from the client, the trace id is a hash of the cluster and the call, so that
     /// retries at other nodes join the same trace.
-    pub(super) fn called(
+    pub(super) fn begin_call(
         &mut self,
         caller: Caller,
         parent: Option<Context>,
         headers: Option<Headers>,
         name: &dyn Fn() -> String,
     ) -> Context {
-        let headers = inherited(headers.map(|headers| headers.checked(&self.rules)));
+        let headers = inherited(headers.map(|headers| headers.sanitized(&self.rules)));
         let parent = parent.filter(|_| self.rules.takes_trace_context);
         let high = mix(mix(self.cluster ^ u64::from(caller.client.0)) ^ caller.number);
         let trace = parent.map_or(u128::from(high) << 64 | u128::from(mix(high) << 8), |parent| parent.trace);
         let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
         let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
         let name = if scope.context.is_sampled { name() } else { String::new() };
-        let mut root = self.open_root(&scope, parent.map(|parent| parent.span), StoryKind::Call, name);
+        let mut root = self.open_root(&scope, parent.map(|parent| parent.span), TraceKind::Call, name);
         root.method = self.method.take();
-        let id = StoryId::Call(caller.client, caller.number);
+        let id = TraceName::Call(caller.client, caller.number);
         // A retry at the same node ends the previous attempt.
-        if let Some(earlier) = self.stories.insert(id.clone(), root).filter(|it| it.sort == StoryKind::Call) {
+        if let Some(earlier) =
+            self.open_roots.insert(id.clone(), root).filter(|it| it.trace_kind == TraceKind::Call)
+        {
             self.write_root(&id, &earlier, Some("tried again"));
         }
         scope.context
@@ -248,19 +267,23 @@ impl OpenSpans {
     /// Puts the events of the step that received a call on the call's root span.
     pub(super) fn set_call_events(&mut self, caller: Caller, mut events: Vec<Event>) {
         // The milestones of the step are among its events.
-        if let Some(root) = self.stories.get_mut(&StoryId::Call(caller.client, caller.number)) {
+        if let Some(root) = self.open_roots.get_mut(&TraceName::Call(caller.client, caller.number)) {
             events.truncate(MAX_EVENTS);
             root.events = events;
         }
     }
 
-    pub(super) fn milestone(&mut self, Milestone { story, outcome }: Milestone, event: &dyn Fn() -> Event) {
-        let id = story.id.clone();
+    pub(super) fn record_milestone(
+        &mut self,
+        Milestone { story: trace_key, outcome }: Milestone,
+        event: &dyn Fn() -> Event,
+    ) {
+        let id = trace_key.id.clone();
         if outcome.is_none() {
-            self.story(story);
+            self.find_or_begin_trace(trace_key);
         }
         let has_room = |root: &&mut OpenRoot| root.scope.context.is_sampled && root.events.len() < MAX_EVENTS;
-        if let Some(root) = self.stories.get_mut(&id).filter(has_room) {
+        if let Some(root) = self.open_roots.get_mut(&id).filter(has_room) {
             root.events.push(event());
         }
         if let Some(outcome) = outcome {
@@ -268,33 +291,37 @@ impl OpenSpans {
         }
     }
 
-    pub(super) fn end(&mut self, id: &StoryId, outcome: &str) {
-        if let Some(root) =
-            self.stories.remove(id).filter(|it| matches!(it.sort, StoryKind::Attempt | StoryKind::Call))
+    pub(super) fn end(&mut self, id: &TraceName, outcome: &str) {
+        if let Some(root) = self
+            .open_roots
+            .remove(id)
+            .filter(|it| matches!(it.trace_kind, TraceKind::Attempt | TraceKind::Call))
         {
             self.write_root(id, &root, Some(outcome));
         }
     }
 
     /// Ends a call that the algorithm has answered. `json` writes the answer.
-    pub(super) fn returned(&mut self, id: &StoryId, outcome: &str, json: &dyn Fn() -> Option<String>) {
-        let Some(mut root) = self.stories.remove(id).filter(|it| it.scope.context.is_sampled) else { return };
+    pub(super) fn end_call(&mut self, id: &TraceName, outcome: &str, json: &dyn Fn() -> Option<String>) {
+        let Some(mut root) = self.open_roots.remove(id).filter(|it| it.scope.context.is_sampled) else {
+            return;
+        };
         root.status = root.method.and_then(|(_, status)| Some(status(&json()?)));
-        if root.sort == StoryKind::Call {
+        if root.trace_kind == TraceKind::Call {
             self.write_root(id, &root, Some(outcome));
         }
     }
 
-    fn write_root(&mut self, id: &StoryId, root: &OpenRoot, outcome: Option<&str>) {
+    fn write_root(&mut self, id: &TraceName, root: &OpenRoot, outcome: Option<&str>) {
         let OpenRoot { ref scope, parent, start, .. } = *root;
         if !scope.context.is_sampled {
             return;
         }
-        let (service, kind, name) = match (root.sort, outcome) {
-            (StoryKind::Call, _) if root.name.is_empty() => {
+        let (service, kind, name) = match (root.trace_kind, outcome) {
+            (TraceKind::Call, _) if root.name.is_empty() => {
                 (Service::Clients, Kind::Server, ["call", "", ""])
             }
-            (StoryKind::Call, _) => (Service::Clients, Kind::Server, [&*root.name, "", ""]),
+            (TraceKind::Call, _) => (Service::Clients, Kind::Server, [&*root.name, "", ""]),
             (_, Some(outcome)) => (Service::Node, Kind::Internal, [&*root.name, ": ", outcome]),
             (_, None) => (Service::Node, Kind::Internal, [&*root.name, "", ""]),
         };
@@ -314,7 +341,7 @@ impl OpenSpans {
                 {
                     span.link(step);
                 }
-                let is_unanswered = root.sort == StoryKind::Call && outcome == Some(UNKNOWN);
+                let is_unanswered = root.trace_kind == TraceKind::Call && outcome == Some(UNKNOWN);
                 if let Some((method, _)) = root.method {
                     span.text("rpc.system.name", "grpc");
                     span.text("rpc.method", method);
@@ -330,37 +357,37 @@ impl OpenSpans {
     }
 }
 
-/// The outcome of a story that has lasted too long.
+/// The outcome of a trace that has lasted too long.
 const UNKNOWN: &str = "unknown";
 
 /// Packets.
 impl OpenSpans {
-    /// Adds an output to the first of its stories that is traced here, or else to the trace of its step.
-    pub(super) fn output(
+    /// Adds an output to the first of these traces that is open here, or else to the trace of its step.
+    pub(super) fn queue_output(
         &mut self,
         at: (u64, u32),
         step: &SpanScope,
-        stories: Vec<Story>,
+        trace_keys: Vec<TraceKey>,
         name: &'static str,
         to: NodeId,
     ) -> &mut PendingOutput {
-        let mut home = None::<SpanScope>;
+        let mut chosen_root = None::<SpanScope>;
         let mut links = Vec::new();
-        // The first sampled story becomes the span's trace, and the later sampled ones become links.
-        for story in stories {
-            let Some(root) = self.story(story) else { continue };
-            match &home {
-                Some(home) if home.context.is_sampled => {
+        // The first sampled trace takes the span, and the later sampled ones become links.
+        for trace_key in trace_keys {
+            let Some(root) = self.find_or_begin_trace(trace_key) else { continue };
+            match &chosen_root {
+                Some(chosen_root) if chosen_root.context.is_sampled => {
                     links.extend(root.context.is_sampled.then_some(root.context))
                 }
                 Some(_) if !root.context.is_sampled => {}
-                _ => home = Some(root),
+                _ => chosen_root = Some(root),
             }
             if links.len() == MAX_LINKS {
                 break;
             }
         }
-        let mut scope = home.unwrap_or_else(|| step.clone());
+        let mut scope = chosen_root.unwrap_or_else(|| step.clone());
         let parent = scope.root.unwrap_or(step.context.span);
         scope.context.span = self.ids.packet(scope.context.trace, scope.root);
         if scope.context.is_sampled && step.context.is_sampled && step.context.span != parent {
@@ -381,16 +408,22 @@ impl OpenSpans {
     }
 
     /// Records a response to a client of this node. It ends the call's span, and has no span of its own.
-    pub(super) fn reply(&mut self, at: (u64, u32), step: &SpanScope, caller: Caller) {
+    pub(super) fn record_reply(&mut self, at: (u64, u32), step: &SpanScope, caller: Caller) {
         if caller.via != self.settings.node {
-            self.output(at, step, vec![Story::call(caller.client, caller.number)], "answer", caller.via);
-        } else if let Some(root) = self.stories.get_mut(&StoryId::Call(caller.client, caller.number)) {
+            self.queue_output(
+                at,
+                step,
+                vec![TraceKey::call(caller.client, caller.number)],
+                "answer",
+                caller.via,
+            );
+        } else if let Some(root) = self.open_roots.get_mut(&TraceName::Call(caller.client, caller.number)) {
             root.answered = Some((step.context, self.now));
         }
     }
 
     /// Marks an output as sent, and returns the trace context and the headers for its packet.
-    pub(super) fn sent(&mut self, cause: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
+    pub(super) fn mark_sent(&mut self, cause: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
         let output = self.outputs.remove(&(cause, effect))?;
         let mut headers = output.scope.headers.as_deref().cloned();
         if let Some(note) = &output.note {
@@ -450,16 +483,17 @@ impl OpenSpans {
         }
     }
 
-    /// Ends the stories that have lasted too long, and exports the batch. With `is_last`, the node is shutting down, and all stories end.
+    /// Ends the traces that have lasted too long, and exports the batch. With `is_last`, the node is shutting down, and all traces end.
     fn send(&mut self, is_last: bool) {
         self.finish_packet(None);
         let is_over = |root: &OpenRoot| {
-            let has_outcome = matches!(root.sort, StoryKind::Attempt | StoryKind::Call);
+            let has_outcome = matches!(root.trace_kind, TraceKind::Attempt | TraceKind::Call);
             is_last
-                || self.now - root.start >= if has_outcome { MAX_STORY_NANOS } else { MAX_BACKGROUND_NANOS }
+                || self.now - root.start
+                    >= if has_outcome { MAX_OUTCOME_WAIT_NANOS } else { MAX_BACKGROUND_NANOS }
         };
-        let over: Vec<StoryId> =
-            self.stories.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
+        let over: Vec<TraceName> =
+            self.open_roots.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
         over.iter().for_each(|id| self.end(id, UNKNOWN));
         let (elections, mut out) = self.elections();
         elections.write_finished(is_last, &mut out);

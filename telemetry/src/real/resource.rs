@@ -45,8 +45,8 @@ impl Resources {
             ("telemetry.sdk.version", VERSION),
         ];
         let mut attributes = BTreeMap::from(default.map(|(key, value)| (key.to_owned(), value.to_owned())));
-        let otherwise = "not a list of percent-encoded key=value pairs";
-        attributes.extend(variables.parsed("OTEL_RESOURCE_ATTRIBUTES", otherwise, pairs).unwrap_or_default());
+        let problem = "not a list of percent-encoded key=value pairs";
+        attributes.extend(variables.parsed("OTEL_RESOURCE_ATTRIBUTES", problem, pairs).unwrap_or_default());
         attributes.extend(variables.text("OTEL_SERVICE_NAME").map(|name| (key::SERVICE.to_owned(), name)));
         Resources { own: own.clone(), attributes }
     }

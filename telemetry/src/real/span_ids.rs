@@ -35,7 +35,7 @@ impl SpanIds {
     }
 
     pub(super) fn root(&mut self, trace: u128) -> u64 {
-        checked(trace, self.random() | 1 << 63)
+        root_with_check_bits(trace, self.random() | 1 << 63)
     }
 
     /// Returns a new id for a packet's span. If `root` is `None`, the id encodes that the root is unknown.
@@ -48,11 +48,12 @@ impl SpanIds {
 
 /// Returns the root span of a packet, if its id encodes one.
 pub(super) fn root_of(packet: Context) -> Option<u64> {
-    Some(checked(packet.trace, packet.span)).filter(|root| root >> PACKET_BITS == packet.span >> PACKET_BITS)
+    Some(root_with_check_bits(packet.trace, packet.span))
+        .filter(|root| root >> PACKET_BITS == packet.span >> PACKET_BITS)
 }
 
 /// Makes the id of a root from the first 30 bits.
-fn checked(trace: u128, bits: u64) -> u64 {
+fn root_with_check_bits(trace: u128, bits: u64) -> u64 {
     let random = bits >> (PACKET_BITS + 8) << (PACKET_BITS + 8);
     random | mix(random ^ trace as u64) & CHECK
 }

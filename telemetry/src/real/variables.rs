@@ -40,6 +40,7 @@ impl Rules {
     }
 }
 
+/// Reads environment variables, and collects a warning for each invalid one.
 pub(super) struct Variables<'a> {
     variable: &'a dyn Fn(&str) -> Option<String>,
     pub(super) warnings: Vec<String>,
@@ -81,11 +82,11 @@ impl<'a> Variables<'a> {
     pub(super) fn parsed<T>(
         &mut self,
         name: &str,
-        otherwise: &str,
+        problem: &str,
         parse: impl Fn(&str) -> Option<T>,
     ) -> Option<T> {
         let value = parse(&self.text(name)?);
-        self.warnings.extend(value.is_none().then(|| format!("{name} is ignored: it is {otherwise}")));
+        self.warnings.extend(value.is_none().then(|| format!("{name} is ignored: it is {problem}")));
         value
     }
 

@@ -1,10 +1,10 @@
-//! One span for each request and its reply, under the receiver's service.
+//! Pairs each request in the [`MessageTraces`] with its reply, as an [`Exchange`].
 //!
-//! These spans are the [`Row`]s of summary traces. A question is the kind of a request, such as `vote`, and a verdict is the receiver's
-//! reply.
+//! An exchange becomes one [`Row`], a span of a summary trace, under the receiver's service. The algorithm supplies the texts in
+//! `summary_input`: the kind of each request, such as `vote`, and the label of each reply, such as `no: voted for n2`.
 use synod_protocol::{Loss, Time};
 
-use super::{MessageTraces, Row, SpanIndex, text};
+use super::{MessageTraces, Row, SpanIndex, text_attribute};
 use crate::{
     attribute::{Attribute, key},
     span::{Kind, Span},
@@ -37,49 +37,51 @@ impl<'a> MessageTraces<'a> {
         let mut exchanges: Vec<(&str, &'static str, Exchange<'a>)> = Vec::new();
         for at in messages {
             let message = self.span(at);
-            let question = self.summary_input.questions.get(&message.id);
-            let Some((question, to)) = question.zip(text(message, key::TO)) else { continue };
+            let request_kind = self.summary_input.request_kinds.get(&message.id);
+            let Some((request_kind, to)) = request_kind.zip(text_attribute(message, key::TO)) else {
+                continue;
+            };
             if requester == Some(to) {
                 continue;
             }
-            let exchange = self.exchange(at, question, to);
-            let known = exchanges.iter_mut().find(|(whom, what, _)| (*whom, *what) == (to, *question));
+            let exchange = self.exchange(at, request_kind, to);
+            let known = exchanges.iter_mut().find(|(whom, what, _)| (*whom, *what) == (to, *request_kind));
             match known {
                 Some((_, _, known)) if exchange.is_better_than(known) => *known = exchange,
                 Some(_) => {}
-                None => exchanges.push((to, question, exchange)),
+                None => exchanges.push((to, request_kind, exchange)),
             }
         }
         exchanges.into_iter().map(|(_, _, exchange)| exchange).collect()
     }
 
-    fn exchange(&self, at: SpanIndex, question: &str, to: &str) -> Exchange<'a> {
+    fn exchange(&self, at: SpanIndex, request_kind: &str, to: &str) -> Exchange<'a> {
         let message = self.span(at);
         let sender = self.service(message);
-        let mut row = Row::new(to, "arrived", message.start, message.end).about(question);
+        let mut row = Row::new(to, "arrived", message.start, message.end).with_request_kind(request_kind);
         row.links.push(self.link(at));
         let Some(request_step) = self.receiving_step(at) else {
             row.name = self.why_undelivered(message);
             if message.error.is_some() {
-                row.lost(row.name.clone());
+                row.mark_lost(row.name.clone());
             }
             return Exchange { row, yes: None, answered: None, sender, reply_step: None, request_step: None };
         };
         let step = self.span(request_step);
         row.end = step.end;
-        let verdict = self.summary_input.verdicts.get(&step.id);
-        if let Some(verdict) = verdict {
-            row.name = verdict.text.to_string();
-            if let Some(story) = &verdict.about {
-                row.links.extend(self.call(story));
-                row.attributes.push(Attribute::new(key::CAUSE, story.title().into_owned()));
+        let reply_label = self.summary_input.reply_labels.get(&step.id);
+        if let Some(reply_label) = reply_label {
+            row.name = reply_label.text.to_string();
+            if let Some(trace_key) = &reply_label.cause {
+                row.links.extend(self.link_to_call(trace_key));
+                row.attributes.push(Attribute::new(key::CAUSE, trace_key.title().into_owned()));
             }
         }
         let replies = || {
-            let is_reply = |at: &SpanIndex| text(self.span(*at), key::TO) == Some(sender);
+            let is_reply = |at: &SpanIndex| text_attribute(self.span(*at), key::TO) == Some(sender);
             self.children_of(request_step).filter(is_reply).map(|at| (self.span(at), self.receiving_step(at)))
         };
-        if verdict.is_none() && replies().next().is_some() {
+        if reply_label.is_none() && replies().next().is_some() {
             row.name = "answered".to_owned();
         }
         // The copy of an answer that arrives first counts.
@@ -95,28 +97,30 @@ impl<'a> MessageTraces<'a> {
         let row = &mut exchange.row;
         if let Some((arrived, receiving_step)) = answer {
             row.end = arrived;
-            exchange.yes = verdict.and_then(|verdict| verdict.yes);
+            exchange.yes = reply_label.and_then(|reply_label| reply_label.yes);
             exchange.answered = Some(arrived);
             exchange.reply_step = Some(receiving_step);
-        } else if let Some((end, why)) = replies().find_map(|(reply, _)| Some((reply.end, lost(reply)?))) {
+        } else if let Some((end, why)) =
+            replies().find_map(|(reply, _)| Some((reply.end, loss_reason(reply)?)))
+        {
             row.end = end;
             // The name of a lost reply shows why it was lost, and has no room for the reply's own reason.
             let answer = std::mem::take(&mut row.name);
-            row.name = match verdict.and_then(|verdict| verdict.yes) {
+            row.name = match reply_label.and_then(|reply_label| reply_label.yes) {
                 Some(true) => format!("yes, but {why}"),
                 Some(false) => format!("no, but {why}"),
                 None => format!("answer {why}"),
             };
-            row.lost(format!("the answer ({answer}) was {why}"));
+            row.mark_lost(format!("the answer ({answer}) was {why}"));
         } else if let Some(error) = &step.error {
-            row.name = unanswered(step);
+            row.name = why_unanswered(step);
             row.error = Some(error.clone());
         }
         exchange
     }
 
     /// Makes the rows of the rounds that were noted under this key.
-    pub(super) fn rounds(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
+    pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
         self.summary_input.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
             let row = |node, name: &str, end| Row {
                 links: vec![self.link(*step)],
@@ -128,19 +132,23 @@ impl<'a> MessageTraces<'a> {
                 )
             };
             let mut whole = row(*node, &round.name(), *end);
-            whole
-                .rows
-                .extend(round.rows(*end).map(|(voter, text, at)| row(voter, text, at).about(round.what)));
+            whole.children.extend(
+                round
+                    .vote_rows(*end)
+                    .map(|(voter, text, at)| row(voter, text, at).with_request_kind(round.what)),
+            );
             // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces.
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
                 let elsewhere = self.linked_messages.get(&self.span(*step).id).into_iter().flatten().copied();
                 let sent = self.exchanges(self.children_of(*step).chain(elsewhere), None).into_iter();
-                whole.rows.extend(
-                    sent.map(|it| it.row.until(it.request_step.map_or(self.end, |at| self.span(at).end))),
+                whole.children.extend(
+                    sent.map(|it| {
+                        it.row.truncated_at(it.request_step.map_or(self.end, |at| self.span(at).end))
+                    }),
                 );
-                whole.rows.retain(|row| row.about.as_deref() == Some(round.what));
-                whole.end = whole.rows.iter().map(|row| row.end).fold(*end, Time::max);
+                whole.children.retain(|row| row.request_kind.as_deref() == Some(round.what));
+                whole.end = whole.children.iter().map(|row| row.end).fold(*end, Time::max);
             }
             (round.what, whole)
         })
@@ -148,7 +156,7 @@ impl<'a> MessageTraces<'a> {
 
     /// Explains why no recorded step received this packet.
     pub(super) fn why_undelivered(&self, packet: &Span) -> String {
-        match (lost(packet), text(packet, key::FATE)) {
+        match (loss_reason(packet), text_attribute(packet, key::FATE)) {
             (Some(why), _) => why,
             (None, Some("in_flight")) => "on its way when the run ended".to_owned(),
             (None, _) => "what came of it was left out".to_owned(),
@@ -167,7 +175,7 @@ impl<'a> MessageTraces<'a> {
         let mut next = self.exchanges(messages, requester);
         while let Some(Exchange { mut row, sender, reply_step, request_step, .. }) = next.pop() {
             if row.start < until {
-                row.rows = request_step.map_or_else(Vec::new, |request_step| {
+                row.children = request_step.map_or_else(Vec::new, |request_step| {
                     self.rows_of_caused_requests(self.children_of(request_step), Some(sender), until)
                 });
                 rows.push(row);
@@ -185,13 +193,13 @@ impl<'a> MessageTraces<'a> {
 
 /// Describes a step whose node went down, from the requester's point of view: `crashed before it answered`. The step's last event says
 /// how the node went down.
-pub(super) fn unanswered(step: &Span) -> String {
+pub(super) fn why_unanswered(step: &Span) -> String {
     format!("{} before it answered", step.events.last().map_or("failed", |event| &event.name))
 }
 
 /// Returns why a packet did not arrive: `lost by the link`, `lost: receiver down`.
-pub(super) fn lost(packet: &Span) -> Option<String> {
-    let name = text(packet, key::ERROR_TYPE).filter(|_| packet.kind == Kind::Producer)?;
+pub(super) fn loss_reason(packet: &Span) -> Option<String> {
+    let name = text_attribute(packet, key::ERROR_TYPE).filter(|_| packet.kind == Kind::Producer)?;
     let loss =
         [Loss::Lost, Loss::Partitioned, Loss::Down].into_iter().find(|loss| loss_name(*loss) == name)?;
     Some(if loss == Loss::Lost { loss.to_string() } else { format!("lost: {loss}") })

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
 
-use super::{MessageTraces, Row, SpanIndex, exchanges::Exchange, link};
+use super::{MessageTraces, Row, SpanIndex, exchanges::Exchange, link_to_summary};
 use crate::{
     attribute::{Attribute, key},
     narrator::Turn,
@@ -26,7 +26,7 @@ struct Campaign {
 
 /// One phase of a campaign, such as `pre-vote` or `vote`.
 struct Phase {
-    what: &'static str,
+    kind: &'static str,
     /// The step that sent the requests, if it was recorded.
     step: Option<SpanIndex>,
 }
@@ -46,24 +46,24 @@ struct LeaderHistory {
     missed: BTreeMap<NodeId, (Time, NodeId)>,
     /// The campaigns since the last leader change.
     campaigns: Vec<Campaign>,
-    changes: Vec<Row>,
+    leader_changes: Vec<Row>,
 }
 
 /// Returns all leader changes, in order.
-pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
+pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
     let mut state = LeaderHistory {
         leader: recorded.summary_input.first_leader.zip(Some(Time::ZERO)),
         ..LeaderHistory::default()
     };
-    for role_change in &recorded.summary_input.turns {
+    for role_change in &recorded.summary_input.role_changes {
         let at = role_change.at;
         let node = role_change.node;
         match &role_change.turn {
-            Turn::Asks { question, election } => {
+            Turn::Asks { question: request_kind, election } => {
                 state.record_vote_request(
                     at,
                     node,
-                    Phase { what: question, step: role_change.step },
+                    Phase { kind: request_kind, step: role_change.step },
                     election.clone(),
                 );
             }
@@ -74,8 +74,8 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
                     None => format!("{term}: {node} leads"),
                 };
                 let mut row = state.change_row(recorded, algorithm, title, at, Some(node));
-                row.links.extend(reign.as_ref().and_then(|story| recorded.messages_of(story)));
-                state.changes.push(row);
+                row.links.extend(reign.as_ref().and_then(|trace_key| recorded.link_to_messages(trace_key)));
+                state.leader_changes.push(row);
                 state.leader = Some((node, at));
                 state.vacancy = None;
                 state.campaigns = Vec::new();
@@ -99,12 +99,12 @@ pub(super) fn stories(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row>
         let mut row =
             state.change_row(recorded, algorithm, format!("nobody leads{before}"), recorded.end, None);
         row.error = Some("the run ended without a leader".to_owned());
-        state.changes.push(row);
-    } else if let Some(last) = state.changes.last_mut() {
+        state.leader_changes.push(row);
+    } else if let Some(last) = state.leader_changes.last_mut() {
         // Link to the unsuccessful campaigns since the last change.
         last.links.extend(state.campaigns.iter().flat_map(|campaign| campaign.links(recorded)));
     }
-    state.changes
+    state.leader_changes
 }
 
 impl LeaderHistory {
@@ -113,7 +113,7 @@ impl LeaderHistory {
     fn record_vote_request(&mut self, at: Time, node: NodeId, phase: Phase, election: Option<String>) {
         let current = self.campaigns.iter_mut().rfind(|it| it.node == node && it.ended.is_none());
         match current {
-            Some(campaign) if campaign.phases.iter().all(|known| known.what != phase.what) => {
+            Some(campaign) if campaign.phases.iter().all(|known| known.kind != phase.kind) => {
                 campaign.election = election.or(campaign.election.take());
                 campaign.phases.push(phase);
             }
@@ -145,7 +145,7 @@ impl LeaderHistory {
         }
     }
 
-    /// Builds the story of one leader change, from the loss of the leader until now.
+    /// Builds the summary of one leader change, from the loss of the leader until now.
     fn change_row(
         &self,
         recorded: &MessageTraces<'_>,
@@ -163,7 +163,7 @@ impl LeaderHistory {
             .into_iter()
             .flatten()
             .map(|(step_at, ..)| *step_at);
-        let rounds = recorded.rounds(super::ELECTIONS).zip(steps).filter(|(_, step_at)| *step_at == at);
+        let rounds = recorded.round_rows(super::ELECTIONS).zip(steps).filter(|(_, step_at)| *step_at == at);
         let mut rows: Vec<Row> = rounds.map(|((_, row), _)| row).collect();
         let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
         let first = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
@@ -180,21 +180,23 @@ impl LeaderHistory {
             }
         };
         let start = since.min(first);
-        let mut row = Row::new(algorithm, title, start, at).with(key::WHY, why.clone());
+        let mut row = Row::new(algorithm, title, start, at).with_attribute(key::WHY, why.clone());
         row.attributes.push(Attribute::new(key::UNTIL, at.to_string()));
-        row.attributes.extend(recorded.left_out(start, at));
+        row.attributes.extend(recorded.gap_attribute(start, at));
         row.events.push(Event { at: since, name: why.into(), attributes: Vec::new() });
         let faults = recorded.summary_input.faults.iter().filter(|fault| (start..=at).contains(&fault.at));
         row.events.extend(faults.cloned());
         row.events.extend(winner.map(|_| Event { at, name: LEADS.into(), attributes: Vec::new() }));
-        row.links.extend(self.changes.len().checked_sub(1).map(|before| link(recorded.ids, before)));
+        row.links.extend(
+            self.leader_changes.len().checked_sub(1).map(|before| link_to_summary(recorded.ids, before)),
+        );
         rows.extend(self.failed_pre_votes(recorded, start, at));
         for campaign in self.campaigns.iter().filter(reached_election) {
             let is_won = winner == Some(campaign.node) && campaign.ended.is_none();
             rows.push(campaign.election_row(recorded, at, is_won));
         }
         rows.sort_by_key(|row| row.start);
-        row.rows = rows;
+        row.children = rows;
         // These pre-votes failed while the leader was still healthy.
         let before =
             self.campaigns.iter().filter(|it| !reached_election(it) && it.last_activity(recorded) < start);
@@ -218,8 +220,8 @@ impl LeaderHistory {
                 Row::new(recorded.summary_input.nodes.get(&node)?, name, began, last.last_activity(recorded));
             row.attributes.push(Attribute::new(key::TRIES, campaigns.len() as u64));
             row.links = campaigns.iter().flat_map(|it| it.links(recorded)).collect();
-            row.rows = last.votes(recorded, at).into_iter().map(|(_, exchange)| exchange.row).collect();
-            Some(row.until(at))
+            row.children = last.votes(recorded, at).into_iter().map(|(_, exchange)| exchange.row).collect();
+            Some(row.truncated_at(at))
         };
         by_node.into_iter().filter_map(row).collect()
     }
@@ -249,7 +251,7 @@ impl Campaign {
         for phase in &self.phases {
             let asked = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
             let exchanges = recorded.exchanges(asked, None);
-            votes.extend(exchanges.into_iter().map(|exchange| (phase.what, exchange)));
+            votes.extend(exchanges.into_iter().map(|exchange| (phase.kind, exchange)));
         }
         votes.retain(|(_, exchange)| exchange.row.start < until);
         votes
@@ -258,8 +260,8 @@ impl Campaign {
     /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
     fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> Row {
         let votes = self.votes(recorded, until);
-        let last = self.phases.last().map_or("", |phase| phase.what);
-        let of_last_phase = || votes.iter().filter(|(what, _)| *what == last).map(|(_, exchange)| exchange);
+        let last = self.phases.last().map_or("", |phase| phase.kind);
+        let of_last_phase = || votes.iter().filter(|(kind, _)| *kind == last).map(|(_, exchange)| exchange);
         let vote_deadline = self.ended.map_or(until, |(at, _)| at.min(until));
         let in_time = |exchange: &&Exchange<'_>| exchange.answered.is_some_and(|at| at <= vote_deadline);
         // The candidate votes for itself. If it sent no request, its fsync did not finish in time.
@@ -269,7 +271,7 @@ impl Campaign {
             others => 1 + others,
         };
         let is_recorded = self.phases.iter().all(|phase| phase.step.is_some());
-        let verdict =
+        let tally =
             if is_recorded { format!("{yes} of {asked} votes") } else { "votes were left out".to_owned() };
         let end = match is_won {
             true => until,
@@ -284,21 +286,21 @@ impl Campaign {
             (false, _) => "lost",
         };
         let service = recorded.summary_input.nodes.get(&self.node).cloned().unwrap_or_default();
-        let mut row = Row::new(service, format!("election: {outcome}, {verdict}"), self.began, end);
+        let mut row = Row::new(service, format!("election: {outcome}, {tally}"), self.began, end);
         row.attributes.extend(self.election.clone().map(|term| Attribute::new(key::ELECTION, term)));
         row.links = self.links(recorded);
         let why = self.ended.map_or("another node won", |(_, why)| why);
-        row.error = (!is_won).then(|| format!("{verdict}: {why}"));
-        let below = votes.into_iter().map(|(_, exchange)| {
+        row.error = (!is_won).then(|| format!("{tally}: {why}"));
+        let vote_rows = votes.into_iter().map(|(_, exchange)| {
             let is_late =
                 exchange.yes == Some(true) && exchange.answered.is_some_and(|at| at > vote_deadline);
-            let mut row = exchange.row.until(until);
+            let mut row = exchange.row.truncated_at(until);
             if is_late {
                 row.name += ", too late";
             }
             row
         });
-        row.rows = below.collect();
+        row.children = vote_rows.collect();
         row
     }
 }

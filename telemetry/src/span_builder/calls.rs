@@ -1,30 +1,33 @@
-//! The spans of clients. A call and all its retries are one story, and so share a trace.
+//! The part of [`SpanBuilder`] that handles the steps of clients. A call and all its retries share one trace.
+//!
+//! The algorithm's [`Narrator`] names the request and its outcome. Each call is also listed in `summary_input`, from which its summary
+//! trace is built when the run ends.
 use synod_protocol::{Answer, Caller, Node, PacketId};
 
 use super::{SpanBuilder, SpanIndex, TellError};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner, Story},
+    narrator::{Narrator, RootOwner, Story as TraceKey},
 };
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
-    pub(super) fn called(&mut self, packet: PacketId, caller: Caller, request: &N::Request) {
-        let call = Story::call(caller.client, caller.number);
+    pub(super) fn on_called(&mut self, packet: PacketId, caller: Caller, request: &N::Request) {
+        let call = TraceKey::call(caller.client, caller.number);
         let mut request_attributes = Attribute::fields_under("request", request);
-        let story = self.stories.find(&call).unwrap_or_else(|| {
+        let trace = self.traces.find(&call).unwrap_or_else(|| {
             let title = format!("{} {}", self.narrator.request_title(request), call.key());
-            let story = self.story(call.clone().titled(title));
-            let root = self.stories.span_mut(SpanIndex::root_of(story));
+            let trace = self.find_or_begin_trace(call.clone().titled(title));
+            let root = self.traces.span_mut(SpanIndex::root_of(trace));
             root.attributes.push(Attribute::new(key::CLIENT, caller.client.to_string()));
             root.attributes.extend(request_attributes.iter().cloned());
-            self.summary_input.calls.push((call.key().into_owned(), story));
-            story
+            self.summary_input.calls.push((call.key().into_owned(), trace));
+            trace
         });
-        let root = self.stories.id(SpanIndex::root_of(story));
+        let root = self.traces.id(SpanIndex::root_of(trace));
         request_attributes.push(self.receiver_attribute(caller.via));
         self.begin_packet_span(
             packet,
-            story,
+            trace,
             RootOwner::Clients,
             "request".to_owned(),
             root,
@@ -32,35 +35,35 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         );
     }
 
-    pub(super) fn returned(
+    pub(super) fn on_returned(
         &mut self,
         packet: PacketId,
         caller: Caller,
         answer: &Answer<N::Response>,
     ) -> Result<(), TellError> {
-        self.arrived(packet, RootOwner::Clients, "answer")?;
-        let story = self.story(Story::call(caller.client, caller.number));
-        self.record_response(story, answer);
+        self.on_arrived(packet, RootOwner::Clients, "answer")?;
+        let trace = self.find_or_begin_trace(TraceKey::call(caller.client, caller.number));
+        self.record_response(trace, answer);
         Ok(())
     }
 
     /// Records that the client received a response.
-    pub(super) fn record_response(&mut self, story: usize, answer: &Answer<N::Response>) {
+    pub(super) fn record_response(&mut self, trace: usize, answer: &Answer<N::Response>) {
         match answer {
             Answer::Done(response) => {
-                self.add_root_event(story, "returned", Attribute::fields_under("response", response));
-                self.stories.end(story, self.narrator.outcome(response));
+                self.add_root_event(trace, "returned", Attribute::fields_under("response", response));
+                self.traces.end(trace, self.narrator.outcome(response));
             }
             Answer::Elsewhere(hint) => {
-                self.add_root_event(story, "redirected", Attribute::fields_under("hint", hint));
+                self.add_root_event(trace, "redirected", Attribute::fields_under("hint", hint));
             }
         }
     }
 
-    pub(super) fn gave_up(&mut self, caller: Caller) {
-        let story = self.story(Story::call(caller.client, caller.number));
-        self.add_root_event(story, "gave_up", Vec::new());
+    pub(super) fn on_gave_up(&mut self, caller: Caller) {
+        let trace = self.find_or_begin_trace(TraceKey::call(caller.client, caller.number));
+        self.add_root_event(trace, "gave_up", Vec::new());
         let why = "the client gave up: whether the call took effect is not known";
-        self.stories.fail(story, "unknown", why.to_owned());
+        self.traces.fail(trace, "unknown", why.to_owned());
     }
 }

@@ -1,7 +1,8 @@
-//! The spans of nodes: boots, inputs, outputs and crashes.
+//! The part of [`SpanBuilder`] that handles the steps of nodes: boots, inputs, outputs and crashes.
 //!
-//! The algorithm's [`Narrator`] assigns timers and messages to stories, each of which has a trace, and picks milestones: events that also
-//! go on that trace's root.
+//! The algorithm's [`Narrator`] assigns timers and messages to traces, and picks milestones: events that also go on a trace's root. What
+//! it says about requests, replies and changes of role ([`Turn`]) goes into `summary_input`, from which the summary traces are built when
+//! the run ends.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId};
@@ -9,14 +10,14 @@ use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, Nod
 use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Milestone, Narrator, RootOwner, Story, Turn, class_of},
+    narrator::{Milestone, Narrator, RootOwner, Story as TraceKey, Turn, generic_prefix},
     span::{Event, Kind, Link, SpanId},
 };
 
 /// A message or response that a node has produced, but that is not sent yet.
 #[derive(Debug)]
 pub(super) struct Output {
-    pub(super) story: usize,
+    pub(super) trace: usize,
     pub(super) parent: SpanId,
     /// The step that produced it.
     pub(super) cause: SpanIndex,
@@ -24,22 +25,25 @@ pub(super) struct Output {
     pub(super) attributes: Vec<Attribute>,
     pub(super) links: Vec<Link>,
     /// The request's name in summary traces.
-    pub(super) question: Option<&'static str>,
+    pub(super) request_kind: Option<&'static str>,
 }
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
-    /// Begins the story of a node's incarnation, with the boot as its first step.
-    pub(super) fn booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
+    /// Begins the trace of a node's incarnation, with the boot as its first step.
+    pub(super) fn on_booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
         let (incarnation, _) = self.incarnations.get(&node).copied().unwrap_or_default();
         let incarnation = incarnation + 1;
-        let story = self.story(Story::plain(RootOwner::Node(node), format!("life {incarnation} of {node}")));
-        self.incarnations.insert(node, (incarnation, Some(story)));
-        let boot = self.add_local_step(story, node, "boot".to_owned());
-        self.effects(node, boot, effects);
+        let trace = self.find_or_begin_trace(TraceKey::plain(
+            RootOwner::Node(node),
+            format!("life {incarnation} of {node}"),
+        ));
+        self.incarnations.insert(node, (incarnation, Some(trace)));
+        let boot = self.add_local_step(trace, node, "boot".to_owned());
+        self.record_effects(node, boot, effects);
     }
 
-    /// A timer begins a story, or goes on with the one that the narrator names.
-    pub(super) fn fired(
+    /// A timer begins a trace, or goes on with the one that the narrator names.
+    pub(super) fn on_timer(
         &mut self,
         node: NodeId,
         timer: N::Timer,
@@ -47,93 +51,100 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         view: &N::View,
     ) -> SpanIndex {
         let title = self.narrator.timer_title(timer);
-        let name = format!("timer {}", class_of(&title));
-        let story = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
-            let its_own = Story::plain(RootOwner::Node(node), format!("step {}", self.number));
+        let name = format!("timer {}", generic_prefix(&title));
+        let trace_key = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
+            let its_own = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));
             its_own.titled(format!("timer {title} of {node}"))
         });
-        let story = self.story(story);
-        self.add_local_step(story, node, name)
+        let trace = self.find_or_begin_trace(trace_key);
+        self.add_local_step(trace, node, name)
     }
 
-    /// The notice of a new connection begins a story, because no node has sent it.
-    pub(super) fn reconnected(&mut self, node: NodeId, peer: NodeId, notice: &N::Message) -> SpanIndex {
-        let story = Story::plain(RootOwner::Node(node), format!("step {}", self.number));
-        let story = self.story(story.titled(format!("{node} reconnects to {peer}")));
-        self.add_local_step(story, node, synod_protocol::Message::kind(notice).to_owned())
+    /// The notice of a new connection begins a trace, because no node has sent it.
+    pub(super) fn on_reconnected(&mut self, node: NodeId, peer: NodeId, notice: &N::Message) -> SpanIndex {
+        let trace_key = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));
+        let trace = self.find_or_begin_trace(trace_key.titled(format!("{node} reconnects to {peer}")));
+        self.add_local_step(trace, node, synod_protocol::Message::kind(notice).to_owned())
     }
 
     /// Adds a step that no packet caused.
-    fn add_local_step(&mut self, story: usize, node: NodeId, name: String) -> SpanIndex {
-        let root = self.stories.id(SpanIndex::root_of(story));
-        self.add_step(story, RootOwner::Node(node), name, root, Kind::Internal)
+    fn add_local_step(&mut self, trace: usize, node: NodeId, name: String) -> SpanIndex {
+        let root = self.traces.id(SpanIndex::root_of(trace));
+        self.add_step(trace, RootOwner::Node(node), name, root, Kind::Internal)
     }
 
-    /// Records events on the step's span and on the roots of their milestones' stories, and queues outputs until they are sent.
-    pub(super) fn effects(&mut self, node: NodeId, step: SpanIndex, effects: &[Effect<N>]) {
+    /// Records events on the step's span and on the roots of their milestones' traces, and queues outputs until they are sent.
+    pub(super) fn record_effects(&mut self, node: NodeId, step: SpanIndex, effects: &[Effect<N>]) {
         let mut records = 0;
         for (effect, number) in effects.iter().zip(0..) {
             match effect {
-                Effect::Send(to, message) => self.message(node, step, number, *to, message),
-                Effect::Reply(to, answer) => self.answer(node, step, number, *to, answer),
+                Effect::Send(to, message) => self.queue_message(node, step, number, *to, message),
+                Effect::Reply(to, answer) => self.queue_answer(node, step, number, *to, answer),
                 Effect::Persist(_) => records += 1,
-                Effect::Event(event) => self.event(node, step, event),
+                Effect::Event(event) => self.record_event(node, step, event),
                 Effect::SetTimer(..) | Effect::CancelTimer(_) => {}
             }
         }
         if records > 0 {
-            self.stories.span_mut(step).attributes.push(Attribute::new(key::RECORDS, records));
+            self.traces.span_mut(step).attributes.push(Attribute::new(key::RECORDS, records));
         }
     }
 
     /// Records the leadership change and the tasks that an event reports.
-    pub(super) fn turn(&mut self, node: NodeId, step: Option<SpanIndex>, event: &N::Event) {
+    pub(super) fn record_roles_and_tasks(&mut self, node: NodeId, step: Option<SpanIndex>, event: &N::Event) {
         for task in self.narrator.tasks(node, event) {
-            self.summary_input.task(self.now, task);
+            self.summary_input.record_task(self.now, task);
         }
         if let Some(turn) = self.narrator.turn(node, event) {
-            self.summary_input.turn(self.now, node, step.map(|at| (at.story, at.span)), turn);
+            self.summary_input.record_role_change(self.now, node, step.map(|at| (at.trace, at.span)), turn);
         }
     }
 
-    fn event(&mut self, node: NodeId, step: SpanIndex, event: &N::Event) {
-        self.turn(node, Some(step), event);
-        if let Some(verdict) = self.narrator.verdict(node, event) {
-            self.summary_input.verdicts.insert(self.stories.id(step), verdict);
+    fn record_event(&mut self, node: NodeId, step: SpanIndex, event: &N::Event) {
+        self.record_roles_and_tasks(node, Some(step), event);
+        if let Some(reply_label) = self.narrator.verdict(node, event) {
+            self.summary_input.reply_labels.insert(self.traces.id(step), reply_label);
         }
         let span_event =
             Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
-        for Milestone { story, outcome } in self.narrator.milestones(node, event) {
+        for Milestone { story: trace_key, outcome } in self.narrator.milestones(node, event) {
             match outcome {
                 None => {
-                    let story = self.story(story);
-                    self.stories.add_root_event(story, span_event.clone());
+                    let trace = self.find_or_begin_trace(trace_key);
+                    self.traces.add_root_event(trace, span_event.clone());
                 }
                 Some(outcome) => {
-                    let open = self.stories.find(&story).filter(|&story| self.stories.is_open(story));
-                    if let Some(story) = open {
-                        self.stories.add_root_event(story, span_event.clone());
-                        self.stories.end(story, outcome);
+                    let open = self.traces.find(&trace_key).filter(|&trace| self.traces.is_open(trace));
+                    if let Some(trace) = open {
+                        self.traces.add_root_event(trace, span_event.clone());
+                        self.traces.end(trace, outcome);
                     }
                 }
             }
         }
-        self.stories.span_mut(step).events.push(span_event);
+        self.traces.span_mut(step).events.push(span_event);
     }
 
-    fn message(&mut self, node: NodeId, step: SpanIndex, effect: u32, to: NodeId, message: &N::Message) {
-        let stories = self.narrator.message_stories(node, to, message);
-        let question = self.narrator.question(message);
-        if let Some(verdict) = self.narrator.answer(message) {
-            self.summary_input.verdicts.insert(self.stories.id(step), verdict);
+    fn queue_message(
+        &mut self,
+        node: NodeId,
+        step: SpanIndex,
+        effect: u32,
+        to: NodeId,
+        message: &N::Message,
+    ) {
+        let trace_keys = self.narrator.message_stories(node, to, message);
+        let request_kind = self.narrator.question(message);
+        if let Some(reply_label) = self.narrator.answer(message) {
+            self.summary_input.reply_labels.insert(self.traces.id(step), reply_label);
         }
         let mut attributes = Attribute::fields_of(message);
         attributes.push(self.receiver_attribute(to));
-        self.output(node, step, effect, stories, message.kind(), question, attributes);
+        self.queue_output(node, step, effect, trace_keys, message.kind(), request_kind, attributes);
     }
 
-    /// Queues a response in its call's story, whichever story the step belongs to.
-    fn answer(
+    /// Queues a response in its call's trace, whichever trace the step belongs to.
+    fn queue_answer(
         &mut self,
         node: NodeId,
         step: SpanIndex,
@@ -153,75 +164,76 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 attributes
             }
         };
-        let call = vec![Story::call(to.client, to.number)];
+        let call = vec![TraceKey::call(to.client, to.number)];
         attributes.push(Attribute::new(key::TO, CLIENTS));
-        self.output(node, step, effect, call, "answer", None, attributes);
+        self.queue_output(node, step, effect, call, "answer", None, attributes);
     }
 
-    /// Queues an output until it is sent. Its span will go into the first of `stories`, or else into the story of `cause`, the step that
-    /// made it. It links to the other stories.
-    fn output(
+    /// Queues an output until it is sent. Its span will go into the first of `trace_keys`, or else into the trace of `cause`, the step that
+    /// made it. It links to the other traces.
+    fn queue_output(
         &mut self,
         node: NodeId,
         cause: SpanIndex,
         effect: u32,
-        stories: Vec<Story>,
+        trace_keys: Vec<TraceKey>,
         name: &str,
-        question: Option<&'static str>,
+        request_kind: Option<&'static str>,
         mut attributes: Vec<Attribute>,
     ) {
-        let stories: Vec<usize> = stories.into_iter().map(|story| self.story(story)).collect();
-        let story = stories.first().copied().unwrap_or(cause.story);
+        let traces: Vec<usize> =
+            trace_keys.into_iter().map(|trace_key| self.find_or_begin_trace(trace_key)).collect();
+        let trace = traces.first().copied().unwrap_or(cause.trace);
         let mut parent = cause;
         let mut links = Vec::new();
-        if story != cause.story {
-            parent = SpanIndex::root_of(story);
-            attributes.push(Attribute::new(key::CAUSE, self.stories.title(cause.story)));
-            links.push(self.stories.link(cause));
-            self.add_back_link(cause, name, story);
+        if trace != cause.trace {
+            parent = SpanIndex::root_of(trace);
+            attributes.push(Attribute::new(key::CAUSE, self.traces.title(cause.trace)));
+            links.push(self.traces.link(cause));
+            self.add_back_link(cause, name, trace);
         }
-        for &other in stories.iter().skip(1).filter(|&&other| other != story && other != cause.story) {
-            links.push(self.stories.link(SpanIndex::root_of(other)));
-            self.add_back_link(SpanIndex::root_of(other), name, story);
+        for &other in traces.iter().skip(1).filter(|&&other| other != trace && other != cause.trace) {
+            links.push(self.traces.link(SpanIndex::root_of(other)));
+            self.add_back_link(SpanIndex::root_of(other), name, trace);
         }
-        let parent = self.stories.id(parent);
+        let parent = self.traces.id(parent);
         let name = name.to_owned();
-        let output = Output { story, parent, cause, name, attributes, links, question };
+        let output = Output { trace, parent, cause, name, attributes, links, request_kind };
         self.outputs.entry(node).or_default().insert((self.number, effect), output);
     }
 
-    /// Notes on a cause that it sent a message in another story. Links lead only from a message to its causes, and this leads back.
-    fn add_back_link(&mut self, cause: SpanIndex, message: &str, story: usize) {
+    /// Notes on a cause that it sent a message in another trace. Links lead only from a message to its causes, and this leads back.
+    fn add_back_link(&mut self, cause: SpanIndex, message: &str, trace: usize) {
         let attributes = vec![
             Attribute::new(key::MESSAGE, message.to_owned()),
-            Attribute::new(key::STORY, self.stories.title(story)),
-            Attribute::new(key::TRACE, self.stories.trace(story).to_string()),
+            Attribute::new(key::STORY, self.traces.title(trace)),
+            Attribute::new(key::TRACE, self.traces.trace_id(trace).to_string()),
         ];
         let event = Event { at: self.now, name: "sent_elsewhere".into(), attributes };
-        self.stories.span_mut(cause).events.push(event);
-        self.stories.extend(cause, self.now);
+        self.traces.span_mut(cause).events.push(event);
+        self.traces.extend(cause, self.now);
     }
 
-    /// Ends everything that a node loses when it goes down: its incarnation, its open stories, and steps whose outputs waited for the disk.
-    pub(super) fn went_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
-        self.summary_input.turn(self.now, node, None, Turn::GoesDown { how });
+    /// Ends everything that a node loses when it goes down: its incarnation, its open traces, and steps whose outputs waited for the disk.
+    pub(super) fn on_node_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
+        self.summary_input.record_role_change(self.now, node, None, Turn::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
         if let Some((_, incarnation)) = self.incarnations.get_mut(&node)
-            && let Some(story) = incarnation.take()
+            && let Some(trace) = incarnation.take()
         {
-            self.stories.add_root_event(story, event.clone());
-            self.stories.span_mut(SpanIndex::root_of(story)).error = Some(how.to_owned());
+            self.traces.add_root_event(trace, event.clone());
+            self.traces.span_mut(SpanIndex::root_of(trace)).error = Some(how.to_owned());
         }
-        for story in self.stories.open_at(node) {
-            self.stories.add_root_event(story, event.clone());
-            self.stories.fail(story, how, how.to_owned());
+        for trace in self.traces.open_at(node) {
+            self.traces.add_root_event(trace, event.clone());
+            self.traces.fail(trace, how, how.to_owned());
         }
         // A step may have several unsent outputs, and is marked only once.
         let mut waiting = BTreeSet::new();
         for ((step, _), output) in self.outputs.remove(&node).unwrap_or_default() {
             if waiting.insert(step) {
-                self.stories.extend(output.cause, self.now);
-                let span = self.stories.span_mut(output.cause);
+                self.traces.extend(output.cause, self.now);
+                let span = self.traces.span_mut(output.cause);
                 span.events.push(event.clone());
                 span.error = Some(format!("{how} before its outputs were sent"));
             }

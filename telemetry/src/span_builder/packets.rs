@@ -1,6 +1,8 @@
-//! The spans of packets.
+//! The part of [`SpanBuilder`] that follows packets.
 //!
 //! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child.
+//!
+//! The kind of each request is also kept in `summary_input`, from which the summary traces are built when the run ends.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
 use super::{SpanBuilder, SpanIndex, TellError};
@@ -19,7 +21,7 @@ pub(super) struct Packet {
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Begins the span of the output that step `cause` queued as its effect number `effect`.
-    pub(super) fn sent(
+    pub(super) fn on_sent(
         &mut self,
         node: NodeId,
         packet: PacketId,
@@ -29,18 +31,18 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
         let unknown = TellError::UnknownOutput { step: self.number, cause, effect };
         let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
-        self.stories.extend(output.cause, self.now);
+        self.traces.extend(output.cause, self.now);
         let producer = self.begin_packet_span(
             packet,
-            output.story,
+            output.trace,
             RootOwner::Node(node),
             output.name,
             output.parent,
             output.attributes,
         );
-        self.stories.span_mut(producer).links = output.links;
-        if let Some(question) = output.question {
-            self.summary_input.questions.insert(self.stories.id(producer), question);
+        self.traces.span_mut(producer).links = output.links;
+        if let Some(request_kind) = output.request_kind {
+            self.summary_input.request_kinds.insert(self.traces.id(producer), request_kind);
         }
         Ok(())
     }
@@ -49,41 +51,41 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn begin_packet_span(
         &mut self,
         packet: PacketId,
-        story: usize,
+        trace: usize,
         from: RootOwner,
         name: String,
         parent: SpanId,
         attributes: Vec<Attribute>,
     ) -> SpanIndex {
         let service = self.service(from);
-        let mut span = Span::new(self.stories.ids.packet(packet), name, service, Kind::Producer, self.now);
+        let mut span = Span::new(self.traces.ids.packet(packet), name, service, Kind::Producer, self.now);
         span.parent = Some(parent);
         span.attributes = attributes;
         span.attributes.push(Attribute::new(key::PACKET, packet.0));
-        let producer = self.stories.add(story, span);
+        let producer = self.traces.add(trace, span);
         self.packets.insert(packet, Packet { producer, duplicate: false });
         producer
     }
 
     /// Ends a delivered packet's span, and adds the receiving step.
-    pub(super) fn arrived(
+    pub(super) fn on_arrived(
         &mut self,
         packet: PacketId,
-        home: RootOwner,
+        owner: RootOwner,
         kind: &str,
     ) -> Result<SpanIndex, TellError> {
         let Packet { producer, duplicate } = self.end_packet_span(packet, "delivered")?;
-        let sent = self.stories.id(producer);
-        let step = self.add_step(producer.story, home, format!("{kind} handle"), sent, Kind::Consumer);
+        let sent = self.traces.id(producer);
+        let step = self.add_step(producer.trace, owner, format!("{kind} handle"), sent, Kind::Consumer);
         if duplicate {
-            self.stories.span_mut(step).attributes.push(Attribute::new(key::DUPLICATE, true));
+            self.traces.span_mut(step).attributes.push(Attribute::new(key::DUPLICATE, true));
         }
         Ok(step)
     }
 
-    pub(super) fn dropped(&mut self, packet: PacketId, why: Loss) -> Result<(), TellError> {
+    pub(super) fn on_dropped(&mut self, packet: PacketId, why: Loss) -> Result<(), TellError> {
         let Packet { producer, .. } = self.end_packet_span(packet, "dropped")?;
-        let span = self.stories.span_mut(producer);
+        let span = self.traces.span_mut(producer);
         span.error = Some(format!("dropped: {why}"));
         span.attributes.push(Attribute::new(key::LOST, true));
         span.attributes.push(Attribute::new(key::ERROR_TYPE, loss_name(why)));
@@ -91,22 +93,22 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Adds the span of a duplicate, which has the same cause as the original, but its own fate.
-    pub(super) fn duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), TellError> {
+    pub(super) fn on_duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), TellError> {
         let known = self.packets.get(&packet).copied();
-        let known = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown(packet))?;
+        let known = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown_packet(packet))?;
         self.packets.insert(packet, known);
         let original = known.producer;
-        let mut span = self.stories.span(original).clone();
-        span.id = self.stories.ids.packet(copy);
+        let mut span = self.traces.span(original).clone();
+        span.id = self.traces.ids.packet(copy);
         span.start = self.now;
         span.end = self.now;
         span.attributes.retain(|attribute| ![key::PACKET, key::DUPLICATE].contains(&&*attribute.key));
         span.attributes.push(Attribute::new(key::PACKET, copy.0));
         span.attributes.push(Attribute::new(key::DUPLICATE, true));
-        if let Some(question) = self.summary_input.questions.get(&self.stories.id(original)) {
-            self.summary_input.questions.insert(span.id, question);
+        if let Some(request_kind) = self.summary_input.request_kinds.get(&self.traces.id(original)) {
+            self.summary_input.request_kinds.insert(span.id, request_kind);
         }
-        let producer = self.stories.add(original.story, span);
+        let producer = self.traces.add(original.trace, span);
         self.packets.insert(copy, Packet { producer, duplicate: true });
         Ok(())
     }
@@ -114,17 +116,18 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Ends a packet's span.
     fn end_packet_span(&mut self, packet: PacketId, fate: &'static str) -> Result<Packet, TellError> {
         let known = self.packets.remove(&packet);
-        let ended = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown(packet))?;
-        self.stories.extend(ended.producer, self.now);
-        self.stories.span_mut(ended.producer).attributes.push(Attribute::new(key::FATE, fate));
+        let ended = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown_packet(packet))?;
+        self.traces.extend(ended.producer, self.now);
+        self.traces.span_mut(ended.producer).attributes.push(Attribute::new(key::FATE, fate));
         Ok(ended)
     }
 
-    fn unknown(&self, packet: PacketId) -> TellError {
+    fn unknown_packet(&self, packet: PacketId) -> TellError {
         TellError::UnknownPacket { step: self.number, packet: packet.0 }
     }
 }
 
+/// Returns the value of `error.type` for a dropped packet.
 pub(crate) fn loss_name(why: Loss) -> &'static str {
     match why {
         Loss::Lost => "lost",

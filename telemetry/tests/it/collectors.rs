@@ -37,13 +37,13 @@ pub(crate) enum Reply {
     /// Rejects this many spans.
     Rejects(i64),
     /// A gRPC error, with an optional retry delay.
-    Refuses(Code, Option<Duration>),
+    GrpcError(Code, Option<Duration>),
     /// Over HTTP: the line of the status, and a header.
-    Answers(&'static str, &'static str),
+    HttpStatus(&'static str, &'static str),
     /// Over HTTP: `200 OK` with this type and this body.
-    Shows(&'static str, &'static str),
+    HttpOk(&'static str, &'static str),
     /// Over gRPC: never responds.
-    Sleeps,
+    Hangs,
 }
 
 /// Chooses the response to the nth request, counted from 0.
@@ -51,7 +51,7 @@ pub(crate) type Script = fn(usize) -> Reply;
 
 /// The requests that a collector received, whether or not it accepted them.
 #[derive(Clone, Default)]
-pub(crate) struct Got {
+pub(crate) struct RequestLog {
     requests: Arc<Mutex<Vec<ExportTraceServiceRequest>>>,
     #[cfg(feature = "nodes")]
     metrics: Arc<Mutex<Vec<ExportMetricsServiceRequest>>>,
@@ -61,7 +61,7 @@ pub(crate) struct Got {
     connections: Arc<AtomicUsize>,
 }
 
-impl Got {
+impl RequestLog {
     pub(crate) fn requests(&self) -> Vec<ExportTraceServiceRequest> {
         self.requests.lock().expect("nobody panicked with it").clone()
     }
@@ -101,7 +101,7 @@ fn partial(rejected_spans: i64) -> ExportTraceServiceResponse {
 }
 
 struct OverGrpc {
-    got: Got,
+    received: RequestLog,
     script: Script,
 }
 
@@ -112,23 +112,23 @@ impl TraceService for OverGrpc {
         request: Request<ExportTraceServiceRequest>,
     ) -> Result<Response<ExportTraceServiceResponse>, Status> {
         let (metadata, _, request) = request.into_parts();
-        self.got.keep_head(&metadata.into_headers());
-        match (self.script)(self.got.keep(request)) {
+        self.received.keep_head(&metadata.into_headers());
+        match (self.script)(self.received.keep(request)) {
             Reply::Accepts => Ok(Response::new(ExportTraceServiceResponse::default())),
             Reply::Rejects(spans) => Ok(Response::new(partial(spans))),
-            Reply::Refuses(code, None) => Err(Status::new(code, "no room")),
-            Reply::Refuses(code, Some(after)) => {
+            Reply::GrpcError(code, None) => Err(Status::new(code, "no room")),
+            Reply::GrpcError(code, Some(after)) => {
                 Err(Status::with_details(code, "no room", retry_info(after).into()))
             }
-            Reply::Answers(..) | Reply::Shows(..) => panic!("that is said over HTTP"),
-            Reply::Sleeps => std::future::pending().await,
+            Reply::HttpStatus(..) | Reply::HttpOk(..) => panic!("that is said over HTTP"),
+            Reply::Hangs => std::future::pending().await,
         }
     }
 }
 
 #[cfg(feature = "nodes")]
 #[tonic::async_trait]
-impl MetricsService for Got {
+impl MetricsService for RequestLog {
     async fn export(
         &self,
         request: Request<ExportMetricsServiceRequest>,
@@ -148,18 +148,18 @@ fn retry_info(after: Duration) -> Vec<u8> {
 }
 
 /// Serves until the process ends, on a thread of its own.
-pub(crate) fn over_grpc(script: Script) -> (Got, SocketAddr) {
-    let got = Got::default();
-    let service = TraceServiceServer::new(OverGrpc { got: got.clone(), script });
+pub(crate) fn grpc_collector(script: Script) -> (RequestLog, SocketAddr) {
+    let received = RequestLog::default();
+    let service = TraceServiceServer::new(OverGrpc { received: received.clone(), script });
     let service = service.accept_compressed(CompressionEncoding::Gzip);
-    (got, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
+    (received, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
 }
 
 #[cfg(feature = "nodes")]
-pub(crate) fn metrics_over_grpc() -> (Got, SocketAddr) {
-    let got = Got::default();
-    let service = MetricsServiceServer::new(got.clone());
-    (got, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
+pub(crate) fn grpc_metrics_collector() -> (RequestLog, SocketAddr) {
+    let received = RequestLog::default();
+    let service = MetricsServiceServer::new(received.clone());
+    (received, serve(async |incoming| Server::builder().serve_with_incoming(service, incoming).await))
 }
 
 pub(crate) fn serve(
@@ -178,24 +178,29 @@ pub(crate) fn serve(
 }
 
 /// Serves over HTTP. A connection stays open until the other side closes it.
-pub(crate) fn over_http(script: Script) -> (Got, SocketAddr) {
+pub(crate) fn http_collector(script: Script) -> (RequestLog, SocketAddr) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let got = Got::default();
+    let received = RequestLog::default();
     let address = listener.local_addr().expect("it is bound");
-    let keeper = got.clone();
+    let request_log = received.clone();
     thread::spawn(move || {
         for stream in listener.incoming() {
             let stream = stream.expect("somebody asks");
-            keeper.connections.fetch_add(1, Ordering::Relaxed);
+            request_log.connections.fetch_add(1, Ordering::Relaxed);
             let mut reader = BufReader::new(&stream);
-            while answer(&keeper, script, &mut reader, &stream) {}
+            while serve_request(&request_log, script, &mut reader, &stream) {}
         }
     });
-    (got, address)
+    (received, address)
 }
 
 /// Answers one request. Returns `false` if there are no more.
-pub(crate) fn answer(got: &Got, script: Script, mut reader: impl BufRead, mut writer: impl Write) -> bool {
+pub(crate) fn serve_request(
+    received: &RequestLog,
+    script: Script,
+    mut reader: impl BufRead,
+    mut writer: impl Write,
+) -> bool {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
         if reader.read_line(&mut head).expect("text") == 0 {
@@ -217,19 +222,19 @@ pub(crate) fn answer(got: &Got, script: Script, mut reader: impl BufRead, mut wr
     #[cfg(feature = "nodes")]
     if head.starts_with("POST /v1/metrics ") {
         let request = ExportMetricsServiceRequest::decode(&*body).expect("protobuf");
-        got.metrics.lock().expect("nobody panicked with it").push(request);
+        received.metrics.lock().expect("nobody panicked with it").push(request);
         return writer.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").is_ok();
     }
     let request = match &*header("content-type: ") {
         "application/json" => serde_json::from_slice(&body).expect("JSON"),
         _ => ExportTraceServiceRequest::decode(&*body).expect("protobuf"),
     };
-    got.heads.lock().expect("nobody panicked with it").push(head);
-    let (status, header, body) = match script(got.keep(request)) {
+    received.heads.lock().expect("nobody panicked with it").push(head);
+    let (status, header, body) = match script(received.keep(request)) {
         Reply::Accepts => ("200 OK", String::new(), Vec::new()),
         Reply::Rejects(spans) => ("200 OK", String::new(), partial(spans).encode_to_vec()),
-        Reply::Answers(status, header) => (status, header.to_owned(), b"no\nroom".to_vec()),
-        Reply::Shows(kind, body) => ("200 OK", format!("content-type: {kind}\r\n"), body.into()),
+        Reply::HttpStatus(status, header) => (status, header.to_owned(), b"no\nroom".to_vec()),
+        Reply::HttpOk(kind, body) => ("200 OK", format!("content-type: {kind}\r\n"), body.into()),
         reply => panic!("{reply:?} is not said over HTTP"),
     };
     let head = format!("HTTP/1.1 {status}\r\n{header}content-length: {}\r\n\r\n", body.len());
@@ -237,7 +242,7 @@ pub(crate) fn answer(got: &Got, script: Script, mut reader: impl BufRead, mut wr
 }
 
 /// Starts a proxy for a collector, which breaks only the first connection, after `bytes` bytes.
-pub(crate) fn breaking_after(bytes: u64, collector: SocketAddr) -> SocketAddr {
+pub(crate) fn proxy_breaking_after(bytes: u64, collector: SocketAddr) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
     thread::spawn(move || {

@@ -1,15 +1,14 @@
 //! The files contain exactly the run's spans, and are deterministic.
 //!
-//! `tell_run(seed, &record(seed))` gives the spans of a toy election algorithm under faults. The module `seen` converts spans to one
-//! comparable form: `received` from OTLP, `loaded` from Jaeger's JSON, and `expected` from memory, with times in the given unit of
-//! nanoseconds.
+//! `spans_of(seed, &simulate(seed))` gives the spans of a toy election algorithm under faults. The module `normalized` converts spans to
+//! one comparable form: `from_otlp` and `from_jaeger` read the files, and `expected` the originals, with times in the given unit
+//! of nanoseconds.
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use synod_telemetry::{Epoch, Spans, jaeger_json, otlp_json};
 
 use crate::{
-    record,
-    seen::{self, value_of},
-    tell_run,
+    normalized::{self, value_of},
+    simulate, spans_of,
 };
 
 fn otlp_file(spans: &Spans) -> Vec<u8> {
@@ -35,10 +34,10 @@ fn read(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
 #[test]
 #[ignore = "slow"]
 fn otlp_lines_read_back_equal() {
-    let spans = tell_run(1, &record(1));
+    let spans = spans_of(1, &simulate(1));
     let requests = read(&otlp_file(&spans));
-    let back = seen::received(&requests);
-    let expected = seen::expected(&spans, Epoch::FILE, 1);
+    let back = normalized::from_otlp(&requests);
+    let expected = normalized::expected(&spans, Epoch::FILE, 1);
     assert_eq!(back.len(), spans.count());
     assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
 }
@@ -46,7 +45,7 @@ fn otlp_lines_read_back_equal() {
 #[test]
 #[ignore = "slow"]
 fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
-    let file = otlp_file(&tell_run(1, &record(1)));
+    let file = otlp_file(&spans_of(1, &simulate(1)));
     assert!(lines(&file).count() > 6, "there is more than a line a service");
     for (line, request) in lines(&file).zip(read(&file)) {
         assert!(line.len() < 1 << 20);
@@ -64,10 +63,10 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 #[test]
 #[ignore = "slow"]
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
-    let spans = tell_run(1, &record(1));
-    let back = seen::loaded(&jaeger_file(&spans));
+    let spans = spans_of(1, &simulate(1));
+    let back = normalized::from_jaeger(&jaeger_file(&spans));
     // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them first.
-    let expected = seen::expected_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
+    let expected = normalized::expected_shifted(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
         Some(_) => 2,
         None if trace.is_story() => 1,
         None => 0,
@@ -80,8 +79,8 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
 #[test]
 #[ignore = "slow"]
 fn jaegers_page_lists_the_changes_of_leader_first() {
-    let spans = tell_run(1, &record(1));
-    let mut roots = seen::loaded(&jaeger_file(&spans));
+    let spans = spans_of(1, &simulate(1));
+    let mut roots = normalized::from_jaeger(&jaeger_file(&spans));
     roots.retain(|span| span.parent.is_none());
     roots.sort_by_key(|root| std::cmp::Reverse(root.start));
     let mut services: Vec<&str> = roots.iter().map(|root| &*root.service).collect();
@@ -89,7 +88,7 @@ fn jaegers_page_lists_the_changes_of_leader_first() {
     assert_eq!(services[..2], ["toy", "clients"]);
     assert!(services[2..].iter().all(|service| service.ends_with(" messages")), "{services:?}");
     // The time of day is that of the run.
-    let day = seen::DAY / 1_000;
+    let day = normalized::DAY / 1_000;
     let first = roots.iter().find(|root| root.service == "toy").expect("somebody led");
     let (_, last, _) = spans.leaders().last().expect("somebody led");
     assert!((first.end % day).abs_diff(last.0 / 1_000) < 1_000, "{first:?} ended at {last}");
@@ -98,8 +97,8 @@ fn jaegers_page_lists_the_changes_of_leader_first() {
 #[test]
 #[ignore = "slow"]
 fn files_begin_in_the_year_2000() {
-    let spans = tell_run(1, &record(1));
-    let first = seen::loaded(&jaeger_file(&spans)).iter().map(|span| span.start).min();
+    let spans = spans_of(1, &simulate(1));
+    let first = normalized::from_jaeger(&jaeger_file(&spans)).iter().map(|span| span.start).min();
     assert_eq!(first, Some(946_684_800_000_000));
 }
 
@@ -107,7 +106,7 @@ fn files_begin_in_the_year_2000() {
 #[ignore = "slow"]
 fn the_same_seed_gives_the_same_bytes() {
     let files = |seed| {
-        let spans = tell_run(seed, &record(seed));
+        let spans = spans_of(seed, &simulate(seed));
         (otlp_file(&spans), jaeger_file(&spans))
     };
     assert_eq!(files(9), files(9));
@@ -116,7 +115,7 @@ fn the_same_seed_gives_the_same_bytes() {
 
 #[test]
 fn a_run_without_a_step_makes_files_that_can_be_read() {
-    let spans = tell_run(1, &[]);
+    let spans = spans_of(1, &[]);
     assert_eq!(otlp_file(&spans), b"");
-    assert_eq!(seen::loaded(&jaeger_file(&spans)), []);
+    assert_eq!(normalized::from_jaeger(&jaeger_file(&spans)), []);
 }

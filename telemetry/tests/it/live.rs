@@ -1,8 +1,8 @@
 //! Exports to an in-process collector. It receives exactly the run, or the export reports what is missing.
 //!
-//! `over_grpc` and `over_http` start a mock collector whose closure chooses the reply to the nth request. They return its log of requests
-//! and its address. `Seen` is a span in comparable form: `seen::received` decodes requests, and `seen::told` converts the original spans,
-//! here in units of 1 ns. The run is 3 seconds of a toy algorithm with seed 1.
+//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses the reply to the nth request. They return its log
+//! of requests and its address. `NormalizedSpan` is a span in comparable form: `normalized::from_otlp` decodes requests, and
+//! `normalized::expected` converts the original spans, here in units of 1 ns. The run is 3 seconds of a toy algorithm with seed 1.
 use std::{
     collections::BTreeMap,
     env,
@@ -20,34 +20,34 @@ use synod_telemetry::{
 use tonic::Code;
 
 use crate::{
-    collectors::{Reply, over_grpc, over_http},
-    seen::{self, Seen, value_of},
-    tell_run, toy,
+    collectors::{Reply, grpc_collector, http_collector},
+    normalized::{self, NormalizedSpan, value_of},
+    spans_of, toy,
 };
 
 /// Returns a run that takes several requests to export, but not many, since the tests look at each of them several times.
-pub(crate) fn run() -> Spans {
-    tell_run(1, &toy::run(toy::faulty(1, 3)))
+pub(crate) fn sample_spans() -> Spans {
+    spans_of(1, &toy::run(toy::faulty(1, 3)))
 }
 
 /// Returns the fixed wall-clock time at which exported runs end.
-pub(crate) fn moment() -> SystemTime {
+pub(crate) fn export_time() -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_790_000_000)
 }
 
 /// Returns a target without backoff delays, to keep the tests fast.
-pub(crate) fn at(endpoint: impl ToString) -> Target {
+pub(crate) fn target_at(endpoint: impl ToString) -> Target {
     let mut target = Target::new(&endpoint.to_string()).expect("an endpoint");
     target.backoff.first = Duration::ZERO;
     target
 }
 
 pub(crate) fn deliver(target: &Target, spans: &Spans) -> Result<Delivery, ExportError> {
-    Exporter::to(target).expect("it listens").deliver(spans, moment())
+    Exporter::to(target).expect("it listens").deliver(spans, export_time())
 }
 
 fn spans_in(requests: &[ExportTraceServiceRequest]) -> u64 {
-    seen::received(requests).len() as u64
+    normalized::from_otlp(requests).len() as u64
 }
 
 /// Returns a text without the trace that it names, and that trace.
@@ -58,45 +58,48 @@ fn split_trace_id(text: &str) -> (String, Option<&str>) {
 }
 
 /// Returns a span without its ids, which differ in each export.
-fn without_ids(seen: &Seen) -> Seen {
+fn without_ids(span: &NormalizedSpan) -> NormalizedSpan {
     let texts = |texts: &[String]| texts.iter().map(|text| split_trace_id(text).0).collect();
-    Seen {
+    NormalizedSpan {
         trace: String::new(),
         span: String::new(),
-        parent: seen.parent.as_ref().map(|_| String::new()),
-        attributes: texts(&seen.attributes),
-        events: texts(&seen.events),
-        links: vec![String::new(); seen.links.len()],
-        ..seen.clone()
+        parent: span.parent.as_ref().map(|_| String::new()),
+        attributes: texts(&span.attributes),
+        events: texts(&span.events),
+        links: vec![String::new(); span.links.len()],
+        ..span.clone()
     }
 }
 
 /// Returns all ids of a span, and those that it names.
-fn ids(seen: &Seen) -> Vec<String> {
-    let named = seen.attributes.iter().chain(&seen.events).filter_map(|text| split_trace_id(text).1);
-    let links = seen.links.iter().flat_map(|link| link.split(' '));
-    let own = [&seen.trace, &seen.span].into_iter().chain(&seen.parent).map(String::as_str);
+fn ids(span: &NormalizedSpan) -> Vec<String> {
+    let named = span.attributes.iter().chain(&span.events).filter_map(|text| split_trace_id(text).1);
+    let links = span.links.iter().flat_map(|link| link.split(' '));
+    let own = [&span.trace, &span.span].into_iter().chain(&span.parent).map(String::as_str);
     own.chain(links).chain(named).map(str::to_owned).collect()
 }
 
 /// Asserts that the collector has the run, with one new id for each of the run's. Returns the map from the run's ids to the new ones.
-pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) -> BTreeMap<String, String> {
-    let sorted = |mut all: Vec<Seen>| {
+pub(crate) fn assert_received_run(
+    spans: &Spans,
+    requests: &[ExportTraceServiceRequest],
+) -> BTreeMap<String, String> {
+    let sorted = |mut all: Vec<NormalizedSpan>| {
         all.sort_by_cached_key(without_ids);
         all
     };
-    let got = sorted(seen::received(requests));
-    let expected = sorted(seen::expected(spans, Epoch::ending_at(moment(), spans), 1));
-    assert_eq!(got.len(), expected.len());
+    let received = sorted(normalized::from_otlp(requests));
+    let expected = sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), 1));
+    assert_eq!(received.len(), expected.len());
     let mut exported_ids = BTreeMap::new();
-    for (got, expected) in got.iter().zip(&expected) {
-        assert_eq!(without_ids(got), without_ids(expected));
-        let got = ids(got);
+    for (received, expected) in received.iter().zip(&expected) {
+        assert_eq!(without_ids(received), without_ids(expected));
+        let received = ids(received);
         let expected = ids(expected);
-        assert_eq!(got.len(), expected.len());
-        for (got, expected) in got.into_iter().zip(expected) {
-            let known = exported_ids.entry(expected).or_insert_with(|| got.clone());
-            assert_eq!(*known, got, "one id of the run became two");
+        assert_eq!(received.len(), expected.len());
+        for (received, expected) in received.into_iter().zip(expected) {
+            let known = exported_ids.entry(expected).or_insert_with(|| received.clone());
+            assert_eq!(*known, received, "one id of the run became two");
         }
     }
     let mut different: Vec<_> = exported_ids.values().collect();
@@ -108,16 +111,18 @@ pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) 
 
 #[test]
 fn the_collector_gets_exactly_the_spans_of_the_run() {
-    let spans = run();
-    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
-    let (http, at_http) = over_http(|_| Reply::Accepts);
-    for (got, target) in [(&grpc, at(at_grpc)), (&http, at(format!("http://{at_http}/v1/traces")))] {
+    let spans = sample_spans();
+    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
+    let (http, at_http) = http_collector(|_| Reply::Accepts);
+    for (received, target) in
+        [(&grpc, target_at(at_grpc)), (&http, target_at(format!("http://{at_http}/v1/traces")))]
+    {
         let delivery = deliver(&target, &spans).expect("it accepts");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64, 0));
-        let requests = got.requests();
+        let requests = received.requests();
         assert!(requests.len() >= spans.services.len());
-        is_the_run(&spans, &requests);
-        let last = seen::received(&requests).iter().map(|span| span.end).max();
+        assert_received_run(&spans, &requests);
+        let last = normalized::from_otlp(&requests).iter().map(|span| span.end).max();
         assert_eq!(last, Some(1_790_000_000_000_000_000), "the run ends at the moment of the export");
     }
     assert!(http.requests().len() > 1 && http.connections() == 1, "one connection carries all requests");
@@ -125,17 +130,17 @@ fn the_collector_gets_exactly_the_spans_of_the_run() {
 
 #[test]
 fn a_run_that_is_exported_twice_is_two_runs_to_the_collector() {
-    let (got, address) = over_grpc(|_| Reply::Accepts);
-    let spans = run();
+    let (received, address) = grpc_collector(|_| Reply::Accepts);
+    let spans = sample_spans();
     let runs = [(); 2].map(|()| {
-        let before = got.requests().len();
-        let delivery = deliver(&at(address), &spans).expect("it accepts");
-        let requests = got.requests().split_off(before);
+        let before = received.requests().len();
+        let delivery = deliver(&target_at(address), &spans).expect("it accepts");
+        let requests = received.requests().split_off(before);
         for resource in requests.iter().flat_map(|request| &request.resource_spans) {
             let attributes = &resource.resource.as_ref().expect("each has a resource").attributes;
             assert_eq!(value_of(attributes, "synod.run"), delivery.run);
         }
-        (delivery.run, is_the_run(&spans, &requests))
+        (delivery.run, assert_received_run(&spans, &requests))
     });
     assert_ne!(runs[0].0, runs[1].0);
     assert!(runs[0].1.iter().all(|(id, first)| runs[1].1[id] != *first && id != first));
@@ -145,101 +150,103 @@ fn a_run_that_is_exported_twice_is_two_runs_to_the_collector() {
 #[test]
 #[ignore = "slow"]
 fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
-    let spans = run();
+    let spans = sample_spans();
     let scripts: [fn(usize) -> Reply; 3] = [
-        |nth| if nth % 3 < 2 { Reply::Refuses(Code::Unavailable, None) } else { Reply::Accepts },
-        |nth| if nth % 3 < 2 { Reply::Refuses(Code::Aborted, None) } else { Reply::Accepts },
+        |nth| if nth % 3 < 2 { Reply::GrpcError(Code::Unavailable, None) } else { Reply::Accepts },
+        |nth| if nth % 3 < 2 { Reply::GrpcError(Code::Aborted, None) } else { Reply::Accepts },
         |nth| match nth % 3 {
-            0 | 1 => Reply::Refuses(Code::ResourceExhausted, Some(Duration::ZERO)),
+            0 | 1 => Reply::GrpcError(Code::ResourceExhausted, Some(Duration::ZERO)),
             _ => Reply::Accepts,
         },
     ];
     for script in scripts {
-        let (got, address) = over_grpc(script);
-        let delivery = deliver(&at(address), &spans).expect("it accepts in the end");
+        let (received, address) = grpc_collector(script);
+        let delivery = deliver(&target_at(address), &spans).expect("it accepts in the end");
         assert_eq!(delivery.accepted, spans.count() as u64);
-        let requests = got.requests();
+        let requests = received.requests();
         assert!(requests.chunks(3).all(|three| three.iter().all(|request| *request == three[0])));
         let taken: Vec<_> = requests.into_iter().skip(2).step_by(3).collect();
-        is_the_run(&spans, &taken);
+        assert_received_run(&spans, &taken);
     }
-    let (got, address) = over_http(|nth| match nth % 4 {
-        0 => Reply::Answers("503 Service Unavailable", "Retry-After: 0\r\n"),
-        1 => Reply::Answers("429 Too Many Requests", ""),
-        2 => Reply::Answers("502 Bad Gateway", "Retry-After: Wed, 21 Oct 2015 07:28:00 GMT\r\n"),
+    let (received, address) = http_collector(|nth| match nth % 4 {
+        0 => Reply::HttpStatus("503 Service Unavailable", "Retry-After: 0\r\n"),
+        1 => Reply::HttpStatus("429 Too Many Requests", ""),
+        2 => Reply::HttpStatus("502 Bad Gateway", "Retry-After: Wed, 21 Oct 2015 07:28:00 GMT\r\n"),
         _ => Reply::Accepts,
     });
     let delivery =
-        deliver(&at(format!("http://{address}/v1/traces")), &spans).expect("it accepts in the end");
+        deliver(&target_at(format!("http://{address}/v1/traces")), &spans).expect("it accepts in the end");
     assert_eq!(delivery.accepted, spans.count() as u64);
-    assert_eq!(spans_in(&got.requests()), 4 * delivery.accepted);
+    assert_eq!(spans_in(&received.requests()), 4 * delivery.accepted);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
-    let spans = run();
+    let spans = sample_spans();
     let refused = |script, attempts: usize| {
-        let (got, address) = over_grpc(script);
-        let error = deliver(&at(address), &spans).expect_err("it never accepts more than the first");
+        let (received, address) = grpc_collector(script);
+        let error = deliver(&target_at(address), &spans).expect_err("it never accepts more than the first");
         let ExportError::Refused { accepted, .. } = &error else { panic!("{error:?}") };
-        let requests = got.requests();
+        let requests = received.requests();
         assert_eq!(*accepted, spans_in(&requests[..1]), "{error}");
         assert_eq!(requests.len(), 1 + attempts, "{error}");
-        described(&error, address).replace(&format!(" {accepted} "), " [accepted] ")
+        redacted_message(&error, address).replace(&format!(" {accepted} "), " [accepted] ")
     };
-    fn later(nth: usize, reply: Reply) -> Reply {
+    fn after_first(nth: usize, reply: Reply) -> Reply {
         if nth == 0 { Reply::Accepts } else { reply }
     }
-    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::Unavailable, None)), 100), @"http://[address]/ refused spans, after [accepted] accepted ones: Unavailable: no room (after 100 attempts)");
+    assert_snapshot!(refused(|nth| after_first(nth, Reply::GrpcError(Code::Unavailable, None)), 100), @"http://[address]/ refused spans, after [accepted] accepted ones: Unavailable: no room (after 100 attempts)");
     // A requested delay of a minute exceeds the time for all retries, so the exporter gives up at once.
-    let minute = |nth| later(nth, Reply::Refuses(Code::Unavailable, Some(Duration::from_secs(60))));
+    let minute = |nth| after_first(nth, Reply::GrpcError(Code::Unavailable, Some(Duration::from_secs(60))));
     assert_snapshot!(refused(minute, 1), @"http://[address]/ refused spans, after [accepted] accepted ones: Unavailable: no room (it asks for a retry after 60s)");
     // These are not retried. The specification requires an exhausted collector to give a retry delay.
-    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::ResourceExhausted, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: ResourceExhausted: no room");
-    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::InvalidArgument, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: InvalidArgument: no room");
+    assert_snapshot!(refused(|nth| after_first(nth, Reply::GrpcError(Code::ResourceExhausted, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: ResourceExhausted: no room");
+    assert_snapshot!(refused(|nth| after_first(nth, Reply::GrpcError(Code::InvalidArgument, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: InvalidArgument: no room");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_rejected_span_does_not_end_an_export() {
-    let spans = run();
+    let spans = sample_spans();
     let script = |nth| match nth {
         1 => Reply::Rejects(3),
         // The collector accepts all spans, with a warning.
         2 => Reply::Rejects(0),
         _ => Reply::Accepts,
     };
-    let (grpc, at_grpc) = over_grpc(script);
-    let (http, at_http) = over_http(script);
-    for (got, target) in [(grpc, at(at_grpc)), (http, at(format!("http://{at_http}/v1/traces")))] {
+    let (grpc, at_grpc) = grpc_collector(script);
+    let (http, at_http) = http_collector(script);
+    for (received, target) in
+        [(grpc, target_at(at_grpc)), (http, target_at(format!("http://{at_http}/v1/traces")))]
+    {
         let delivery = deliver(&target, &spans).expect("it goes on");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64 - 3, 3));
         assert_eq!(delivery.warnings, ["too old"], "said once");
-        is_the_run(&spans, &got.requests());
+        assert_received_run(&spans, &received.requests());
     }
     // `export` returns an error instead, after it has sent everything.
-    let (got, address) = over_grpc(script);
+    let (received, address) = grpc_collector(script);
     let mut exporter = Exporter::connect(&address.to_string()).expect("it listens");
-    let error = exporter.export(&spans, moment());
+    let error = exporter.export(&spans, export_time());
     let Err(ExportError::Rejected { rejected: 3, accepted, why, .. }) = error else { panic!("{error:?}") };
     assert_eq!((accepted, &*why), (spans.count() as u64 - 3, "too old"));
-    assert_eq!(spans_in(&got.requests()), spans.count() as u64);
-    exporter.export(&spans, moment()).expect("the collector rejects nothing more");
+    assert_eq!(spans_in(&received.requests()), spans.count() as u64);
+    exporter.export(&spans, export_time()).expect("the collector rejects nothing more");
 }
 
 #[test]
 fn over_http_a_request_has_its_path_and_headers_and_a_refusal_its_words() {
-    let (got, address) = over_http(|_| Reply::Answers("401 Unauthorized", ""));
+    let (received, address) = http_collector(|_| Reply::HttpStatus("401 Unauthorized", ""));
     let target = Target::from_environment(Some(&format!("http://{address}/here/v1/traces")), |name| {
         (name == "OTEL_EXPORTER_OTLP_HEADERS").then(|| "X-Key=a%20b".to_owned())
     });
-    let error = deliver(&target.expect("it makes sense"), &run()).expect_err("it refuses");
+    let error = deliver(&target.expect("it makes sense"), &sample_spans()).expect_err("it refuses");
     let ExportError::Refused { code: Code::Unauthenticated, why, accepted: 0, .. } = &error else {
         panic!("{error:?}")
     };
     assert_eq!(why, "HTTP 401 Unauthorized: no room");
-    let heads = got.heads();
+    let heads = received.heads();
     assert_eq!(heads.len(), 1, "it is final");
     let has = |line: &str| heads[0].lines().any(|it| it.eq_ignore_ascii_case(line));
     assert!(has("POST /here/v1/traces HTTP/1.1") && has(&format!("host: {address}")), "{}", heads[0]);
@@ -258,42 +265,42 @@ fn a_target_that_ignores_the_environment_gets_none_of_its_headers() {
         assert!(output.contains("1 passed"), "{output}");
         return;
     }
-    let (got, address) = over_http(|_| Reply::Accepts);
-    deliver(&at(format!("http://{address}/v1/traces")), &run()).expect("it accepts");
-    assert!(!got.heads().concat().contains("secret"), "{:?}", got.heads());
+    let (received, address) = http_collector(|_| Reply::Accepts);
+    deliver(&target_at(format!("http://{address}/v1/traces")), &sample_spans()).expect("it accepts");
+    assert!(!received.heads().concat().contains("secret"), "{:?}", received.heads());
 }
 
 #[test]
 fn a_large_run_is_split_into_requests_that_a_collector_takes() {
-    let mut spans = run();
+    let mut spans = sample_spans();
     // One service gets more than the 4 MiB that the collector takes at once.
     for span in spans.traces.iter_mut().flat_map(|trace| &mut trace.spans).take(5) {
         span.service = 0;
         span.error = Some("x".repeat(900 << 10));
     }
-    let (got, address) = over_grpc(|_| Reply::Accepts);
-    assert_eq!(deliver(&at(address), &spans).expect("it accepts").accepted, spans.count() as u64);
-    assert_eq!(spans_in(&got.requests()), spans.count() as u64);
-    assert!(got.requests().iter().all(|request| request.encoded_len() <= 2 << 20));
+    let (received, address) = grpc_collector(|_| Reply::Accepts);
+    assert_eq!(deliver(&target_at(address), &spans).expect("it accepts").accepted, spans.count() as u64);
+    assert_eq!(spans_in(&received.requests()), spans.count() as u64);
+    assert!(received.requests().iter().all(|request| request.encoded_len() <= 2 << 20));
 }
 
 #[test]
 fn a_collector_that_does_not_answer_is_not_waited_for() {
-    let (got, address) = over_grpc(|_| Reply::Sleeps);
-    let mut target = at(address);
+    let (received, address) = grpc_collector(|_| Reply::Hangs);
+    let mut target = target_at(address);
     target.patience.answer = Duration::from_millis(1);
-    let error = deliver(&target, &run()).expect_err("it sleeps");
+    let error = deliver(&target, &sample_spans()).expect_err("it sleeps");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
-    assert!(got.requests().len() <= 1, "it is not asked again");
+    assert!(received.requests().len() <= 1, "it is not asked again");
 }
 
 #[test]
 fn where_nothing_listens_the_error_says_what_to_look_for() {
     let free = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound");
     let errors = [free.to_string(), format!("http://{free}/v1/traces")].map(|endpoint| {
-        let error = Exporter::to(&at(endpoint)).expect_err("nothing listens there any more");
+        let error = Exporter::to(&target_at(endpoint)).expect_err("nothing listens there any more");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
-        described(&error, free)
+        redacted_message(&error, free)
     });
     assert_snapshot!(errors.join("\n"), @"
     nothing accepts OTLP over gRPC at http://[address]/: Connection refused; is Jaeger up, and is this its gRPC port (4317 by default)?
@@ -306,12 +313,12 @@ fn something_that_does_not_speak_grpc_is_named_as_such() {
     let deaf = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = deaf.local_addr().expect("it is bound");
     let timeout = Patience { answer: Duration::from_millis(1), ..Patience::default() };
-    let spans = run();
+    let spans = sample_spans();
     let exported = Exporter::connect_within(&address.to_string(), timeout)
-        .and_then(|mut exporter| exporter.export(&spans, moment()));
+        .and_then(|mut exporter| exporter.export(&spans, export_time()));
     let error = exported.expect_err("it takes connections and says nothing");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
-    assert_snapshot!(described(&error, address), @"http://[address]/ gave no answer within 1ms, after 0 spans; is this its gRPC port (4317 by default)?");
+    assert_snapshot!(redacted_message(&error, address), @"http://[address]/ gave no answer within 1ms, after 0 spans; is this its gRPC port (4317 by default)?");
 }
 
 #[test]
@@ -346,7 +353,7 @@ fn endpoints_that_cannot_be_are_the_operators_fault() {
 }
 
 /// Returns the message of an error with `[address]` in place of the collector's address, for a snapshot.
-pub(crate) fn described(error: &ExportError, address: impl std::fmt::Display) -> String {
+pub(crate) fn redacted_message(error: &ExportError, address: impl std::fmt::Display) -> String {
     let text = synod_tests_child::portable(&error.to_string()).replace(&address.to_string(), "[address]");
     // The number of an error depends on the system.
     let Some((start, rest)) = text.split_once(" (os error ") else { return text };

@@ -6,23 +6,23 @@ mod live;
 mod nodes;
 #[cfg(feature = "nodes")]
 mod retries;
-mod rows;
+mod summary_traces;
 #[cfg(feature = "tls")]
-mod secured;
-mod seen;
+mod tls;
+mod normalized;
 mod spans;
-mod specified;
-mod stories;
+mod otlp_spec;
+mod message_traces;
 mod toy;
 mod trace_file;
 
 use serde_json::json;
 use synod_protocol::Step;
 use synod_telemetry::{Spans, tell, trace_file::Header};
-use toy::Ballot;
+use toy::ToyNode;
 
-/// Returns the steps of 20 seconds on three toy nodes (`Ballot`), with losses, duplicates, partitions, crashes, calls and elections.
-pub(crate) fn record(seed: u64) -> Vec<Step<'static, Ballot>> {
+/// Returns the steps of 20 seconds on three toy nodes (`ToyNode`), with losses, duplicates, partitions, crashes, calls and elections.
+pub(crate) fn simulate(seed: u64) -> Vec<Step<'static, ToyNode>> {
     toy::run(toy::faulty(seed, 20))
 }
 
@@ -31,6 +31,6 @@ pub(crate) fn header(seed: u64) -> Header {
 }
 
 /// Converts the steps to spans.
-pub(crate) fn tell_run(seed: u64, steps: &[Step<'static, Ballot>]) -> Spans {
+pub(crate) fn spans_of(seed: u64, steps: &[Step<'static, ToyNode>]) -> Spans {
     tell(&header(seed), steps, toy::ToyNarrator::default()).expect("the run is whole")
 }

@@ -1,8 +1,8 @@
 //! A real node exports its spans and metrics to a collector in this process.
 //!
-//! `over_grpc` and `over_http` start a mock collector whose closure chooses each reply, and return its log of requests and its address.
-//! The steps come from 2 simulated seconds of a toy election algorithm (`Ballot`). A `Narrator`, such as `toy::ToyNarrator`, names an
-//! algorithm's spans and reports its changes of role (`turn`).
+//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses each reply, and return its log of requests and its
+//! address. The steps come from 2 simulated seconds of a toy election algorithm (`ToyNode`). A `Narrator`, such as `toy::ToyNarrator`,
+//! names an algorithm's spans and reports its changes of role (`turn`).
 use std::{
     sync::mpsc::{self, Receiver},
     time::Duration,
@@ -19,15 +19,15 @@ use synod_telemetry::{
 };
 
 use crate::{
-    collectors::{Reply, metrics_over_grpc, over_grpc, over_http},
-    seen::{self, value_of},
-    toy::{self, Ballot, node},
+    collectors::{Reply, grpc_collector, grpc_metrics_collector, http_collector},
+    normalized::{self, value_of},
+    toy::{self, ToyNode, node},
 };
 
-pub(crate) const LONG: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log.
-pub(crate) fn start(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String>) {
+pub(crate) fn start_export(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String>) {
     let [algorithm, cluster, node, host] = ["toy", "test", "n1", "127.0.0.1"].map(str::to_owned);
     let variable = |name: &str| {
         let name = name.strip_prefix("OTEL_EXPORTER_OTLP_")?;
@@ -41,7 +41,7 @@ pub(crate) fn start(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Rece
 }
 
 /// Returns the batches of spans that a node makes in a short run.
-fn batches(node: NodeId, narrator: impl Narrator<Ballot> + 'static) -> Vec<Batch> {
+fn batches(node: NodeId, narrator: impl Narrator<ToyNode> + 'static) -> Vec<Batch> {
     let (sink, batches) = mpsc::channel();
     let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
     let settings = Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
@@ -62,7 +62,7 @@ pub(crate) fn batch() -> Batch {
 /// Names a leader of each term that sends nothing, like a primary of PBFT that is cut off.
 struct SilentLeaders(&'static [u32]);
 
-impl Narrator<Ballot> for SilentLeaders {
+impl Narrator<ToyNode> for SilentLeaders {
     fn service(&self, node: NodeId) -> String {
         node.to_string()
     }
@@ -79,11 +79,12 @@ impl Narrator<Ballot> for SilentLeaders {
 #[test]
 fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() {
     for (leaders, title) in [(&[9][..], " leads after n9"), (&[9, 8], " leads after n8")] {
-        let (got, address) = over_grpc(|_| Reply::Accepts);
-        let (export, _log) = start(&address.to_string(), &[("PROTOCOL", "grpc")]);
+        let (received, address) = grpc_collector(|_| Reply::Accepts);
+        let (export, _log) = start_export(&address.to_string(), &[("PROTOCOL", "grpc")]);
         (1..=3).flat_map(|id| batches(NodeId(id), SilentLeaders(leaders))).for_each(export.sink());
-        export.finish(LONG);
-        let names: Vec<_> = seen::received(&got.requests()).into_iter().map(|span| span.name).collect();
+        export.finish(TIMEOUT);
+        let names: Vec<_> =
+            normalized::from_otlp(&received.requests()).into_iter().map(|span| span.name).collect();
         assert!(names.iter().any(|name| name.ends_with(title)), "{names:?}");
         assert!(!names.iter().any(|name| name.starts_with("last heartbeat")), "{names:?}");
     }
@@ -95,19 +96,19 @@ fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
     let mut all = Vec::new();
     for protocol in ["grpc", "http/protobuf", "http/json"] {
         for compression in ["none", "gzip"] {
-            let (got, address) =
-                if protocol == "grpc" { over_grpc } else { over_http }(|_| Reply::Rejects(2));
+            let (received, address) =
+                if protocol == "grpc" { grpc_collector } else { http_collector }(|_| Reply::Rejects(2));
             let variables = [("PROTOCOL", protocol), ("COMPRESSION", compression), ("HEADERS", "x-key=a")];
-            let (export, log) = start(&address.to_string(), &variables);
+            let (export, log) = start_export(&address.to_string(), &variables);
             export.sink()(batch.clone());
-            export.finish(LONG);
-            assert_eq!((export.dropped(), got.requests().len()), (2, 1), "{variables:?}");
+            export.finish(TIMEOUT);
+            assert_eq!((export.dropped(), received.requests().len()), (2, 1), "{variables:?}");
             let lines: Vec<_> = log.try_iter().collect();
             assert!(matches!(&lines[..], [line] if line.ends_with(" rejects spans: too old")), "{lines:?}");
-            let head = &got.heads()[0];
+            let head = &received.heads()[0];
             assert!(head.contains("x-key: a\r\n"), "{head}");
             assert_eq!(head.contains("-encoding: gzip"), compression == "gzip", "{head}");
-            all.push(seen::received(&got.requests()));
+            all.push(normalized::from_otlp(&received.requests()));
         }
     }
     assert_eq!(all[0].len() as u64, batch.count());
@@ -117,14 +118,14 @@ fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
 
 #[test]
 fn a_permanent_failure_is_not_retried_and_costs_one_line_of_the_log() {
-    let (got, address) = over_grpc(|_| Reply::Refuses(tonic::Code::InvalidArgument, None));
-    let (export, log) = start(&address.to_string(), &[]);
+    let (received, address) = grpc_collector(|_| Reply::GrpcError(tonic::Code::InvalidArgument, None));
+    let (export, log) = start_export(&address.to_string(), &[]);
     let batch = batch();
     export.sink()(batch.clone());
     export.sink()(batch.clone());
-    let first = log.recv_timeout(LONG);
-    export.finish(LONG);
-    assert_eq!((export.dropped(), got.requests().len()), (2 * batch.count(), 2));
+    let first = log.recv_timeout(TIMEOUT);
+    export.finish(TIMEOUT);
+    assert_eq!((export.dropped(), received.requests().len()), (2 * batch.count(), 2));
     let text = format!("spans are dropped until http://{address}/ accepts them: no room");
     assert_eq!((first, log.try_iter().count()), (Ok(text), 0));
 }
@@ -178,14 +179,14 @@ fn points(request: &ExportMetricsServiceRequest) -> Vec<String> {
 fn each_snapshot_of_the_metrics_arrives_as_it_was_measured() {
     let up = |peer, value| measured("synod_peer_up", Some(peer), Measured::Gauge(value));
     let steps = |value| measured("synod_steps_total", None, Measured::Counter(value));
-    for (protocol, (got, address)) in
-        [("grpc", metrics_over_grpc()), ("http/protobuf", over_http(|_| Reply::Accepts))]
+    for (protocol, (received, address)) in
+        [("grpc", grpc_metrics_collector()), ("http/protobuf", http_collector(|_| Reply::Accepts))]
     {
-        let (export, log) = start(&address.to_string(), &[("PROTOCOL", protocol)]);
+        let (export, log) = start_export(&address.to_string(), &[("PROTOCOL", protocol)]);
         let mut meter = export.meter();
         meter(vec![up("n2", 1.0), up("n3", 0.0), steps(5.0), syncs([2, 1, 0], 0.0111)]);
         meter(vec![up("n2", 0.0), steps(8.0), syncs([3, 4, 2], 7.25)]);
-        export.finish(LONG);
+        export.finish(TIMEOUT);
         assert_eq!(log.try_recv().ok(), None);
         let dropped = "synod.spans.dropped {span} counter() 0";
         let first = [
@@ -201,18 +202,22 @@ fn each_snapshot_of_the_metrics_arrives_as_it_was_measured() {
             "synod.steps {step} counter() 8",
             "synod.sync s [3, 4, 2] 7.250000000",
         ];
-        assert_eq!(got.metrics().iter().map(points).collect::<Vec<_>>(), [&first[..], &second], "{protocol}");
+        assert_eq!(
+            received.metrics().iter().map(points).collect::<Vec<_>>(),
+            [&first[..], &second],
+            "{protocol}"
+        );
     }
 }
 
 /// Jaeger is such a collector.
 #[test]
 fn a_collector_without_metrics_is_asked_once() {
-    let (_, address) = over_grpc(|_| Reply::Accepts);
-    let (export, log) = start(&address.to_string(), &[]);
+    let (_, address) = grpc_collector(|_| Reply::Accepts);
+    let (export, log) = start_export(&address.to_string(), &[]);
     export.meter()(Vec::new());
     export.meter()(Vec::new());
-    export.finish(LONG);
+    export.finish(TIMEOUT);
     let text = format!("http://{address}/ accepts no metrics, so none are sent to it");
     assert_eq!(log.try_iter().collect::<Vec<_>>(), [text]);
 }

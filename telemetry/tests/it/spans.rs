@@ -1,8 +1,8 @@
-//! The spans of a run are its packets and steps: no more, no fewer, and in one tree per story.
+//! The spans of a run are its packets and steps: no more, no fewer, and in one tree per trace.
 //!
-//! A story is one activity with its own trace, such as a call or an election. `record(seed)` simulates a toy election algorithm
-//! (`Ballot`) under faults. `tell` and `tell_run` convert steps to spans, as a `SpanBuilder` does step by step; `toy::ToyNarrator` only
-//! supplies the names. A `Producer` span is a packet, and a `Consumer` span is the step that received it.
+//! `simulate(seed)` runs a toy election algorithm under faults. `spans_of` and the crate's `tell` convert steps to spans, as a
+//! `SpanBuilder` does step by step; `toy::ToyNarrator` only supplies the names. A `Producer` span is a packet, and a `Consumer` span is
+//! the step that received it.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -18,15 +18,15 @@ use synod_telemetry::{
 };
 
 use crate::{
-    header, record, tell_run,
-    toy::{self, Ballot},
+    header, simulate, spans_of,
+    toy::{self, ToyNode},
 };
 
 /// How often each thing happened.
 type Counts = BTreeMap<&'static str, usize>;
 
 /// Counts the packets and timers in the steps.
-fn counts_of_steps(steps: &[Step<'static, Ballot>]) -> Counts {
+fn counts_of_steps(steps: &[Step<'static, ToyNode>]) -> Counts {
     let mut counts = Counts::new();
     for step in steps {
         let what = match &step.what {
@@ -44,9 +44,9 @@ fn counts_of_steps(steps: &[Step<'static, Ballot>]) -> Counts {
 
 fn counts_of_spans(spans: &Spans) -> Counts {
     let mut counts = Counts::new();
-    for span in all(spans) {
+    for span in all_spans(spans) {
         let what = match span.kind {
-            Kind::Producer if has(span, key::DUPLICATE, "true") => "duplicated",
+            Kind::Producer if has_attribute(span, key::DUPLICATE, "true") => "duplicated",
             Kind::Producer => "sent",
             Kind::Consumer => "delivered",
             Kind::Internal if span.name.starts_with("timer ") => "timer",
@@ -68,21 +68,26 @@ fn a_trace_has_the_fields_that_it_always_had() {
     assert!(!trace.is_story() && trace.leads_at().is_none());
 }
 
-pub(crate) fn all(spans: &Spans) -> impl Iterator<Item = &Span> {
+/// Returns whether a trace is a summary, whose spans each stand for a request with its reply.
+pub(crate) fn is_summary(trace: &Trace) -> bool {
+    trace.is_story()
+}
+
+pub(crate) fn all_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
     spans.traces.iter().flat_map(|trace| &trace.spans)
 }
 
 /// Returns the spans of the message traces, without the summary traces.
-pub(crate) fn of_messages(spans: &Spans) -> impl Iterator<Item = &Span> {
-    spans.traces.iter().filter(|trace| !trace.is_story()).flat_map(|trace| &trace.spans)
+pub(crate) fn message_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
+    spans.traces.iter().filter(|trace| !is_summary(trace)).flat_map(|trace| &trace.spans)
 }
 
 /// Returns the title of a message trace.
 pub(crate) fn title(trace: &Trace) -> String {
-    value(&trace.spans[0], key::STORY).expect("its root says it")
+    attribute_value(&trace.spans[0], key::STORY).expect("its root says it")
 }
 
-pub(crate) fn value(span: &Span, key: &str) -> Option<String> {
+pub(crate) fn attribute_value(span: &Span, key: &str) -> Option<String> {
     span.attributes.iter().find(|attribute| attribute.key == key).map(|attribute| attribute.value.to_string())
 }
 
@@ -93,7 +98,7 @@ fn is_at(span_time: Time, at: Time) -> bool {
     span_time - at < SPREAD && at - span_time < SPREAD
 }
 
-pub(crate) fn has(span: &Span, key: &str, value: &str) -> bool {
+pub(crate) fn has_attribute(span: &Span, key: &str, value: &str) -> bool {
     span.attributes.iter().any(|attribute| attribute.key == key && attribute.value.to_string() == value)
 }
 
@@ -101,9 +106,9 @@ pub(crate) fn has(span: &Span, key: &str, value: &str) -> bool {
 #[ignore = "slow"]
 fn every_packet_of_the_run_is_there_with_its_fate() {
     for seed in 1..=5 {
-        let steps = record(seed);
+        let steps = simulate(seed);
         let in_steps = counts_of_steps(&steps);
-        let in_spans = counts_of_spans(&tell_run(seed, &steps));
+        let in_spans = counts_of_spans(&spans_of(seed, &steps));
         assert_eq!(in_spans, in_steps, "seed {seed}");
         for what in ["sent", "delivered", "dropped", "duplicated", "timer"] {
             assert!(in_steps[what] > 10, "seed {seed} has too few to show anything: {what}");
@@ -113,12 +118,12 @@ fn every_packet_of_the_run_is_there_with_its_fate() {
 
 #[test]
 fn fates_are_exclusive() {
-    let spans = tell_run(1, &record(1));
+    let spans = spans_of(1, &simulate(1));
     let parents: BTreeSet<Option<SpanId>> =
-        all(&spans).filter(|span| span.kind == Kind::Consumer).map(|span| span.parent).collect();
-    for span in all(&spans).filter(|span| span.kind == Kind::Producer) {
+        all_spans(&spans).filter(|span| span.kind == Kind::Consumer).map(|span| span.parent).collect();
+    for span in all_spans(&spans).filter(|span| span.kind == Kind::Producer) {
         let handled = parents.contains(&Some(span.id));
-        let fate = |fate| has(span, key::FATE, fate);
+        let fate = |fate| has_attribute(span, key::FATE, fate);
         assert_eq!(handled, fate("delivered"), "{span:?}");
         assert_eq!(span.error.is_some(), fate("dropped"), "{span:?}");
         assert!(handled || fate("dropped") || fate("in_flight") && spans.end - span.end < SPREAD, "{span:?}");
@@ -126,10 +131,10 @@ fn fates_are_exclusive() {
 }
 
 #[test]
-fn each_story_is_one_tree_and_all_ids_and_keys_are_unique() {
-    let spans = tell_run(2, &record(2));
-    are_trees(&spans);
-    for span in all(&spans) {
+fn each_trace_is_one_tree_and_all_ids_and_keys_are_unique() {
+    let spans = spans_of(2, &simulate(2));
+    assert_trees(&spans);
+    for span in all_spans(&spans) {
         let keys: BTreeSet<&str> = span.attributes.iter().map(|attribute| &*attribute.key).collect();
         assert_eq!(keys.len(), span.attributes.len(), "{span:?}");
     }
@@ -138,8 +143,8 @@ fn each_story_is_one_tree_and_all_ids_and_keys_are_unique() {
 /// Skipped steps create no spans, and what began in them does not disturb the ranges that are kept.
 #[test]
 fn a_run_can_be_exported_in_stretches() {
-    let steps = record(2);
-    let is_kept = |step: &Step<'static, Ballot>| step.number % 200 < 50;
+    let steps = simulate(2);
+    let is_kept = |step: &Step<'static, ToyNode>| step.number % 200 < 50;
     let mut builder = SpanBuilder::new(&header(2), toy::ToyNarrator::default());
     for step in &steps {
         match is_kept(step) {
@@ -148,8 +153,8 @@ fn a_run_can_be_exported_in_stretches() {
         }
     }
     let spans = builder.finish();
-    are_trees(&spans);
-    let is_taken = |step: &&Step<'static, Ballot>| {
+    assert_trees(&spans);
+    let is_taken = |step: &&Step<'static, ToyNode>| {
         matches!(step.what, StepKind::Handled { .. } | StepKind::Booted { .. } | StepKind::Returned { .. })
     };
     let numbers: Vec<String> = steps
@@ -159,20 +164,22 @@ fn a_run_can_be_exported_in_stretches() {
         .map(|step| step.number.to_string())
         .collect();
     let step_spans: Vec<&Span> =
-        all(&spans).filter(|span| span.attributes.iter().any(|it| it.key == key::STEP)).collect();
+        all_spans(&spans).filter(|span| span.attributes.iter().any(|it| it.key == key::STEP)).collect();
     assert!(numbers.len() > 100);
-    assert_eq!(step_spans.len(), numbers.len(), "each step that is told has its span, and no other");
-    assert!(numbers.iter().all(|number| step_spans.iter().any(|span| has(span, key::STEP, number))));
+    assert_eq!(step_spans.len(), numbers.len(), "each step that is kept has its span, and no other");
+    for number in &numbers {
+        assert!(step_spans.iter().any(|span| has_attribute(span, key::STEP, number)), "step {number}");
+    }
     let incarnations = |spans: &Spans| {
-        let messages = spans.traces.iter().filter(|trace| !trace.is_story());
+        let messages = spans.traces.iter().filter(|trace| !is_summary(trace));
         messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
     };
     let some = incarnations(&spans);
-    let every = incarnations(&tell_run(2, &steps));
+    let every = incarnations(&spans_of(2, &steps));
     assert!(some.iter().all(|incarnation| every.contains(incarnation)), "lives keep their numbers: {some:?}");
 }
 
-fn are_trees(spans: &Spans) {
+fn assert_trees(spans: &Spans) {
     let mut ids = BTreeSet::new();
     for trace in &spans.traces {
         let mut before: BTreeMap<SpanId, &Span> = BTreeMap::new();
@@ -200,7 +207,7 @@ fn are_trees(spans: &Spans) {
 
 #[test]
 fn times_are_those_of_the_steps() {
-    let steps = record(3);
+    let steps = simulate(3);
     let mut sent = BTreeMap::new();
     let mut ended = BTreeMap::new();
     for step in &steps {
@@ -218,9 +225,9 @@ fn times_are_those_of_the_steps() {
             _ => {}
         }
     }
-    let spans = tell_run(3, &steps);
-    for span in all(&spans).filter(|span| span.kind == Kind::Producer) {
-        let packet = value(span, key::PACKET).expect("it is a packet");
+    let spans = spans_of(3, &steps);
+    for span in all_spans(&spans).filter(|span| span.kind == Kind::Producer) {
+        let packet = attribute_value(span, key::PACKET).expect("it is a packet");
         assert!(is_at(span.start, sent[&packet]), "{span:?}");
         assert!(is_at(span.end, ended.get(&packet).copied().unwrap_or(spans.end)), "{span:?}");
     }
@@ -228,10 +235,11 @@ fn times_are_those_of_the_steps() {
 
 #[test]
 fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
-    let steps = record(1);
-    let spans = tell_run(1, &steps);
+    let steps = simulate(1);
+    let spans = spans_of(1, &steps);
     let mut by_number = BTreeMap::<Option<String>, Vec<&Span>>::new();
-    all(&spans).for_each(|span| by_number.entry(value(span, key::PACKET)).or_default().push(span));
+    all_spans(&spans)
+        .for_each(|span| by_number.entry(attribute_value(span, key::PACKET)).or_default().push(span));
     let mut sent = 0;
     let mut kinds = BTreeSet::new();
     for step in &steps {
@@ -256,13 +264,14 @@ fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
 
 #[test]
 fn a_step_lasts_until_its_outputs_are_let_out() {
-    let spans = tell_run(1, &record(1));
+    let spans = spans_of(1, &simulate(1));
     let mut waited = 0;
     for trace in &spans.traces {
         for step in trace.spans.iter().filter(|span| span.kind == Kind::Consumer && span.error.is_none()) {
             let mine = trace.spans.iter().filter(|span| span.parent == Some(step.id));
-            let last = mine.filter(|span| !has(span, key::DUPLICATE, "true")).map(|span| span.start).max();
-            // A step lasts longer if it sent a message in another story, or has outputs pending at the end of the run.
+            let last =
+                mine.filter(|span| !has_attribute(span, key::DUPLICATE, "true")).map(|span| span.start).max();
+            // A step lasts longer if it sent a message in another trace, or has outputs pending at the end of the run.
             assert!(last.is_none_or(|last| last <= step.end), "{step:?}");
             waited += usize::from(last == Some(step.end) && step.start < step.end);
         }
@@ -272,18 +281,18 @@ fn a_step_lasts_until_its_outputs_are_let_out() {
 
 #[test]
 fn the_same_run_has_the_same_spans_and_another_one_other_ids() {
-    let steps = record(4);
-    assert_eq!(tell_run(4, &steps), tell_run(4, &record(4)));
+    let steps = simulate(4);
+    assert_eq!(spans_of(4, &steps), spans_of(4, &simulate(4)));
     let mut other = header(4);
     other.config = serde_json::json!({ "faults": "none" });
     let other = tell(&other, &steps, toy::ToyNarrator::default()).expect("the run is whole");
-    let ours: BTreeSet<SpanId> = all(&tell_run(4, &steps)).map(|span| span.id).collect();
-    assert!(all(&other).all(|span| !ours.contains(&span.id)));
+    let ours: BTreeSet<SpanId> = all_spans(&spans_of(4, &steps)).map(|span| span.id).collect();
+    assert!(all_spans(&other).all(|span| !ours.contains(&span.id)));
 }
 
 #[test]
 fn without_background_the_rest_stays_as_it_was() {
-    let whole = tell_run(5, &record(5));
+    let whole = spans_of(5, &simulate(5));
     let rest = whole.clone().without_background();
     assert!(whole.traces.iter().any(|trace| trace.background));
     let kept: BTreeSet<u128> = rest.traces.iter().map(|trace| trace.id.0).collect();
@@ -291,20 +300,20 @@ fn without_background_the_rest_stays_as_it_was() {
     for (before, after) in foreground.zip(&rest.traces) {
         assert_eq!((before.id, before.spans.len()), (after.id, after.spans.len()));
     }
-    assert!(all(&rest).flat_map(|span| &span.links).all(|link| kept.contains(&link.trace.0)));
-    assert!(all(&rest).count() < all(&whole).count());
+    assert!(all_spans(&rest).flat_map(|span| &span.links).all(|link| kept.contains(&link.trace.0)));
+    assert!(all_spans(&rest).count() < all_spans(&whole).count());
 }
 
 #[test]
 fn links_lead_to_spans() {
     for seed in [1, 5] {
-        let spans = tell_run(seed, &record(seed));
+        let spans = spans_of(seed, &simulate(seed));
         let ids: BTreeSet<(u128, SpanId)> = spans
             .traces
             .iter()
             .flat_map(|trace| trace.spans.iter().map(|span| (trace.id.0, span.id)))
             .collect();
-        let links: Vec<_> = all(&spans).flat_map(|span| &span.links).collect();
+        let links: Vec<_> = all_spans(&spans).flat_map(|span| &span.links).collect();
         assert!(links.len() > 10);
         assert!(links.iter().all(|link| ids.contains(&(link.trace.0, link.span))));
     }
@@ -312,23 +321,23 @@ fn links_lead_to_spans() {
 
 #[test]
 fn a_run_without_its_beginning_is_refused() {
-    let steps = record(1);
-    let tell_from = |from: fn(&StepKind<'_, Ballot>) -> bool| {
+    let steps = simulate(1);
+    let first_error_from = |from: fn(&StepKind<'_, ToyNode>) -> bool| {
         let mut builder = SpanBuilder::new(&header(1), toy::ToyNarrator::default());
         let mut results = steps.iter().skip_while(|step| !from(&step.what)).map(|step| builder.step(step));
         results.find_map(Result::err).expect("its beginning is missing")
     };
-    let error = tell_from(|what| matches!(what, StepKind::Sent { .. }));
+    let error = first_error_from(|what| matches!(what, StepKind::Sent { .. }));
     assert!(matches!(error, TellError::UnknownOutput { .. }), "{error}");
-    let error = tell_from(|what| matches!(what, StepKind::Handled { packet: Some(_), .. }));
+    let error = first_error_from(|what| matches!(what, StepKind::Handled { packet: Some(_), .. }));
     assert!(matches!(error, TellError::UnknownPacket { .. }), "{error}");
     assert_snapshot!(error, @"step 5 refers to packet 1, which is not in flight: give the whole run, from its beginning");
 }
 
 #[test]
 fn a_step_that_cannot_be_is_refused() {
-    let mut steps = record(1);
-    let handled = |step: &&mut Step<'static, Ballot>| matches!(&step.what, StepKind::Handled { input, .. } if matches!(**input, Input::Request(..)));
+    let mut steps = simulate(1);
+    let handled = |step: &&mut Step<'static, ToyNode>| matches!(&step.what, StepKind::Handled { input, .. } if matches!(**input, Input::Request(..)));
     let step = steps.iter_mut().find(handled).expect("something is delivered");
     let number = step.number;
     if let StepKind::Handled { packet, .. } = &mut step.what {

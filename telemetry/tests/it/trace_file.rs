@@ -1,16 +1,16 @@
 //! Trace files round-trip, and the error for a bad file names the line.
 //!
-//! `record(seed)` returns the steps of a simulated run of a toy algorithm (`Ballot`), and `header(seed)` its header. Lines count from 1
-//! and the header comes first, so step n is on line n + 2.
+//! `simulate(seed)` returns the steps of a simulated run of a toy algorithm (`ToyNode`), and `header(seed)` its header. Lines count from
+//! 1 and the header comes first, so step n is on line n + 2.
 use std::io::BufReader;
 
 use insta::assert_snapshot;
 use synod_protocol::Step;
 use synod_telemetry::trace_file::{Reader, TraceFileError, Writer};
 
-use crate::{header, record, toy::Ballot};
+use crate::{header, simulate, toy::ToyNode};
 
-fn written(steps: &[Step<'static, Ballot>]) -> Vec<u8> {
+fn encoded(steps: &[Step<'static, ToyNode>]) -> Vec<u8> {
     let mut writer = Writer::new(Vec::new(), &header(1)).expect("memory takes it");
     for step in steps {
         writer.step(step).expect("memory takes it");
@@ -18,37 +18,37 @@ fn written(steps: &[Step<'static, Ballot>]) -> Vec<u8> {
     writer.finish().expect("memory takes it")
 }
 
-fn read(file: &[u8]) -> Result<Vec<Step<'static, Ballot>>, TraceFileError> {
+fn read(file: &[u8]) -> Result<Vec<Step<'static, ToyNode>>, TraceFileError> {
     Reader::new(file)?.steps().collect()
 }
 
 #[test]
 fn a_run_reads_back_equal() {
-    let steps = record(1);
-    let file = written(&steps);
+    let steps = simulate(1);
+    let file = encoded(&steps);
     let reader = Reader::new(BufReader::new(&*file)).expect("it has a header");
     assert_eq!(*reader.header(), header(1));
-    let back: Vec<Step<'static, Ballot>> = reader.steps().collect::<Result<_, _>>().expect("it is whole");
+    let back: Vec<Step<'static, ToyNode>> = reader.steps().collect::<Result<_, _>>().expect("it is whole");
     assert_eq!(back, steps);
 }
 
 #[test]
 fn the_same_run_gives_the_same_bytes_one_line_a_step() {
-    let file = written(&record(2));
-    assert_eq!(file, written(&record(2)));
+    let file = encoded(&simulate(2));
+    assert_eq!(file, encoded(&simulate(2)));
     let lines = file.iter().filter(|byte| **byte == b'\n').count();
-    assert_eq!(lines, 1 + record(2).len());
+    assert_eq!(lines, 1 + simulate(2).len());
     let first =
         r#"{"schema":"synod.trace/1","algorithm":"toy","seed":1,"nodes":3,"config":{"faults":"all"}}"#;
     assert!(file.starts_with(first.as_bytes()));
 }
 
-/// Each case has the damage, the beginning of the error's `Debug` text, and parts of its message.
+/// Each case has the damage, and the beginning of the error's `Debug` text.
 #[test]
 fn a_damaged_file_is_refused_with_the_line_and_what_to_do() {
-    type Harm = fn(&mut Vec<String>);
+    type Damage = fn(&mut Vec<String>);
     const BAD: &str = "BadStep { line: 5,";
-    let cases: [(Harm, &str); 8] = [
+    let cases: [(Damage, &str); 8] = [
         (|lines| drop(lines.remove(0)), "NoHeader"),
         (Vec::clear, "NoHeader"),
         (|lines| lines[0] = lines[0].replace("trace/1", "trace/2"), "OtherSchema"),
@@ -59,11 +59,11 @@ fn a_damaged_file_is_refused_with_the_line_and_what_to_do() {
         (|lines| lines[10].truncate(30), "CutOff { line: 11 }"),
         (|lines| drop(lines.remove(4)), "Gap { line: 5, found: 4, expected: 3 }"),
     ];
-    let file = String::from_utf8(written(&record(1)[..10])).expect("it is text");
+    let file = String::from_utf8(encoded(&simulate(1)[..10])).expect("it is text");
     let mut errors = Vec::new();
-    for (harm, kind) in cases {
+    for (damage, kind) in cases {
         let mut lines: Vec<String> = file.lines().map(|line| format!("{line}\n")).collect();
-        harm(&mut lines);
+        damage(&mut lines);
         let error = read(lines.concat().as_bytes()).expect_err(kind);
         assert!(format!("{error:?}").starts_with(kind), "{error:?} is not {kind}");
         errors.push(error.to_string());
@@ -82,10 +82,10 @@ fn a_damaged_file_is_refused_with_the_line_and_what_to_do() {
 
 #[test]
 fn before_the_error_the_good_steps_are_read_and_after_it_none() {
-    let steps = record(1);
-    let mut file = written(&steps[..10]);
+    let steps = simulate(1);
+    let mut file = encoded(&steps[..10]);
     file.truncate(file.len() - 5);
-    let read: Vec<_> = Reader::new(&*file).expect("it has a header").steps::<Ballot>().collect();
+    let read: Vec<_> = Reader::new(&*file).expect("it has a header").steps::<ToyNode>().collect();
     assert_eq!(read.len(), 10);
     assert!(read[..9].iter().zip(&steps).all(|(read, step)| read.as_ref().ok() == Some(step)));
     assert!(read[9].is_err());
@@ -94,7 +94,7 @@ fn before_the_error_the_good_steps_are_read_and_after_it_none() {
 /// A long run's file keeps stretches, and says so where steps are missing.
 #[test]
 fn steps_that_were_left_out_are_told_apart_from_lost_ones() {
-    let steps = record(1);
+    let steps = simulate(1);
     let mut writer = Writer::new(Vec::new(), &header(1)).expect("memory takes it");
     for step in &steps[..3] {
         writer.step(step).expect("memory takes it");
@@ -104,7 +104,7 @@ fn steps_that_were_left_out_are_told_apart_from_lost_ones() {
     let written = writer.written();
     let file = writer.finish().expect("memory takes it");
     assert_eq!(written, file.len() as u64);
-    let read: Vec<_> = Reader::new(&*file).expect("it has a header").steps::<Ballot>().collect();
+    let read: Vec<_> = Reader::new(&*file).expect("it has a header").steps::<ToyNode>().collect();
     assert_eq!(read.len(), 4, "three steps, and the end");
     let error = read[3].as_ref().expect_err("the next ones are not there");
     assert!(matches!(error, TraceFileError::LeftOut { line: 5, from: 3, steps: 4 }), "{error:?}");
@@ -114,7 +114,7 @@ fn steps_that_were_left_out_are_told_apart_from_lost_ones() {
 fn a_writer_that_fails_is_an_error() {
     let mut room = [0; 100];
     let mut writer = Writer::new(&mut room[..], &header(1)).expect("the header has room");
-    let error = record(1).iter().find_map(|step| writer.step(step).err()).expect("there is no more room");
+    let error = simulate(1).iter().find_map(|step| writer.step(step).err()).expect("there is no more room");
     assert!(matches!(error, TraceFileError::Write(_)), "{error:?}");
 }
 

@@ -1,6 +1,6 @@
 //! Runs to make spans from: a small algorithm, its narrator, and the simulator's configuration for it.
 //!
-//! `Ballot` is a node that elects a leader and keeps a sum. The narrator, `ToyNarrator`, groups its steps into traces. `safety` is the
+//! `ToyNode` is a node that elects a leader and keeps a sum. The narrator, `ToyNarrator`, groups its steps into traces. `safety` is the
 //! length of the run, and `Strikes` says how often a fault is injected and how long it lasts. `Checker` asserts the general rules for all
 //! nodes, the contract of the `Node` trait.
 use std::time::Duration;
@@ -9,7 +9,7 @@ use synod_protocol::{Recording, Step, contract::Checker};
 use synod_simulator::{Client, Config, Delay, Fault, Simulation, Strikes};
 
 pub(crate) mod node;
-pub(crate) use node::Ballot;
+pub(crate) use node::ToyNode;
 mod narrator;
 pub(crate) use narrator::ToyNarrator;
 
@@ -40,7 +40,7 @@ pub(crate) fn faulty(seed: u64, seconds: u64) -> Config {
 }
 
 /// Simulates the toy, and returns the steps.
-pub(crate) fn run(config: Config) -> Vec<Step<'static, Ballot>> {
+pub(crate) fn run(config: Config) -> Vec<Step<'static, ToyNode>> {
     let nodes = config.nodes;
     let mut observers = (Recording::default(), Checker::new(nodes));
     let workload = |_, nth, _: &mut _| node::Add(nth);

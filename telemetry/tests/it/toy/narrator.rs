@@ -1,4 +1,4 @@
-//! Tells the span builder how to group and name the steps of the toy, `Ballot`, which elects a leader and replicates a sum.
+//! Tells the span builder how to group and name the steps of the toy, `ToyNode`, which elects a leader and replicates a sum.
 //!
 //! A `Story` identifies a trace, and a `Milestone` is an event on its root span, which may end it. For the summary traces, `question`
 //! names what a message requests, `verdict` gives the reply, and `turn` reports a change of role. `reign` is the trace of a leader's
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use synod_protocol::{Effect, NodeId};
 use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict};
 
-use super::node::{Add, Ballot, Event, Message, Role, Timer, View};
+use super::node::{Add, Event, Message, Role, Timer, ToyNode, View};
 
 /// Groups steps into elections, heartbeats and calls.
 #[derive(Debug, Default)]
@@ -25,7 +25,7 @@ fn heartbeats(node: NodeId, term: u64) -> Story {
     Story::background(node, format!("heartbeats term={term} {node}"))
 }
 
-impl Narrator<Ballot> for ToyNarrator {
+impl Narrator<ToyNode> for ToyNarrator {
     fn service(&self, node: NodeId) -> String {
         format!("toy-{node}")
     }
@@ -34,7 +34,7 @@ impl Narrator<Ballot> for ToyNarrator {
         &mut self,
         node: NodeId,
         timer: Timer,
-        _: &[Effect<Ballot>],
+        _: &[Effect<ToyNode>],
         view: &View,
     ) -> Option<Story> {
         Some(match timer {

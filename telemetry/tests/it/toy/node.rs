@@ -15,7 +15,7 @@ const HEARTBEAT: Range<Duration> = Duration::from_millis(50)..Duration::from_mil
 
 /// One node of the toy algorithm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Ballot {
+pub(crate) struct ToyNode {
     me: NodeId,
     nodes: u32,
     disk: Stable<Disk>,
@@ -91,7 +91,7 @@ impl Durable for Disk {
     }
 }
 
-impl synod_protocol::Node for Ballot {
+impl synod_protocol::Node for ToyNode {
     /// How many nodes.
     type Config = u32;
     type Message = Message;
@@ -105,7 +105,7 @@ impl synod_protocol::Node for Ballot {
 
     fn boot(me: NodeId, nodes: &u32, disk: Disk, out: &mut Effects<Self>) -> Self {
         out.set_timer(Timer::Election, ELECTION_TIMEOUT);
-        Ballot {
+        ToyNode {
             me,
             nodes: *nodes,
             disk: Stable::recovered(disk),
@@ -153,7 +153,7 @@ impl synod_protocol::Node for Ballot {
     }
 }
 
-impl Ballot {
+impl ToyNode {
     fn others(&self) -> impl Iterator<Item = NodeId> + use<> {
         let me = self.me;
         (1..=self.nodes).map(NodeId).filter(move |&node| node != me)

@@ -1,8 +1,7 @@
 //! The summary traces: leader changes, votes, the reasons for refusals, and how long clients waited.
 //!
-//! A summary trace is also called a story, and its spans are rows; they link to the detailed traces of messages (`of_messages`).
-//! `record(seed)` simulates a toy election algorithm on three nodes under faults, and `tell_run` converts its steps to spans. `has` and
-//! `value` read a span's attributes. Times are nanoseconds, and are compared within 100 µs because simultaneous spans are moved apart.
+//! A row is a span of a summary trace. It links to the message traces, which have a span for each packet and step. `simulate(seed)` runs
+//! a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. `key::STORY` holds a trace's title.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};
@@ -13,18 +12,21 @@ use synod_telemetry::{
 };
 
 use crate::{
-    record,
-    spans::{all, has, of_messages, title, value},
-    tell_run,
-    toy::{Ballot, node::Event},
+    simulate,
+    spans::{all_spans, attribute_value, has_attribute, is_summary, message_spans, title},
+    spans_of,
+    toy::{ToyNode, node::Event},
 };
 
-fn stories<'a>(spans: &'a Spans, service: &'a str) -> impl Iterator<Item = &'a Trace> {
-    let is_its = move |trace: &&Trace| spans.services[trace.spans[0].service] == service;
-    spans.traces.iter().filter(|trace| trace.is_story()).filter(is_its)
+/// Simultaneous spans are moved apart, so times are compared within this tolerance.
+const TOLERANCE_NANOS: u64 = 100_000;
+
+fn summaries<'a>(spans: &'a Spans, service: &'a str) -> impl Iterator<Item = &'a Trace> {
+    let is_of_service = move |trace: &&Trace| spans.services[trace.spans[0].service] == service;
+    spans.traces.iter().filter(|trace| is_summary(trace)).filter(is_of_service)
 }
 
-fn below<'a>(trace: &'a Trace, parent: &Span) -> impl Iterator<Item = &'a Span> {
+fn children_of<'a>(trace: &'a Trace, parent: &Span) -> impl Iterator<Item = &'a Span> {
     let parent = parent.id;
     trace.spans.iter().filter(move |span| span.parent == Some(parent))
 }
@@ -38,14 +40,14 @@ struct Messages<'a> {
 impl<'a> Messages<'a> {
     fn of(spans: &'a Spans) -> Messages<'a> {
         let mut children = HashMap::<SpanId, Vec<&Span>>::new();
-        for span in of_messages(spans) {
+        for span in message_spans(spans) {
             span.parent.iter().for_each(|parent| children.entry(*parent).or_default().push(span));
         }
-        Messages { by_id: of_messages(spans).map(|span| (span.id, span)).collect(), children }
+        Messages { by_id: message_spans(spans).map(|span| (span.id, span)).collect(), children }
     }
 
     /// Returns the message that a row is about, and the events of the step that took it.
-    fn asked(&self, row: &Span) -> (&'a Span, Vec<&'a str>) {
+    fn request_of(&self, row: &Span) -> (&'a Span, Vec<&'a str>) {
         let message = self.by_id[&row.links[0].span];
         let steps = self.children.get(&message.id).into_iter().flatten();
         (message, steps.flat_map(|step| &step.events).map(|event| &*event.name).collect())
@@ -53,7 +55,7 @@ impl<'a> Messages<'a> {
 }
 
 /// Returns the time, the term and the new leader of each leader change in the steps.
-fn leaders(steps: &[Step<'static, Ballot>]) -> Vec<(Time, String)> {
+fn leaders(steps: &[Step<'static, ToyNode>]) -> Vec<(Time, String)> {
     let mut leaders = Vec::new();
     for step in steps {
         for effect in step.what.effects() {
@@ -67,25 +69,26 @@ fn leaders(steps: &[Step<'static, Ballot>]) -> Vec<(Time, String)> {
 
 #[test]
 #[ignore = "slow"]
-fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
+fn each_change_of_leader_is_a_summary_that_ends_with_the_new_leader() {
     for seed in 1..=5 {
-        let steps = record(seed);
-        let spans = tell_run(seed, &steps);
+        let steps = simulate(seed);
+        let spans = spans_of(seed, &steps);
         let leaders = leaders(&steps);
         let changes = spans.leaders().collect::<Vec<_>>();
         assert!(leaders.len() > 3, "seed {seed} has too few to show anything");
         assert_eq!(changes.len(), leaders.len());
         for ((at, leads), (trace, ended, title)) in leaders.iter().zip(&changes) {
             assert!(ended == at && title.starts_with(leads), "{title} at {ended}, and {leads} at {at}");
-            let story = spans.traces.iter().find(|it| it.id == *trace).expect("it is there");
-            let is_over = |span: &Span| span.start.0 <= at.0 + 100_000 && span.end.0 <= at.0 + 100_000;
-            assert!(story.spans.iter().all(is_over), "what comes later is not in it: {story:#?}");
-            assert!(story.spans[0].end.0 + 100_000 > at.0, "it lasts until {at}: {story:#?}");
+            let summary = spans.traces.iter().find(|it| it.id == *trace).expect("it is there");
+            let is_over =
+                |span: &Span| span.start.0 <= at.0 + TOLERANCE_NANOS && span.end.0 <= at.0 + TOLERANCE_NANOS;
+            assert!(summary.spans.iter().all(is_over), "what comes later is not in it: {summary:#?}");
+            assert!(summary.spans[0].end.0 + TOLERANCE_NANOS > at.0, "it lasts until {at}: {summary:#?}");
         }
         // Each is linked to the one before.
         for pair in changes.windows(2) {
-            let story = spans.traces.iter().find(|it| it.id == pair[1].0).expect("it is there");
-            assert!(story.spans[0].links.iter().any(|link| link.trace == pair[0].0), "{story:#?}");
+            let summary = spans.traces.iter().find(|it| it.id == pair[1].0).expect("it is there");
+            assert!(summary.spans[0].links.iter().any(|link| link.trace == pair[0].0), "{summary:#?}");
         }
     }
 }
@@ -95,17 +98,17 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
 fn an_election_shows_its_result_and_each_vote() {
     let mut seen = BTreeSet::new();
     for seed in 1..=5 {
-        let spans = tell_run(seed, &record(seed));
+        let spans = spans_of(seed, &simulate(seed));
         let messages = Messages::of(&spans);
-        for story in stories(&spans, "toy").filter(|story| story.leads_at().is_some()) {
-            let elections: Vec<&Span> = below(story, &story.spans[0]).collect();
+        for summary in summaries(&spans, "toy").filter(|summary| summary.leads_at().is_some()) {
+            let elections: Vec<&Span> = children_of(summary, &summary.spans[0]).collect();
             let won: Vec<&&Span> = elections.iter().filter(|row| row.name.contains(": won, ")).collect();
-            assert_eq!(won.len(), 1, "{story:#?}");
+            assert_eq!(won.len(), 1, "{summary:#?}");
             assert!(won[0].error.is_none() && won[0].name.starts_with("election: "), "{won:?}");
             let winner = spans.services[won[0].service].strip_prefix("toy-").expect("it is a node");
-            assert!(story.spans[0].name.contains(&format!(": {winner} leads")), "{story:#?}");
+            assert!(summary.spans[0].name.contains(&format!(": {winner} leads")), "{summary:#?}");
             for election in elections {
-                let votes: Vec<&Span> = below(story, election).collect();
+                let votes: Vec<&Span> = children_of(summary, election).collect();
                 let yes = votes.iter().filter(|vote| vote.name == "yes (vote)").count();
                 // A candidate that crashes between its two requests counts only the voter that it asked.
                 let trace =
@@ -113,7 +116,7 @@ fn an_election_shows_its_result_and_each_vote() {
                 let sent = trace
                     .spans
                     .iter()
-                    .filter(|it| it.name == "RequestVote" && !has(it, key::DUPLICATE, "true"));
+                    .filter(|it| it.name == "RequestVote" && !has_attribute(it, key::DUPLICATE, "true"));
                 let voters = if election.name.contains("crashed") && sent.count() == 1 { 2 } else { 3 };
                 assert!(
                     election.name.ends_with(&format!(", {} of {voters} votes", yes + 1)),
@@ -121,18 +124,21 @@ fn an_election_shows_its_result_and_each_vote() {
                 );
                 // With three nodes, one yes and the candidate's own vote are a majority.
                 assert_eq!(election.error.is_some(), yes == 0, "a majority wins: {election:?}");
-                let of = |span: &Span| &*spans.services[span.service];
+                let service_of = |span: &Span| &*spans.services[span.service];
                 for vote in votes {
-                    let (message, events) = messages.asked(vote);
-                    assert!(has(message, key::TO, of(vote)) && message.name == "RequestVote", "{message:?}");
-                    assert_eq!(of(message), format!("{} messages", of(election)));
+                    let (message, events) = messages.request_of(vote);
+                    assert!(
+                        has_attribute(message, key::TO, service_of(vote)) && message.name == "RequestVote",
+                        "{message:?}"
+                    );
+                    assert_eq!(service_of(message), format!("{} messages", service_of(election)));
                     let why = vote.name.strip_suffix(" (vote)").expect("it is a vote");
-                    let is_so = match why {
+                    let matches_events = match why {
                         _ if why.starts_with("yes") => events.contains(&"voted"),
                         _ if why.starts_with("no: ") => events.contains(&"refused"),
                         _ => vote.error.is_some() || why == "on its way when the run ended",
                     };
-                    assert!(is_so, "{why}: {events:?}");
+                    assert!(matches_events, "{why}: {events:?}");
                     seen.insert(why.to_owned());
                 }
             }
@@ -145,21 +151,25 @@ fn an_election_shows_its_result_and_each_vote() {
 
 #[test]
 fn a_vote_leads_to_its_request_and_gives_the_reason_of_the_algorithm() {
-    let steps = record(1);
-    let spans = tell_run(1, &steps);
+    let steps = simulate(1);
+    let spans = spans_of(1, &steps);
     let messages = Messages::of(&spans);
-    let of = |span: &Span| &*spans.services[span.service];
+    let service_of = |span: &Span| &*spans.services[span.service];
     let mut votes = 0;
     let mut refusals = 0;
-    for vote in all(&spans).filter(|span| span.name.ends_with(" (vote)")) {
+    for vote in all_spans(&spans).filter(|span| span.name.ends_with(" (vote)")) {
         votes += 1;
-        let (message, _) = messages.asked(vote);
-        let election = all(&spans).find(|span| Some(span.id) == vote.parent).expect("it is in an election");
-        assert!(has(message, key::TO, of(vote)) && message.name == "RequestVote", "{message:?}");
-        assert_eq!(of(message), format!("{} messages", of(election)));
+        let (message, _) = messages.request_of(vote);
+        let election =
+            all_spans(&spans).find(|span| Some(span.id) == vote.parent).expect("it is in an election");
+        assert!(
+            has_attribute(message, key::TO, service_of(vote)) && message.name == "RequestVote",
+            "{message:?}"
+        );
+        assert_eq!(service_of(message), format!("{} messages", service_of(election)));
         let Some(why) = vote.name.strip_prefix("no: ") else { continue };
         refusals += 1;
-        let step = messages.children[&message.id].iter().find_map(|step| value(step, key::STEP));
+        let step = messages.children[&message.id].iter().find_map(|step| attribute_value(step, key::STEP));
         let step = &steps[step.expect("a node handled it").parse::<usize>().expect("a number")];
         let refusal = step.what.effects().iter().find_map(|effect| match effect {
             Effect::Event(Event::Refused { voted_for: Some(it), .. }) => Some(format!("voted for {it}")),
@@ -173,8 +183,8 @@ fn a_vote_leads_to_its_request_and_gives_the_reason_of_the_algorithm() {
 
 #[test]
 fn a_call_lasts_as_long_as_its_client_waited() {
-    let steps = record(1);
-    let spans = tell_run(1, &steps);
+    let steps = simulate(1);
+    let spans = spans_of(1, &steps);
     let mut waits = BTreeMap::<Caller, (Time, Option<Time>)>::new();
     // A retry at another node is the same call, so `via` is blanked out.
     let key = |caller: &Caller| Caller { via: synod_protocol::NodeId(0), ..*caller };
@@ -192,7 +202,7 @@ fn a_call_lasts_as_long_as_its_client_waited() {
             _ => {}
         }
     }
-    let calls: Vec<&Trace> = stories(&spans, "clients").collect();
+    let calls: Vec<&Trace> = summaries(&spans, "clients").collect();
     assert_eq!(calls.len(), waits.len());
     let mut intervals: Vec<(Time, Time)> =
         calls.iter().map(|call| (call.spans[0].start, call.spans[0].end)).collect();
@@ -202,12 +212,12 @@ fn a_call_lasts_as_long_as_its_client_waited() {
     waits.sort();
     for (intervals, waited) in intervals.iter().zip(&waits) {
         let off = intervals.0.0.abs_diff(waited.0.0).max(intervals.1.0.abs_diff(waited.1.0));
-        assert!(off < 100_000, "{intervals:?} is told of {waited:?}");
+        assert!(off < TOLERANCE_NANOS, "{intervals:?} is told of {waited:?}");
     }
     for call in &calls {
         let messages = call.spans[0].links[0];
         let trace = spans.traces.iter().find(|trace| trace.id == messages.trace).expect("it is there");
-        assert!(!trace.is_story() && has(&call.spans[0], key::STORY, &title(trace)));
+        assert!(!is_summary(trace) && has_attribute(&call.spans[0], key::STORY, &title(trace)));
     }
     let names: BTreeSet<&str> = calls.iter().map(|call| &*call.spans[0].name).collect();
     assert_eq!(names, BTreeSet::from(["add", "add: open", "add: unknown"]));
@@ -216,14 +226,14 @@ fn a_call_lasts_as_long_as_its_client_waited() {
 /// Jaeger's search looks for a tag of a span of the service that was chosen.
 #[test]
 fn a_tag_finds_every_message_that_was_lost_and_what_suffered_from_it() {
-    let steps = record(1);
-    let spans = tell_run(1, &steps);
-    let is_lost = |span: &Span| has(span, key::LOST, "true");
+    let steps = simulate(1);
+    let spans = spans_of(1, &steps);
+    let is_lost = |span: &Span| has_attribute(span, key::LOST, "true");
     let dropped = steps.iter().filter(|step| matches!(step.what, StepKind::Dropped { .. })).count();
-    assert_eq!(of_messages(&spans).filter(|span| is_lost(span)).count(), dropped);
+    assert_eq!(message_spans(&spans).filter(|span| is_lost(span)).count(), dropped);
     let mut found = BTreeMap::new();
-    for story in spans.traces.iter().filter(|trace| trace.is_story()) {
-        let (root, rows) = story.spans.split_first().expect("it has a root");
+    for summary in spans.traces.iter().filter(|trace| is_summary(trace)) {
+        let (root, rows) = summary.spans.split_first().expect("it has a root");
         assert_eq!(is_lost(root), rows.iter().any(is_lost), "{root:?}");
         for row in rows.iter().filter(|row| is_lost(row)) {
             assert!(row.error.is_some() && row.name.contains("lost"), "{row:?}");
@@ -235,25 +245,25 @@ fn a_tag_finds_every_message_that_was_lost_and_what_suffered_from_it() {
 
 #[test]
 fn the_longest_wait_is_that_of_a_client() {
-    let steps = record(1);
-    let spans = tell_run(1, &steps);
+    let steps = simulate(1);
+    let spans = spans_of(1, &steps);
     let wait = spans.longest_wait().expect("there were calls");
     let waited = |call: &Trace| call.spans[0].end.0 - call.spans[0].start.0;
-    let longest = stories(&spans, "clients").map(waited).max().expect("there were calls");
-    let story = spans.traces.iter().find(|trace| trace.id == wait.trace).expect("it is there");
-    assert_eq!((wait.lasted.as_nanos(), waited(story)), (longest.into(), longest));
-    assert_eq!(wait.began, story.spans[0].start);
-    assert!(has(&story.spans[0], key::STORY, wait.title), "{wait:?}");
-    assert_eq!(tell_run(1, &[]).longest_wait(), None);
+    let longest = summaries(&spans, "clients").map(waited).max().expect("there were calls");
+    let summary = spans.traces.iter().find(|trace| trace.id == wait.trace).expect("it is there");
+    assert_eq!((wait.lasted.as_nanos(), waited(summary)), (longest.into(), longest));
+    assert_eq!(wait.began, summary.spans[0].start);
+    assert!(has_attribute(&summary.spans[0], key::STORY, wait.title), "{wait:?}");
+    assert_eq!(spans_of(1, &[]).longest_wait(), None);
 }
 
 /// The row of each election and each call links to its messages.
 #[test]
 fn messages_are_one_link_away() {
-    let spans = tell_run(1, &record(1));
-    let rows = spans.traces.iter().filter(|trace| trace.is_story()).flat_map(|trace| &trace.spans);
+    let spans = spans_of(1, &simulate(1));
+    let rows = spans.traces.iter().filter(|trace| is_summary(trace)).flat_map(|trace| &trace.spans);
     let linked: BTreeSet<u128> = rows.flat_map(|row| &row.links).map(|link: &Link| link.trace.0).collect();
-    for trace in spans.traces.iter().filter(|trace| !trace.is_story()) {
+    for trace in spans.traces.iter().filter(|trace| !is_summary(trace)) {
         let messages = trace.spans.iter().filter(|span| span.kind == Kind::Producer);
         for message in messages.filter(|message| ["RequestVote", "Vote", "request"].contains(&&*message.name))
         {
@@ -264,8 +274,8 @@ fn messages_are_one_link_away() {
 
 /// Jaeger sorts siblings by their start in microseconds, draws no bar without length, and lists all names of a service.
 #[test]
-fn it_is_as_viewers_want_it() {
-    let spans = tell_run(1, &record(1));
+fn spans_have_a_length_distinct_starts_and_few_names() {
+    let spans = spans_of(1, &simulate(1));
     let mut names = BTreeMap::<&str, BTreeSet<&str>>::new();
     for trace in &spans.traces {
         let mut latest = HashMap::<Option<SpanId>, Time>::new();
@@ -285,28 +295,28 @@ fn it_is_as_viewers_want_it() {
 /// A step's messages must appear in the order in which it sent them.
 #[test]
 fn siblings_keep_their_order() {
-    let spans = tell_run(1, &record(1));
+    let spans = spans_of(1, &simulate(1));
     let messages = Messages::of(&spans);
     let mut longest = 0;
-    for step in of_messages(&spans).filter(|span| span.kind == Kind::Consumer) {
-        let Some(below) = messages.children.get(&step.id) else { continue };
-        let originals = below.iter().filter(|span| value(span, key::DUPLICATE).is_none());
-        let sent = originals.filter_map(|span| value(span, key::PACKET));
+    for step in message_spans(&spans).filter(|span| span.kind == Kind::Consumer) {
+        let Some(children) = messages.children.get(&step.id) else { continue };
+        let originals = children.iter().filter(|span| attribute_value(span, key::DUPLICATE).is_none());
+        let sent = originals.filter_map(|span| attribute_value(span, key::PACKET));
         let sent: Vec<u64> = sent.map(|packet| packet.parse().expect("a number")).collect();
-        assert!(sent.is_sorted(), "{below:#?}");
+        assert!(sent.is_sorted(), "{children:#?}");
         longest = longest.max(sent.len());
     }
     assert!(longest > 1, "no step sent two messages");
 }
 
 #[test]
-fn one_can_have_less() {
-    let all = tell_run(1, &record(1));
-    let [stories, messages] =
+fn each_level_of_detail_keeps_only_its_traces() {
+    let all = spans_of(1, &simulate(1));
+    let [summaries, messages] =
         [Detail::Stories, Detail::Messages].map(|detail| all.clone().with_detail(detail));
-    assert!(stories.traces.iter().all(|trace| trace.is_story()));
-    assert_eq!(stories.leaders().count(), all.leaders().count());
+    assert!(summaries.traces.iter().all(is_summary));
+    assert_eq!(summaries.leaders().count(), all.leaders().count());
     assert!(messages.traces.iter().all(|trace| !trace.background));
-    assert!(stories.count() < messages.count() && messages.count() < all.count());
+    assert!(summaries.count() < messages.count() && messages.count() < all.count());
     assert_eq!(all.clone().with_detail(Detail::Everything), all);
 }

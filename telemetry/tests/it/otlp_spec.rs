@@ -1,8 +1,8 @@
 //! The exporter follows the OTLP specification when a collector does not accept a request.
 //!
-//! `over_http` and `over_grpc` start a mock collector whose `Script` chooses the reply to the nth request, and return its log and
-//! address. `Shows(type, body)` is a `200 OK`, and `Answers(status, header)` any other response. `at(endpoint)` is a target without
-//! backoff delays, `run()` returns sample spans, and `is_the_run` asserts that exactly those arrived.
+//! `http_collector` and `grpc_collector` start a mock collector whose `Script` chooses the reply to the nth request, and return its log
+//! and address. `HttpOk(type, body)` is a `200 OK`, and `HttpStatus(status, header)` any other response. `target_at(endpoint)` is a
+//! target without backoff delays, and `assert_received_run` asserts that exactly the given spans arrived.
 use std::{
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener},
@@ -15,11 +15,11 @@ use synod_telemetry::live::{ExportError, Target};
 use tonic::Code;
 
 use crate::{
-    collectors::{Reply, Script, breaking_after, over_grpc, over_http},
-    live::{at, deliver, described, is_the_run, run},
+    collectors::{Reply, Script, grpc_collector, http_collector, proxy_breaking_after},
+    live::{assert_received_run, deliver, redacted_message, sample_spans, target_at},
 };
 
-fn traces(address: SocketAddr) -> String {
+fn traces_url(address: SocketAddr) -> String {
     format!("http://{address}/v1/traces")
 }
 
@@ -30,7 +30,7 @@ fn without_cause(error: &str) -> String {
 }
 
 /// Asserts that the error is the one for a server that is not a collector.
-fn is_not_a_collector(error: &ExportError) {
+fn assert_not_a_collector(error: &ExportError) {
     assert!(
         matches!(error, ExportError::Refused { code: Code::Unimplemented, accepted: 0, .. }),
         "{error:?}"
@@ -39,20 +39,20 @@ fn is_not_a_collector(error: &ExportError) {
 
 #[test]
 fn a_page_is_no_collector_although_it_says_ok() {
-    let spans = run();
+    let spans = sample_spans();
     let pages: [Script; 4] = [
-        |_| Reply::Shows("text/html; charset=utf-8", "<!doctype html>"),
-        |_| Reply::Shows("text/html", ""),
-        |_| Reply::Shows("text/plain", "hello"),
-        |_| Reply::Shows("application/json", "[]"),
+        |_| Reply::HttpOk("text/html; charset=utf-8", "<!doctype html>"),
+        |_| Reply::HttpOk("text/html", ""),
+        |_| Reply::HttpOk("text/plain", "hello"),
+        |_| Reply::HttpOk("application/json", "[]"),
     ];
     let mut errors = Vec::new();
     for page in pages {
-        let (got, address) = over_http(page);
-        let error = deliver(&at(traces(address)), &spans).expect_err("it is a page");
-        is_not_a_collector(&error);
-        errors.push(described(&error, address));
-        assert_eq!(got.requests().len(), 1, "it is final");
+        let (received, address) = http_collector(page);
+        let error = deliver(&target_at(traces_url(address)), &spans).expect_err("it is a page");
+        assert_not_a_collector(&error);
+        errors.push(redacted_message(&error, address));
+        assert_eq!(received.requests().len(), 1, "it is final");
     }
     assert_snapshot!(errors.join("\n"), @"
     http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with a web page, which is not an OTLP response; is this its HTTP port (4318 by default)?
@@ -62,15 +62,15 @@ fn a_page_is_no_collector_although_it_says_ok() {
     ");
     // Collectors send these responses, although not all of them follow the specification.
     let answers: [(Script, u64); 5] = [
-        (|_| Reply::Shows("application/x-protobuf", ""), 0),
-        (|_| Reply::Shows("application/json", "{}"), 0),
-        (|_| Reply::Shows("application/json", r#"{"partialSuccess":{}}"#), 0),
-        (|nth| if nth == 0 { Reply::Shows("application/json", REJECTS) } else { Reply::Accepts }, 3),
-        (|_| Reply::Shows("text/plain", ""), 0),
+        (|_| Reply::HttpOk("application/x-protobuf", ""), 0),
+        (|_| Reply::HttpOk("application/json", "{}"), 0),
+        (|_| Reply::HttpOk("application/json", r#"{"partialSuccess":{}}"#), 0),
+        (|nth| if nth == 0 { Reply::HttpOk("application/json", REJECTS) } else { Reply::Accepts }, 3),
+        (|_| Reply::HttpOk("text/plain", ""), 0),
     ];
     for (script, rejected) in answers {
-        let (_, address) = over_http(script);
-        let delivery = deliver(&at(traces(address)), &spans).expect("it accepts");
+        let (_, address) = http_collector(script);
+        let delivery = deliver(&target_at(traces_url(address)), &spans).expect("it accepts");
         assert_eq!((delivery.accepted + rejected, delivery.rejected), (spans.count() as u64, rejected));
     }
 }
@@ -97,25 +97,25 @@ fn web_server() -> SocketAddr {
 #[test]
 #[ignore = "slow"]
 fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
-    let spans = run();
+    let spans = sample_spans();
     let address = web_server();
-    let error = deliver(&at(address), &spans).expect_err("it speaks HTTP/1.1");
-    is_not_a_collector(&error);
-    assert_snapshot!(without_cause(&described(&error, address)), @"http://[address]/ refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/2, which gRPC needs; is this its gRPC port (4317 by default)?");
+    let error = deliver(&target_at(address), &spans).expect_err("it speaks HTTP/1.1");
+    assert_not_a_collector(&error);
+    assert_snapshot!(without_cause(&redacted_message(&error, address)), @"http://[address]/ refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/2, which gRPC needs; is this its gRPC port (4317 by default)?");
 
-    let (_, address) = over_grpc(|_| Reply::Accepts);
-    let error = deliver(&at(traces(address)), &spans).expect_err("it speaks HTTP/2");
-    is_not_a_collector(&error);
-    assert_snapshot!(without_cause(&described(&error, address)), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/1.1; is this its HTTP port (4318 by default)?");
+    let (_, address) = grpc_collector(|_| Reply::Accepts);
+    let error = deliver(&target_at(traces_url(address)), &spans).expect_err("it speaks HTTP/2");
+    assert_not_a_collector(&error);
+    assert_snapshot!(without_cause(&redacted_message(&error, address)), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/1.1; is this its HTTP port (4318 by default)?");
 
     // A server that closes the connection at once reveals nothing about itself.
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
     thread::spawn(move || listener.incoming().for_each(drop));
     for (endpoint, expected) in
-        [(address.to_string(), "gRPC port (4317"), (traces(address), "HTTP port (4318")]
+        [(address.to_string(), "gRPC port (4317"), (traces_url(address), "HTTP port (4318")]
     {
-        let error = deliver(&at(endpoint), &spans).expect_err("it closes each connection");
+        let error = deliver(&target_at(endpoint), &spans).expect_err("it closes each connection");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
         assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
     }
@@ -124,44 +124,47 @@ fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
 #[test]
 #[ignore = "slow"]
 fn a_connection_that_breaks_is_opened_again_and_nothing_is_lost() {
-    let spans = run();
-    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
-    let (http, at_http) = over_http(|_| Reply::Accepts);
-    for (got, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
+    let spans = sample_spans();
+    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
+    let (http, at_http) = http_collector(|_| Reply::Accepts);
+    for (received, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
         // Break the connection before the first response, and in the middle of the run.
         for bytes in [1_000, 100_000] {
-            let before = got.requests().len();
-            let endpoint = format!("http://{}{path}", breaking_after(bytes, collector));
-            let delivery = deliver(&at(endpoint), &spans).expect("the second connection holds");
+            let before = received.requests().len();
+            let endpoint = format!("http://{}{path}", proxy_breaking_after(bytes, collector));
+            let delivery = deliver(&target_at(endpoint), &spans).expect("the second connection holds");
             assert_eq!(delivery.accepted, spans.count() as u64);
-            is_the_run(&spans, &got.requests().split_off(before));
+            assert_received_run(&spans, &received.requests().split_off(before));
         }
     }
 }
 
 #[test]
 fn a_time_that_a_collector_asks_for_is_one_at_least() {
-    let spans = run();
+    let spans = sample_spans();
     // A delay of zero does not turn the backoff off.
-    let (got, address) = over_http(|_| Reply::Answers("503 Service Unavailable", "Retry-After: 0\r\n"));
-    let mut target = at(traces(address));
+    let (received, address) =
+        http_collector(|_| Reply::HttpStatus("503 Service Unavailable", "Retry-After: 0\r\n"));
+    let mut target = target_at(traces_url(address));
     target.backoff.first = Duration::from_millis(1);
     target.backoff.in_all = Duration::from_millis(1 + 2 + 4);
     let error = deliver(&target, &spans).expect_err("it never accepts");
-    assert_snapshot!(described(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
-    assert_eq!(got.requests().len(), 4);
+    assert_snapshot!(redacted_message(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
+    assert_eq!(received.requests().len(), 4);
 
     let asks: [Script; 3] = [
-        |_| Reply::Answers("429 Too Many Requests", "Retry-After: 60\r\n"),
-        |_| Reply::Answers("503 Service Unavailable", DATES),
-        |_| Reply::Answers("413 Content Too Large", "Retry-After: 1\r\n"),
+        |_| Reply::HttpStatus("429 Too Many Requests", "Retry-After: 60\r\n"),
+        |_| Reply::HttpStatus("503 Service Unavailable", DATES),
+        |_| Reply::HttpStatus("413 Content Too Large", "Retry-After: 1\r\n"),
     ];
     let mut errors = Vec::new();
     for script in asks {
-        let (got, address) = over_http(script);
-        errors
-            .push(described(&deliver(&at(traces(address)), &spans).expect_err("it never accepts"), address));
-        assert_eq!(got.requests().len(), 1);
+        let (received, address) = http_collector(script);
+        errors.push(redacted_message(
+            &deliver(&target_at(traces_url(address)), &spans).expect_err("it never accepts"),
+            address,
+        ));
+        assert_eq!(received.requests().len(), 1);
     }
     assert_snapshot!(errors.join("\n"), @"
     http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 429 Too Many Requests: no room (it asks for a retry after 60s)
@@ -176,15 +179,15 @@ const DATES: &str = "Date: Wed, 21 Oct 2015 07:28:00 GMT\r\nRetry-After: Wed, 21
 #[test]
 #[ignore = "slow"]
 fn the_environment_chooses_json_compression_and_headers() {
-    let spans = run();
-    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
-    let (http, at_http) = over_http(|_| Reply::Accepts);
-    for (got, endpoint, protocol, header) in [
+    let spans = sample_spans();
+    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
+    let (http, at_http) = http_collector(|_| Reply::Accepts);
+    for (received, endpoint, protocol, header) in [
         (&grpc, at_grpc.to_string(), "grpc", "grpc-encoding: gzip"),
         (&http, format!("http://{at_http}"), "http/protobuf", "content-encoding: gzip"),
         (&http, format!("http://{at_http}"), "http/json", "content-type: application/json"),
     ] {
-        let before = got.requests().len();
+        let before = received.requests().len();
         let target = Target::from_environment(Some(&endpoint), |name| match name {
             "OTEL_EXPORTER_OTLP_PROTOCOL" => Some(protocol.to_owned()),
             "OTEL_EXPORTER_OTLP_COMPRESSION" => Some("gzip".to_owned()),
@@ -193,9 +196,9 @@ fn the_environment_chooses_json_compression_and_headers() {
             _ => None,
         });
         deliver(&target.expect("it makes sense"), &spans).expect("it accepts");
-        is_the_run(&spans, &got.requests().split_off(before));
-        let heads = got.heads().split_off(before);
-        assert_eq!(got.heads().len(), got.requests().len());
+        assert_received_run(&spans, &received.requests().split_off(before));
+        let heads = received.heads().split_off(before);
+        assert_eq!(received.heads().len(), received.requests().len());
         for header in [header, "x-key: a b"] {
             assert!(heads.iter().all(|head| head.lines().any(|line| line == header)), "{header}: {heads:?}");
         }

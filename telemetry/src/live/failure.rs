@@ -1,4 +1,4 @@
-//! Explains why a collector did not take a request, and decides whether a retry may help.
+//! A [`FailedAttempt`] says why a collector did not take a request, and whether a retry may help.
 use std::{
     error::Error,
     time::{Duration, SystemTime},
@@ -63,15 +63,15 @@ impl FailedAttempt {
         FailedAttempt { is_retryable: false, ..FailedAttempt::broken(why) }
     }
 
-    /// Finds a refusal that tonic has wrapped in an error of its own.
-    pub(super) fn within(error: &(dyn Error + 'static)) -> Option<FailedAttempt> {
+    /// Finds a failure that tonic has wrapped in an error of its own.
+    pub(super) fn find_in(error: &(dyn Error + 'static)) -> Option<FailedAttempt> {
         cause::<FailedAttempt>(error).cloned()
     }
 
     /// Distinguishes a broken connection from a server of another protocol, and from a request that the server reset.
     pub(super) fn of_transport(error: &(dyn Error + 'static)) -> FailedAttempt {
-        if let Some(refusal) = FailedAttempt::within(error) {
-            return refusal;
+        if let Some(failure) = FailedAttempt::find_in(error) {
+            return failure;
         }
         let why = with_causes(error);
         if cause(error).is_some_and(hyper::Error::is_parse) {

@@ -13,7 +13,7 @@ use synod_telemetry::{
 
 /// Attributes are `key=value`, events `time name attributes`, references `trace span`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Seen {
+pub(crate) struct NormalizedSpan {
     pub(crate) trace: String,
     pub(crate) span: String,
     pub(crate) parent: Option<String>,
@@ -29,16 +29,21 @@ pub(crate) struct Seen {
 }
 
 /// Converts the original spans, with wall-clock times in multiples of `unit` nanoseconds.
-pub(crate) fn expected(spans: &Spans, epoch: Epoch, unit: u64) -> Vec<Seen> {
-    expected_later(spans, epoch, unit, |_| 0)
+pub(crate) fn expected(spans: &Spans, epoch: Epoch, unit: u64) -> Vec<NormalizedSpan> {
+    expected_shifted(spans, epoch, unit, |_| 0)
 }
 
 pub(crate) const DAY: u64 = 86_400_000_000_000;
 
 /// Works like `expected`, but shifts each trace by `days`.
-pub(crate) fn expected_later(spans: &Spans, epoch: Epoch, unit: u64, days: fn(&Trace) -> u64) -> Vec<Seen> {
+pub(crate) fn expected_shifted(
+    spans: &Spans,
+    epoch: Epoch,
+    unit: u64,
+    days: fn(&Trace) -> u64,
+) -> Vec<NormalizedSpan> {
     let time = |trace: &Trace, at| (epoch.nanos(at) + days(trace) * DAY) / unit;
-    let seen = |trace: &Trace, span: &Span| Seen {
+    let normalized = |trace: &Trace, span: &Span| NormalizedSpan {
         trace: trace.id.to_string(),
         span: span.id.to_string(),
         parent: span.parent.map(|parent| parent.to_string()),
@@ -63,7 +68,7 @@ pub(crate) fn expected_later(spans: &Spans, epoch: Epoch, unit: u64, days: fn(&T
         links: span.links.iter().map(|link| format!("{} {}", link.trace, link.span)).collect(),
         error: span.error.clone(),
     };
-    sorted(spans.traces.iter().flat_map(|trace| trace.spans.iter().map(|span| seen(trace, span))))
+    sorted(spans.traces.iter().flat_map(|trace| trace.spans.iter().map(|span| normalized(trace, span))))
 }
 
 fn texts(attributes: &[Attribute]) -> Vec<String> {
@@ -71,7 +76,7 @@ fn texts(attributes: &[Attribute]) -> Vec<String> {
 }
 
 /// Converts the spans in OTLP requests.
-pub(crate) fn received(requests: &[ExportTraceServiceRequest]) -> Vec<Seen> {
+pub(crate) fn from_otlp(requests: &[ExportTraceServiceRequest]) -> Vec<NormalizedSpan> {
     sorted(requests.iter().flat_map(|request| &request.resource_spans).flat_map(|resource| {
         let attributes = &resource.resource.as_ref().expect("each has a resource").attributes;
         let service = value_of(attributes, "service.name");
@@ -80,8 +85,8 @@ pub(crate) fn received(requests: &[ExportTraceServiceRequest]) -> Vec<Seen> {
     }))
 }
 
-fn otlp_span(span: &OtlpSpan, service: &str) -> Seen {
-    Seen {
+fn otlp_span(span: &OtlpSpan, service: &str) -> NormalizedSpan {
+    NormalizedSpan {
         trace: hex(&span.trace_id),
         span: hex(&span.span_id),
         parent: Some(hex(&span.parent_span_id)).filter(|parent| !parent.is_empty()),
@@ -139,7 +144,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// Parses a file for Jaeger's UI. Times are in microseconds.
-pub(crate) fn loaded(file: &[u8]) -> Vec<Seen> {
+pub(crate) fn from_jaeger(file: &[u8]) -> Vec<NormalizedSpan> {
     let file: Value = serde_json::from_slice(file).expect("it is JSON");
     let traces = file["data"].as_array().expect("a list of traces");
     sorted(traces.iter().flat_map(|trace| {
@@ -148,7 +153,7 @@ pub(crate) fn loaded(file: &[u8]) -> Vec<Seen> {
     }))
 }
 
-fn jaeger_span(span: &Value, processes: &Value) -> Seen {
+fn jaeger_span(span: &Value, processes: &Value) -> NormalizedSpan {
     let text = |value: &Value| value.as_str().expect("a text").to_owned();
     let number = |value: &Value| value.as_u64().expect("a number");
     let mut tags: Vec<String> = jaeger_texts(&span["tags"]);
@@ -170,7 +175,7 @@ fn jaeger_span(span: &Value, processes: &Value) -> Seen {
         |wanted: &'static str| references.iter().filter(move |reference| reference["refType"] == wanted);
     assert!(of_type("CHILD_OF").count() <= 1);
     assert!(references.iter().skip(1).all(|reference| reference["refType"] == "FOLLOWS_FROM"));
-    Seen {
+    NormalizedSpan {
         trace: text(&span["traceID"]),
         span: text(&span["spanID"]),
         parent: of_type("CHILD_OF").map(|reference| text(&reference["spanID"])).next(),
@@ -206,8 +211,8 @@ fn jaeger_texts(tags: &Value) -> Vec<String> {
     tags.as_array().expect("a list").iter().map(one).collect()
 }
 
-fn sorted(seen: impl Iterator<Item = Seen>) -> Vec<Seen> {
-    let mut seen: Vec<Seen> = seen.collect();
-    seen.sort();
-    seen
+fn sorted(normalized: impl Iterator<Item = NormalizedSpan>) -> Vec<NormalizedSpan> {
+    let mut normalized: Vec<NormalizedSpan> = normalized.collect();
+    normalized.sort();
+    normalized
 }

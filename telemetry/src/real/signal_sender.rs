@@ -1,4 +1,5 @@
-//! Sends one signal to the collector, retries as OTLP specifies, and logs what the collector refuses.
+//! A [`SignalSender`] sends one signal of a real node, spans or metrics, to the collector. It retries as OTLP specifies, and logs what
+//! the collector refuses.
 use std::{
     collections::HashMap,
     sync::{
@@ -15,20 +16,20 @@ use crate::live::{
     ExportError, MAX_WARNINGS, Target,
     backoff::jittered,
     client::{Client, EncodedSpans, Payload},
-    refusal::{FailedAttempt, printable},
+    failure::{FailedAttempt, printable},
 };
 
-/// A link that waits for its next attempt notices a shutdown within this time.
+/// A sender that waits for its next attempt notices a shutdown within this time.
 const POLL: Duration = Duration::from_millis(20);
 /// A longer `Retry-After` or `RetryInfo` is cut to this, so that one wrong answer does not end the export for good.
 const MAX_THROTTLE: Duration = Duration::from_secs(3_600);
-/// Within this time, a link repeats no line, and logs at most [`MAX_WARNINGS`].
+/// Within this time, a sender repeats no line, and logs at most [`MAX_WARNINGS`].
 const LOG_WINDOW: Duration = Duration::from_secs(60);
 
 /// Writes a line to the node's log. The threads of both signals share this function.
 pub(super) type Log = Arc<Mutex<dyn Fn(&str) + Send>>;
 
-pub(super) struct Link {
+pub(super) struct SignalSender {
     client: Client,
     target: Target,
     /// The log calls the signal by this name.
@@ -43,9 +44,9 @@ pub(super) struct Link {
     is_unsupported: bool,
 }
 
-impl Link {
-    pub(super) fn new(target: Target, signal: &'static str, log: Log) -> Result<Link, ExportError> {
-        Ok(Link {
+impl SignalSender {
+    pub(super) fn new(target: Target, signal: &'static str, log: Log) -> Result<SignalSender, ExportError> {
+        Ok(SignalSender {
             client: Client::new(&target).map_err(ExportError::Runtime)?,
             target,
             signal,
@@ -71,20 +72,20 @@ impl Link {
         let mut waited = Duration::ZERO;
         while !self.is_throttled() {
             let is_last = is_stopping.load(Ordering::Relaxed);
-            let refusal = match self.attempt(Payload::EncodedSpans(request()), began) {
+            let failure = match self.attempt(Payload::EncodedSpans(request()), began) {
                 Ok(rejected) => return Ok(rejected),
-                Err(refusal) => refusal,
+                Err(failure) => failure,
             };
             attempts += 1;
             // A node outlives its collector's restarts, during which even the host name may be unknown.
-            let may_recover = refusal.is_retryable || refusal.is_unanswered;
-            let wait = self.target.backoff.wait(attempts, waited, refusal.retry_after);
+            let may_recover = failure.is_retryable || failure.is_unanswered;
+            let wait = self.target.backoff.wait(attempts, waited, failure.retry_after);
             let wait = wait.filter(|wait| may_recover && !is_last && *wait < self.target.time_left(began));
             let Some(wait) = wait else {
-                self.log(format!("spans are dropped until {endpoint} accepts them: {refusal}"));
+                self.log(format!("spans are dropped until {endpoint} accepts them: {failure}"));
                 return Err(if may_recover && is_last { Unsent::Shutdown } else { Unsent::Refused });
             };
-            self.log(format!("spans are queued until {endpoint} accepts them: {refusal}"));
+            self.log(format!("spans are queued until {endpoint} accepts them: {failure}"));
             waited += wait;
             self.sleep_until(self.throttled_until.max(Instant::now() + jittered(wait)), is_stopping);
         }
@@ -96,13 +97,13 @@ impl Link {
         if self.is_unsupported || self.is_throttled() {
             return;
         }
-        let Err(refusal) = self.attempt(Payload::Metrics(metrics), Instant::now()) else { return };
+        let Err(failure) = self.attempt(Payload::Metrics(metrics), Instant::now()) else { return };
         let endpoint = self.target.endpoint();
-        self.is_unsupported = refusal.code == Code::Unimplemented;
+        self.is_unsupported = failure.code == Code::Unimplemented;
         if self.is_unsupported {
             self.log(format!("{endpoint} accepts no metrics, so none are sent to it"));
         } else {
-            self.log(format!("metrics are dropped until {endpoint} accepts them: {refusal}"));
+            self.log(format!("metrics are dropped until {endpoint} accepts them: {failure}"));
         }
     }
 
@@ -114,8 +115,8 @@ impl Link {
         let was_failing = std::mem::replace(&mut self.is_failing, outcome.is_err());
         let endpoint = self.target.endpoint();
         let signal = self.signal;
-        let partial = outcome.inspect_err(|refusal| {
-            let pause = refusal.retry_after.filter(|_| refusal.is_retryable).unwrap_or_default();
+        let partial = outcome.inspect_err(|failure| {
+            let pause = failure.retry_after.filter(|_| failure.is_retryable).unwrap_or_default();
             self.throttled_until = Instant::now() + pause.min(MAX_THROTTLE);
             if pause > LOG_WINDOW {
                 self.log(format!("{endpoint} asks for no {signal} during {:?}", pause.min(MAX_THROTTLE)));
@@ -153,7 +154,7 @@ impl Link {
     }
 }
 
-/// Why a link gave a request up.
+/// Why a sender gave a request up.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unsent {
     /// A retry cannot help, or the request has used up its time.

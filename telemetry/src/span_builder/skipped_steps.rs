@@ -1,7 +1,7 @@
-//! Runs of which only some ranges of steps get spans.
+//! The part of [`SpanBuilder`] that skips steps, so that only some ranges of a run get spans.
 //!
 //! Skipped steps create no spans, so a long run needs memory only for the ranges that are kept. Packets that are in flight when a range
-//! begins go into one story, `under way before step N`.
+//! begins go into one trace, `under way before step N`.
 //!
 //! The summary traces get the changes of leader and the faults even from skipped steps.
 use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
@@ -9,7 +9,7 @@ use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner, Story, Turn},
+    narrator::{Narrator, RootOwner, Story as TraceKey, Turn},
     span::{Kind, Span},
 };
 
@@ -19,22 +19,22 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         self.number = step.number;
         self.now = step.at;
         self.narrator.watch(step);
-        match self.summary_input.left_out.last_mut().filter(|_| self.was_left_out) {
+        match self.summary_input.skipped_intervals.last_mut().filter(|_| self.is_skipping) {
             Some((_, until)) => *until = step.at,
-            None => self.summary_input.left_out.push((step.at, step.at)),
+            None => self.summary_input.skipped_intervals.push((step.at, step.at)),
         }
-        self.was_left_out = true;
+        self.is_skipping = true;
         if let Place::Node(node) = step.place {
             step.what.effects().iter().for_each(|effect| {
                 if let Effect::Event(event) = effect {
-                    self.turn(node, None, event);
+                    self.record_roles_and_tasks(node, None, event);
                 }
             });
         }
         if let StepKind::Returned { caller, answer, .. } = &step.what
-            && let Some(story) = self.stories.find(&Story::call(caller.client, caller.number))
+            && let Some(trace) = self.traces.find(&TraceKey::call(caller.client, caller.number))
         {
-            self.record_response(story, answer);
+            self.record_response(trace, answer);
         }
         let (arrived, fate) = match &step.what {
             StepKind::Handled { packet: Some(packet), .. } | StepKind::Returned { packet, .. } => {
@@ -44,47 +44,48 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Ended { .. } | StepKind::Wiped => {
                 return self.skip_boot_or_crash(step);
             }
-            StepKind::GaveUp { caller } => return self.gave_up(*caller),
-            StepKind::Fault { what } => return self.summary_input.fault(self.now, what),
+            StepKind::GaveUp { caller } => return self.on_gave_up(*caller),
+            StepKind::Fault { what } => return self.summary_input.record_fault(self.now, what),
             _ => return,
         };
         if let Some(packet) = self.packets.remove(arrived) {
-            self.stories.extend(packet.producer, self.now);
-            self.stories.span_mut(packet.producer).attributes.push(Attribute::new(key::FATE, fate));
+            self.traces.extend(packet.producer, self.now);
+            self.traces.span_mut(packet.producer).attributes.push(Attribute::new(key::FATE, fate));
         }
     }
 
-    /// Counts a skipped boot, or closes the story of an incarnation that ends.
+    /// Counts a skipped boot, or closes the trace of an incarnation that ends.
     fn skip_boot_or_crash(&mut self, step: &Step<'_, N>) {
         let Place::Node(node) = step.place else { return };
         if !matches!(step.what, StepKind::Booted { .. }) {
-            self.summary_input.turn(self.now, node, None, Turn::GoesDown { how: "crashed" });
+            self.summary_input.record_role_change(self.now, node, None, Turn::GoesDown { how: "crashed" });
         }
-        let (incarnation, story) = self.incarnations.entry(node).or_default();
+        let (incarnation, trace) = self.incarnations.entry(node).or_default();
         *incarnation += u32::from(matches!(step.what, StepKind::Booted { .. }));
-        if let Some(story) = story.take() {
-            self.stories.extend(SpanIndex::root_of(story), self.now);
+        if let Some(trace) = trace.take() {
+            self.traces.extend(SpanIndex::root_of(trace), self.now);
         }
         self.outputs.remove(&node);
     }
 
-    /// Returns the story of everything that began before this range, or `None` if no step was skipped.
+    /// Returns the trace of everything that began before this range, or `None` if no step was skipped.
     fn skipped_steps_root(&mut self) -> Option<SpanIndex> {
-        let story = Story::plain(RootOwner::Network, format!("under way before step {}", self.resumed?));
-        Some(SpanIndex::root_of(self.story(story)))
+        let trace_key =
+            TraceKey::plain(RootOwner::Network, format!("under way before step {}", self.resumed_at_step?));
+        Some(SpanIndex::root_of(self.find_or_begin_trace(trace_key)))
     }
 
     /// Returns a placeholder for an output of a skipped step.
     pub(super) fn placeholder_output(&mut self) -> Option<Output> {
         let cause = self.skipped_steps_root()?;
         Some(Output {
-            story: cause.story,
-            parent: self.stories.id(cause),
+            trace: cause.trace,
+            parent: self.traces.id(cause),
             cause,
             name: "output".to_owned(),
             attributes: Vec::new(),
             links: Vec::new(),
-            question: None,
+            request_kind: None,
         })
     }
 
@@ -92,15 +93,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn placeholder_packet(&mut self, packet: PacketId) -> Option<Packet> {
         let skipped_steps_root = self.skipped_steps_root()?;
         let service = self.service(RootOwner::Network);
-        let mut span = Span::new(
-            self.stories.ids.packet(packet),
-            "packet".to_owned(),
-            service,
-            Kind::Producer,
-            self.now,
-        );
-        span.parent = Some(self.stories.id(skipped_steps_root));
+        let mut span =
+            Span::new(self.traces.ids.packet(packet), "packet".to_owned(), service, Kind::Producer, self.now);
+        span.parent = Some(self.traces.id(skipped_steps_root));
         span.attributes.push(Attribute::new(key::PACKET, packet.0));
-        Some(Packet { producer: self.stories.add(skipped_steps_root.story, span), duplicate: false })
+        Some(Packet { producer: self.traces.add(skipped_steps_root.trace, span), duplicate: false })
     }
 }

@@ -1,7 +1,6 @@
 //! Exports over HTTPS to a collector with a self-signed certificate.
 //!
-//! `over_grpc` and `over_http` start plain mock collectors, and `answer` serves one HTTP request on any streams. `Got` logs the requests.
-//! `run()` returns sample spans, and `moment()` the fixed time at which they end.
+//! `grpc_collector` and `http_collector` start plain mock collectors, and `serve_request` serves one HTTP request on any streams.
 use std::{
     fs,
     io::{self, BufReader},
@@ -17,8 +16,8 @@ use synod_tests_child::Program;
 use tokio::{io::copy_bidirectional, net::TcpStream};
 
 use crate::{
-    collectors::{Got, Reply, answer, over_grpc, over_http, serve},
-    live::{moment, run},
+    collectors::{Reply, RequestLog, grpc_collector, http_collector, serve, serve_request},
+    live::{export_time, sample_spans},
 };
 
 /// Creates a certificate for this machine, and its key, in a folder of this test's own.
@@ -36,7 +35,7 @@ fn certificate(test: &str) -> (PathBuf, PathBuf) {
 }
 
 /// Starts a proxy that terminates TLS.
-fn in_front_of(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketAddr {
+fn tls_proxy(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketAddr {
     let read = |path: &Path| fs::read(path).expect("it was written");
     let identity = Identity::from_pkcs8(&read(certificate), &read(key)).expect("they belong together");
     let acceptor = tokio_native_tls::TlsAcceptor::from(TlsAcceptor::new(identity).expect("an acceptor"));
@@ -58,11 +57,11 @@ fn in_front_of(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketA
 #[test]
 fn a_collector_behind_https_gets_the_run_if_its_certificate_is_trusted() {
     let (certificate, key) = certificate("secured");
-    let spans = run();
-    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
-    let (http, at_http) = over_http(|_| Reply::Accepts);
-    for (got, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
-        let endpoint = format!("https://{}{path}", in_front_of(collector, &certificate, &key));
+    let spans = sample_spans();
+    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
+    let (http, at_http) = http_collector(|_| Reply::Accepts);
+    for (received, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
+        let endpoint = format!("https://{}{path}", tls_proxy(collector, &certificate, &key));
         let error = Exporter::connect(&endpoint).expect_err("nobody knows the certificate");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
         assert!(error.to_string().contains("certificate"), "{error}");
@@ -72,9 +71,9 @@ fn a_collector_behind_https_gets_the_run_if_its_certificate_is_trusted() {
             (name == "OTEL_EXPORTER_OTLP_CERTIFICATE").then(|| trusted.to_owned())
         });
         let mut exporter = Exporter::to(&target.expect("an endpoint")).expect("it is trusted");
-        let delivery = exporter.deliver(&spans, moment()).expect("it accepts");
+        let delivery = exporter.deliver(&spans, export_time()).expect("it accepts");
         assert_eq!(delivery.accepted, spans.count() as u64);
-        assert!(!got.requests().is_empty());
+        assert!(!received.requests().is_empty());
     }
 }
 
@@ -91,11 +90,11 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
     let (stdin, mut answers) = io::pipe().expect("a pipe");
     let running = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();
     drop(server);
-    let got = Got::default();
-    let keeper = got.clone();
+    let received = RequestLog::default();
+    let request_log = received.clone();
     thread::spawn(move || {
         let mut asks = BufReader::new(asks);
-        while answer(&keeper, |_| Reply::Accepts, &mut asks, &mut answers) {}
+        while serve_request(&request_log, |_| Reply::Accepts, &mut asks, &mut answers) {}
     });
 
     let text = |path: &Path| Some(path.to_str().expect("a path in text").to_owned());
@@ -109,9 +108,9 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
     // The server takes its time to start.
     target.patience.connect = Duration::from_secs(60);
     target.backoff.first = Duration::from_millis(20);
-    let spans = run();
-    let delivery = Exporter::to(&target).and_then(|mut exporter| exporter.deliver(&spans, moment()));
+    let spans = sample_spans();
+    let delivery = Exporter::to(&target).and_then(|mut exporter| exporter.deliver(&spans, export_time()));
     drop(running);
     assert_eq!(delivery.expect("it accepts").accepted, spans.count() as u64);
-    assert!(!got.requests().is_empty());
+    assert!(!received.requests().is_empty());
 }

@@ -1,0 +1,168 @@
+//! [`OpenTraces`]: the message traces that the span builder is filling.
+//!
+//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Once the trace has begun, the builder refers to it
+//! by its index. The [`RootOwner`] is the node, the clients or the network, under whose service a span appears.
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, HashMap},
+};
+
+use synod_protocol::{NodeId, Time};
+
+use crate::{
+    attribute::{Attribute, Value, key},
+    ids::Ids,
+    narrator::{RootOwner, Story as TraceKey, TraceKind, generic_prefix},
+    span::{Event, Kind, Link, Span, SpanId, Trace, TraceId},
+};
+
+#[derive(Debug)]
+pub(super) struct OpenTraces {
+    pub(super) ids: Ids,
+    services: Vec<String>,
+    traces: Vec<Trace>,
+    service_of: BTreeMap<RootOwner, usize>,
+    trace_index: HashMap<String, usize>,
+    /// The traces that will have an outcome and have none yet.
+    open: BTreeMap<usize, TraceKey>,
+}
+
+/// The position of a span.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SpanIndex {
+    pub(super) trace: usize,
+    pub(super) span: usize,
+}
+
+impl SpanIndex {
+    pub(super) fn root_of(trace: usize) -> SpanIndex {
+        SpanIndex { trace, span: 0 }
+    }
+}
+
+impl OpenTraces {
+    pub(super) fn new(ids: Ids) -> OpenTraces {
+        OpenTraces {
+            ids,
+            services: Vec::new(),
+            traces: Vec::new(),
+            service_of: BTreeMap::new(),
+            trace_index: HashMap::new(),
+            open: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn service(&mut self, owner: RootOwner, name: impl FnOnce() -> String) -> usize {
+        *self.service_of.entry(owner).or_insert_with(|| {
+            self.services.push(name());
+            self.services.len() - 1
+        })
+    }
+
+    pub(super) fn find(&self, trace_key: &TraceKey) -> Option<usize> {
+        self.trace_index.get(&*trace_key.key()).copied()
+    }
+
+    /// Begins a trace with its root span, and returns its index.
+    pub(super) fn begin(&mut self, trace_key: TraceKey, service: usize, at: Time) -> usize {
+        let number = self.traces.len();
+        // A span needs a name even if its title begins with a number, as for a call that began in a gap of the recording.
+        let name = match generic_prefix(&trace_key.title()) {
+            "" if trace_key.trace_kind == TraceKind::Call => "call".to_owned(),
+            "" => "attempt".to_owned(),
+            class => class.to_owned(),
+        };
+        let mut root = Span::new(self.ids.root(number), name, service, Kind::Internal, at);
+        root.attributes.push(Attribute::new(key::STORY, trace_key.title().into_owned()));
+        let id = self.ids.trace(&trace_key.key());
+        let background = trace_key.trace_kind == TraceKind::Background;
+        self.traces.push(Trace { id, background, spans: vec![root] });
+        self.trace_index.insert(trace_key.key().into_owned(), number);
+        if trace_key.trace_kind != TraceKind::Plain {
+            self.open.insert(number, trace_key);
+        }
+        number
+    }
+
+    pub(super) fn add(&mut self, trace: usize, span: Span) -> SpanIndex {
+        let end = span.end;
+        let spans = &mut self.traces[trace].spans;
+        spans.push(span);
+        let at = SpanIndex { trace, span: spans.len() - 1 };
+        self.extend(at, end);
+        at
+    }
+
+    /// Extends a span and its trace's root to at least `end`.
+    pub(super) fn extend(&mut self, at: SpanIndex, end: Time) {
+        for at in [at, SpanIndex::root_of(at.trace)] {
+            let span = self.span_mut(at);
+            span.end = span.end.max(end);
+        }
+    }
+
+    pub(super) fn span(&self, at: SpanIndex) -> &Span {
+        &self.traces[at.trace].spans[at.span]
+    }
+
+    pub(super) fn span_mut(&mut self, at: SpanIndex) -> &mut Span {
+        &mut self.traces[at.trace].spans[at.span]
+    }
+
+    pub(super) fn title(&self, trace: usize) -> String {
+        self.span(SpanIndex::root_of(trace)).attributes[0].value.to_string()
+    }
+
+    pub(super) fn trace_id(&self, trace: usize) -> TraceId {
+        self.traces[trace].id
+    }
+
+    pub(super) fn id(&self, at: SpanIndex) -> SpanId {
+        self.span(at).id
+    }
+
+    pub(super) fn link(&self, to: SpanIndex) -> Link {
+        Link { trace: self.trace_id(to.trace), span: self.id(to) }
+    }
+
+    /// Adds an event to the root of a trace.
+    pub(super) fn add_root_event(&mut self, trace: usize, event: Event) {
+        let root = SpanIndex::root_of(trace);
+        self.extend(root, event.at);
+        self.span_mut(root).events.push(event);
+    }
+
+    pub(super) fn is_open(&self, trace: usize) -> bool {
+        self.open.contains_key(&trace)
+    }
+
+    /// Sets a trace's outcome, unless it already has one.
+    pub(super) fn end(&mut self, trace: usize, outcome: impl Into<Cow<'static, str>>) {
+        if self.open.remove(&trace).is_some() {
+            let outcome = Attribute::new(key::OUTCOME, Value::Text(outcome.into()));
+            self.span_mut(SpanIndex::root_of(trace)).attributes.push(outcome);
+        }
+    }
+
+    /// Ends a trace with an error, unless it has an outcome already.
+    pub(super) fn fail(&mut self, trace: usize, outcome: &'static str, why: String) {
+        if self.is_open(trace) {
+            self.end(trace, outcome);
+            self.span_mut(SpanIndex::root_of(trace)).error = Some(why);
+        }
+    }
+
+    /// Returns the traces of this node that have no outcome yet.
+    pub(super) fn open_at(&self, node: NodeId) -> Vec<usize> {
+        let at_node = |trace_key: &TraceKey| trace_key.owner == RootOwner::Node(node);
+        self.open.iter().filter(|(_, trace_key)| at_node(trace_key)).map(|(&number, _)| number).collect()
+    }
+
+    /// Returns the services and traces of a finished run, and the index of each trace by its key.
+    pub(super) fn close(mut self) -> (Vec<String>, Vec<Trace>, HashMap<String, usize>) {
+        for trace in self.open.keys().copied().collect::<Vec<_>>() {
+            self.end(trace, "open");
+        }
+        (self.services, self.traces, self.trace_index)
+    }
+}
