@@ -1,4 +1,5 @@
-//! Alarms of a node's timers, and of clients.
+//! A resettable deadline in the event queue. Each timer of a node has such an [`Alarm`], and so has each client. A `Ticket` is the handle
+//! by which a queued event is cancelled.
 use synod_protocol::Time;
 
 use crate::queue::{Queue, Ticket};
@@ -17,12 +18,12 @@ pub(crate) struct Alarm {
 
 const NEVER: Time = Time(u64::MAX);
 /// The alarm has no event.
-const NONE: Ticket = Ticket { at: NEVER, order: 0 };
+const NO_EVENT: Ticket = Ticket { at: NEVER, order: 0 };
 /// The event came up while the node was paused or busy, and waits in the node's inbox.
 const HELD: Ticket = Ticket { at: NEVER, order: 1 };
 
 impl Alarm {
-    pub(crate) const OFF: Alarm = Alarm { due: NEVER, event: NONE };
+    pub(crate) const OFF: Alarm = Alarm { due: NEVER, event: NO_EVENT };
 
     #[inline]
     pub(crate) fn set<E>(&mut self, due: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) {
@@ -37,7 +38,7 @@ impl Alarm {
     pub(crate) fn cancel<E>(&mut self, queue: &mut Queue<E>) {
         self.due = NEVER;
         self.cancel_event(queue);
-        self.event = NONE;
+        self.event = NO_EVENT;
     }
 
     #[inline]
@@ -49,7 +50,7 @@ impl Alarm {
 
     /// Returns whether the alarm is neither set nor has an event.
     pub(crate) fn is_off(&self) -> bool {
-        self.due == NEVER && self.event == NONE
+        self.due == NEVER && self.event == NO_EVENT
     }
 
     /// Returns the deadline, or `None` if the alarm is not set.
@@ -63,7 +64,7 @@ impl Alarm {
         let is_due = self.due <= now;
         if is_due {
             self.due = NEVER;
-            self.event = NONE;
+            self.event = NO_EVENT;
         } else {
             self.event = queue.push_with(self.due, event);
         }
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
     use crate::queue::QueueKind;
 
-    fn held() -> (Alarm, Queue<()>) {
+    fn held_alarm() -> (Alarm, Queue<()>) {
         let mut alarm = Alarm::OFF;
         let mut queue = Queue::new(QueueKind::Wheel);
         alarm.set(Time(5), &mut queue, || ());
@@ -118,7 +119,7 @@ mod tests {
 
     #[test]
     fn what_was_held_rings_when_it_is_released() {
-        let (mut alarm, mut queue) = held();
+        let (mut alarm, mut queue) = held_alarm();
         assert!(alarm.release(Time(9), &mut queue, || ()));
         assert_eq!(queue.pop(), (Time(9), Some(())));
         assert!(alarm.ring(Time(9), &mut queue, || ()) && alarm.is_off());
@@ -126,13 +127,13 @@ mod tests {
 
     #[test]
     fn what_was_held_is_not_released_if_it_was_set_anew_or_cancelled() {
-        let (mut alarm, mut queue) = held();
+        let (mut alarm, mut queue) = held_alarm();
         alarm.set(Time(20), &mut queue, || ());
         assert!(!alarm.release(Time(9), &mut queue, || ()));
         assert_eq!(queue.pop(), (Time(20), Some(())));
         assert!(alarm.ring(Time(20), &mut queue, || ()));
 
-        let (mut alarm, mut queue) = held();
+        let (mut alarm, mut queue) = held_alarm();
         alarm.cancel(&mut queue);
         assert!(!alarm.release(Time(9), &mut queue, || ()));
         assert!(alarm.is_off() && queue.pop().1.is_none());
@@ -141,10 +142,10 @@ mod tests {
     proptest! {
         /// For any sequence of sets and cancels, an alarm fires exactly when a naive one would, and never has two events.
         #[test]
-        fn a_lazy_alarm_fires_when_a_plain_one_would(orders in prop::collection::vec((1u64..5, prop::option::of(0u64..30)), 1..60)) {
-            let (mut alarm, mut queue, mut plain) = (Alarm::OFF, Queue::new(QueueKind::Tree), None);
+        fn a_lazy_alarm_fires_when_a_plain_one_would(operations in prop::collection::vec((1u64..5, prop::option::of(0u64..30)), 1..60)) {
+            let (mut alarm, mut queue, mut model_deadline) = (Alarm::OFF, Queue::new(QueueKind::Tree), None);
             let mut now = 0;
-            for (pause, order) in orders {
+            for (pause, set_after) in operations {
                 for at in now..now + pause {
                     let mut fired = false;
                     while let (due, Some(())) = queue.pop() {
@@ -154,24 +155,24 @@ mod tests {
                         }
                         fired |= alarm.ring(Time(at), &mut queue, || ());
                     }
-                    prop_assert_eq!(fired, plain == Some(at), "at {}", at);
+                    prop_assert_eq!(fired, model_deadline == Some(at), "at {}", at);
                     if fired {
-                        plain = None;
+                        model_deadline = None;
                     }
                 }
                 now += pause;
-                match order {
+                match set_after {
                     Some(after) => {
-                        plain = Some(now + after);
+                        model_deadline = Some(now + after);
                         alarm.set(Time(now + after), &mut queue, || ());
                     }
                     None => {
-                        plain = None;
+                        model_deadline = None;
                         alarm.cancel(&mut queue);
                     }
                 }
-                prop_assert_eq!(queue.iter().count(), usize::from(plain.is_some()));
-                prop_assert_eq!(alarm.is_off(), plain.is_none());
+                prop_assert_eq!(queue.iter().count(), usize::from(model_deadline.is_some()));
+                prop_assert_eq!(alarm.is_off(), model_deadline.is_none());
             }
         }
     }

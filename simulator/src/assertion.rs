@@ -17,12 +17,14 @@ thread_local! {
 pub(crate) fn install_hook() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
-        let others = panic::take_hook();
-        panic::set_hook(Box::new(move |info| if IN_NODE.get() { keep(info) } else { others(info) }));
+        let previous_hook = panic::take_hook();
+        panic::set_hook(Box::new(
+            move |info| if IN_NODE.get() { store_message(info) } else { previous_hook(info) },
+        ));
     });
 }
 
-fn keep(info: &PanicHookInfo<'_>) {
+fn store_message(info: &PanicHookInfo<'_>) {
     let message = info.payload_as_str().unwrap_or("a panic without a message");
     let location = info.location().map(|at| format!(" ({}:{})", at.file(), at.line())).unwrap_or_default();
     MESSAGE.set(format!("{message}{location}"));

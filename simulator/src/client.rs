@@ -24,6 +24,7 @@ use crate::rate::Arrivals;
 
 mod timeout;
 
+/// All clients of a timed run, and the counts of calls that end the safety phase, in which faults are injected.
 #[derive(Clone)]
 pub(crate) struct Clients {
     slots: Vec<Client>,
@@ -121,7 +122,7 @@ impl Clients {
     }
 
     /// Finds the call that was made under this number, if it is still open.
-    fn open(&mut self, caller: Caller) -> Option<&mut OpenCall> {
+    fn open_call_of(&mut self, caller: Caller) -> Option<&mut OpenCall> {
         let client = self.find(caller.client)?;
         client.open.as_mut().filter(|_| client.number == caller.number)
     }
@@ -145,7 +146,7 @@ impl Client {
 
 impl Engine<'_> {
     pub(crate) fn start_clients(&mut self) {
-        (0..self.config.clients).for_each(|slot| self.think(slot));
+        (0..self.config.clients).for_each(|slot| self.schedule_next_call(slot));
         for (slot, call) in self.clients.scripted.clone().zip(self.extra.scripted_calls.clone()) {
             self.clients.slots[slot as usize].via = call.via;
             self.set_alarm(slot, call.at);
@@ -171,7 +172,7 @@ impl Engine<'_> {
     pub(crate) fn wake_idle_clients(&mut self) {
         for slot in 0..self.config.clients {
             if self.clients.slots[slot as usize].open.is_none() {
-                self.think(slot);
+                self.schedule_next_call(slot);
             }
         }
     }
@@ -181,7 +182,7 @@ impl Engine<'_> {
     }
 
     /// Sets the client's alarm to the time of its next call.
-    fn think(&mut self, slot: u32) {
+    fn schedule_next_call(&mut self, slot: u32) {
         if self.clients.scripted.contains(&slot) {
             return;
         }
@@ -193,26 +194,27 @@ impl Engine<'_> {
             // The client waits for an arrival. After the safety phase, only the configured number of clients go on.
             return arrivals.idle.push(slot);
         }
-        let thinks = client.draws.within(&self.config.client.think);
+        let think_time = client.draws.within(&self.config.client.think);
         match self.deviation_log {
-            Some(_) => self.think_with_log(slot, thinks),
-            None => self.set_alarm(slot, self.now.after(thinks)),
+            Some(_) => self.schedule_logged_call(slot, think_time),
+            None => self.set_alarm(slot, self.now.after(think_time)),
         }
     }
 
     /// Records the next call, or replays it. In the safety phase of a replay, clients make only the listed calls.
     #[cold]
-    fn think_with_log(&mut self, slot: u32, thinks: Duration) {
+    fn schedule_logged_call(&mut self, slot: u32, think_time: Duration) {
         let (client, Some(log)) = (&mut self.clients.slots[slot as usize], &mut self.deviation_log) else {
             return;
         };
         let id = client.id;
         let number = client.number + 1;
         if self.phase != Phase::Safety {
-            let thinks = log.pause(DrawPlace::of_pause(id, number, 0), &self.config.client.think, thinks);
-            return self.set_alarm(slot, self.now.after(thinks));
+            let think_time =
+                log.pause(DrawPlace::of_pause(id, number, 0), &self.config.client.think, think_time);
+            return self.set_alarm(slot, self.now.after(think_time));
         }
-        let drawn = Call { client: id, number, at: self.now.after(thinks), via: client.via };
+        let drawn = Call { client: id, number, at: self.now.after(think_time), via: client.via };
         let Some(Call { number, at, via, .. }) = log.call(drawn) else { return };
         // Shrinking may have removed earlier calls, so skip their numbers. Making the call adds the 1 again.
         client.number = number - 1;
@@ -292,8 +294,8 @@ impl Engine<'_> {
     fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
         // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
-        let patient = self.overtime_timeout().filter(|_| self.retries_for_ever_at(slot).is_some());
-        let try_for = patient.unwrap_or(self.config.client.try_for);
+        let overtime_timeout = self.overtime_timeout().filter(|_| self.retries_for_ever_at(slot).is_some());
+        let try_for = overtime_timeout.unwrap_or(self.config.client.try_for);
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
         client.via = via;
@@ -317,8 +319,8 @@ impl Engine<'_> {
     }
 
     /// Records that a copy of a request has arrived at its node.
-    pub(crate) fn request_arrived(&mut self, caller: Caller, is_up: bool) {
-        if let Some(open) = self.clients.open(caller) {
+    pub(crate) fn count_request_arrival(&mut self, caller: Caller, is_up: bool) {
+        if let Some(open) = self.clients.open_call_of(caller) {
             open.in_flight -= 1;
             open.reached |= is_up;
         }
@@ -341,7 +343,7 @@ impl Engine<'_> {
     /// Handles a response. A result counts from any node, as long as the call is open. A redirect counts only from the node that was asked
     /// last.
     #[inline(never)]
-    pub(crate) fn answered(&mut self, packet: Packet, caller: Caller) {
+    pub(crate) fn answer_arrives(&mut self, packet: Packet, caller: Caller) {
         let slot = self.clients.slot_of.get(caller.client.0 as usize - 1).copied();
         let call = self.clients.find(caller.client).and_then(|client| {
             let open = client.open.as_ref().filter(|_| client.number == caller.number)?;
@@ -351,13 +353,13 @@ impl Engine<'_> {
         let Some((slot, call)) = slot.zip(call) else { return self.drop_packet(packet, Loss::Down) };
         self.counts.delivered += 1;
         match self.cluster.answer(&mut self.stream, self.now, call, caller, packet) {
-            Answer::Done(response) => self.returned(slot, caller.via, response),
-            Answer::Elsewhere(hint) => self.redirected(slot, hint),
+            Answer::Done(response) => self.complete_call(slot, caller.via, response),
+            Answer::Elsewhere(hint) => self.follow_redirect(slot, hint),
         }
     }
 
     /// Ends a call with its result.
-    fn returned(&mut self, slot: u32, via: NodeId, response: Response) {
+    fn complete_call(&mut self, slot: u32, via: NodeId, response: Response) {
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = client.open.take() else { return };
         client.via = via;
@@ -368,15 +370,15 @@ impl Engine<'_> {
         self.counts.ok += 1;
         self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
-            self.apply_requirements();
+            self.activate_requirements();
         }
         self.count_ended_call();
         self.count_answer(open.called, response.took_effect);
-        self.think(slot);
+        self.schedule_next_call(slot);
     }
 
     /// Tries the open call at the node that the answer named. If it named none, the client pauses, and then tries the next node.
-    fn redirected(&mut self, slot: u32, hint: Option<NodeId>) {
+    fn follow_redirect(&mut self, slot: u32, hint: Option<NodeId>) {
         self.counts.redirects += 1;
         let client = &mut self.clients.slots[slot as usize];
         match hint {
@@ -386,12 +388,12 @@ impl Engine<'_> {
             _ => {
                 let Some(open) = &mut client.open else { return };
                 open.awaits_answer = false;
-                let mut backs_off = client.draws.within(&self.config.client.back_off);
+                let mut back_off_time = client.draws.within(&self.config.client.back_off);
                 if let Some(log) = &mut self.deviation_log {
-                    let at = DrawPlace::of_pause(client.id, client.number, client.draws.made());
-                    backs_off = log.pause(at, &self.config.client.back_off, backs_off);
+                    let at = DrawPlace::of_pause(client.id, client.number, client.draws.count_drawn());
+                    back_off_time = log.pause(at, &self.config.client.back_off, back_off_time);
                 }
-                let alarm = self.now.after(backs_off).min(open.give_up_at);
+                let alarm = self.now.after(back_off_time).min(open.give_up_at);
                 self.set_alarm(slot, alarm);
             }
         }

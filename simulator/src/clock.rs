@@ -1,4 +1,5 @@
-//! The clock of a node, which may be wrong.
+//! A node's [`Clock`], which converts between virtual time and the node's own readings. It may drift, jump, or be strobed: run too fast and
+//! too slow in turn. [`IncarnationKeys`] seed the node's timer delays and fsync durations.
 use std::time::Duration;
 
 use synod_protocol::{NodeId, Time};
@@ -15,12 +16,12 @@ pub(crate) struct Clock {
     /// The rate while the clock is not strobed.
     drift: u64,
     /// The least and the greatest error of a synchronised clock, in nanoseconds.
-    errors: Option<(i64, i64)>,
+    error_bounds: Option<(i64, i64)>,
 }
 
 /// A strobed clock runs this many times too fast and too slow in turn. It is not set back and forth, because the contract promises that no
 /// clock goes back while its node is up.
-const STROBE: u64 = 8;
+const STROBE_FACTOR: u64 = 8;
 
 const TRUE_RATE: u64 = 1 << 32;
 
@@ -41,7 +42,7 @@ impl Clock {
     /// Creates a clock that is too fast by `drift` millionths, and ahead by `offset` nanoseconds.
     pub(crate) fn of(drift: i64, offset: u64) -> Clock {
         let rate = (TRUE_RATE as i64 + drift * TRUE_RATE as i64 / 1_000_000) as u64;
-        Clock { offset: offset as i64, rate, drift: rate, errors: None }
+        Clock { offset: offset as i64, rate, drift: rate, error_bounds: None }
     }
 
     /// Sets the clock of a node that boots now, and keeps its error within the bound from then on. The offset of an even node puts
@@ -49,20 +50,20 @@ impl Clock {
     pub(crate) fn synchronise(&mut self, node: NodeId, now: Time, bound: Duration) {
         let bound = nanos(bound).min(1 << 60) as i64;
         let offset = std::mem::take(&mut self.offset);
-        let reads = now.skewed(node, Duration::from_nanos(offset.min(bound) as u64));
-        self.offset = reads.0 as i64 - self.read(now).0 as i64;
-        self.errors = Some((-bound, bound));
+        let reading = now.skewed(node, Duration::from_nanos(offset.min(bound) as u64));
+        self.offset = reading.0 as i64 - self.read(now).0 as i64;
+        self.error_bounds = Some((-bound, bound));
     }
 
     /// Sets the clock forward by `by` nanoseconds.
     pub(crate) fn jump(&mut self, by: u64) {
         self.offset += by as i64;
-        self.errors = self.errors.map(|(min, max)| (min + by as i64, max + by as i64));
+        self.error_bounds = self.error_bounds.map(|(min, max)| (min + by as i64, max + by as i64));
     }
 
     /// Makes the clock much too fast or too slow from now on.
     pub(crate) fn strobe(&mut self, now: Time, fast: bool) {
-        self.set_rate(now, if fast { self.drift * STROBE } else { self.drift / STROBE });
+        self.set_rate(now, if fast { self.drift * STROBE_FACTOR } else { self.drift / STROBE_FACTOR });
     }
 
     /// Ends strobing, so that the clock runs at its own drifting rate again.
@@ -75,17 +76,18 @@ impl Clock {
 
     /// A clock whose rate was changed is no longer synchronised, until its node boots again.
     fn set_rate(&mut self, now: Time, rate: u64) {
-        let reads = self.read(now);
+        let reading = self.read(now);
         self.rate = rate;
         self.offset = 0;
-        self.errors = None;
-        self.offset = reads.0 as i64 - self.read(now).0 as i64;
+        self.error_bounds = None;
+        self.offset = reading.0 as i64 - self.read(now).0 as i64;
     }
 
     #[inline]
     pub(crate) fn read(self, now: Time) -> Time {
-        let free = self.read_unsynchronised(now);
-        self.errors.map_or(free, |(min, max)| free.clamp(shifted(now, min), shifted(now, max)))
+        let unbounded = self.read_unsynchronised(now);
+        self.error_bounds
+            .map_or(unbounded, |(min, max)| unbounded.clamp(shifted(now, min), shifted(now, max)))
     }
 
     #[inline]
@@ -99,14 +101,15 @@ impl Clock {
 
     /// Returns the first moment at which the clock reads this or more.
     #[inline]
-    pub(crate) fn when(self, reads: Time) -> Time {
-        let free = self.when_unsynchronised(reads);
-        self.errors.map_or(free, |(min, max)| free.clamp(shifted(reads, -max), shifted(reads, -min)))
+    pub(crate) fn time_of_reading(self, reading: Time) -> Time {
+        let unbounded = self.time_of_unsynchronised_reading(reading);
+        self.error_bounds
+            .map_or(unbounded, |(min, max)| unbounded.clamp(shifted(reading, -max), shifted(reading, -min)))
     }
 
     #[inline]
-    fn when_unsynchronised(self, reads: Time) -> Time {
-        let ran = (reads.0 as i64).saturating_sub(self.offset).max(0) as u64;
+    fn time_of_unsynchronised_reading(self, reading: Time) -> Time {
+        let ran = (reading.0 as i64).saturating_sub(self.offset).max(0) as u64;
         if self.rate == TRUE_RATE {
             return Time(ran);
         }
@@ -145,11 +148,11 @@ mod tests {
             drift in -400_000i64..400_000, offset in 0i64..1 << 40, after in 0u64..1 << 50,
         ) {
             let rate = (TRUE_RATE as i64 + drift * TRUE_RATE as i64 / 1_000_000) as u64;
-            let clock = Clock { offset, rate, drift: rate, errors: None };
-            let reads = Time(offset as u64 + after);
-            let moment = clock.when(reads);
-            prop_assert!(clock.read(moment) >= reads);
-            prop_assert!(moment.0 == 0 || clock.read(Time(moment.0 - 1)) < reads);
+            let clock = Clock { offset, rate, drift: rate, error_bounds: None };
+            let reading = Time(offset as u64 + after);
+            let moment = clock.time_of_reading(reading);
+            prop_assert!(clock.read(moment) >= reading);
+            prop_assert!(moment.0 == 0 || clock.read(Time(moment.0 - 1)) < reading);
         }
 
         #[test]
@@ -160,9 +163,9 @@ mod tests {
             clock.synchronise(NodeId(offset as u32), Time(boot), Duration::from_nanos(bound));
             clock.end_strobe(Time(boot));
             prop_assert!(clock.read(Time(boot + after)).0.abs_diff(boot + after) <= bound);
-            let reads = Time(clock.read(Time(boot)).0 + after);
-            let moment = clock.when(reads);
-            prop_assert!(clock.read(moment) >= reads && clock.read(Time(moment.0 - 1)) < reads);
+            let reading = Time(clock.read(Time(boot)).0 + after);
+            let moment = clock.time_of_reading(reading);
+            prop_assert!(clock.read(moment) >= reading && clock.read(Time(moment.0 - 1)) < reading);
         }
 
         #[test]
@@ -180,7 +183,7 @@ mod tests {
                 }
                 prop_assert!(clock.read(now) >= read);
                 let due = Time(read.0 + jump);
-                prop_assert!(clock.read(clock.when(due)) >= due);
+                prop_assert!(clock.read(clock.time_of_reading(due)) >= due);
             }
         }
     }

@@ -79,7 +79,7 @@ pub(crate) trait Cluster {
     /// assertion failed.
     fn boot(&mut self, context: StepContext<'_>, wipes: u64, has_new_values: bool) -> bool;
     /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the node as down.
-    fn join(&mut self, context: StepContext<'_>) -> u64;
+    fn finish_boot(&mut self, context: StepContext<'_>) -> u64;
     /// Takes the next effect of the last step, and adds it to the hash.
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect>;
     /// Returns whether the effect with this index is a send that waits for no record.
@@ -97,8 +97,14 @@ pub(crate) trait Cluster {
     fn wipe(&mut self, id: NodeId);
     /// Encodes the newest record of the node. It is a violation if a real node could not.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation>;
-    /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verified` is set.
-    fn read_back(&mut self, id: NodeId, store: &mut ByteStore, verified: bool) -> Result<ReadBack, Damage>;
+    /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verify_checksums` is
+    /// set.
+    fn read_back(
+        &mut self,
+        id: NodeId,
+        store: &mut ByteStore,
+        verify_checksums: bool,
+    ) -> Result<ReadBack, Damage>;
 
     fn copy(&mut self, payload: Payload) -> Payload;
     fn free(&mut self, payload: Payload);

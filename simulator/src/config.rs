@@ -27,7 +27,7 @@ pub use lying::Lying;
 pub(crate) mod names;
 mod knobs;
 pub use knobs::{KnobError, Override};
-pub(crate) use knobs::{duration, share, span};
+pub(crate) use knobs::{parse_duration, parse_duration_range, parse_share};
 
 /// All settings of a run. Together with the algorithm and the workload, they determine the run.
 ///
@@ -290,14 +290,14 @@ impl Config {
     }
 
     /// Returns how many nodes must be up for the cluster to serve.
-    pub(crate) fn needed(&self) -> usize {
+    pub(crate) fn nodes_needed(&self) -> usize {
         let nodes = self.nodes as usize;
         self.tolerance.needed.map_or_else(|| majority(nodes), |needed| (needed as usize).min(nodes))
     }
 
     /// Returns how many disks faults may damage.
     pub(crate) fn max_damaged_disks(&self) -> usize {
-        let spare = self.nodes as usize - self.needed();
+        let spare = self.nodes as usize - self.nodes_needed();
         self.disk.damaged_at_most.map_or(spare, |max| max as usize)
     }
 
@@ -313,7 +313,7 @@ impl Config {
     pub fn wipes_nobody(&self) -> bool {
         let keeps = |id: &NodeId| self.tolerance.keep_disks.contains(id);
         self.uses_fault(Fault::Wipe)
-            && (self.needed() == self.nodes as usize || self.nodes_that_may_fail().iter().all(keeps))
+            && (self.nodes_needed() == self.nodes as usize || self.nodes_that_may_fail().iter().all(keeps))
     }
 
     /// Returns the nodes that faults may target.

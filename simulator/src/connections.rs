@@ -56,7 +56,7 @@ struct End {
     /// end for two breaks.
     awaits_peer_notice: bool,
     /// The queue has an attempt to connect this end.
-    is_planned: bool,
+    is_connect_queued: bool,
     /// The time of the node's last notice.
     connected_at: Time,
     /// The number of that step.
@@ -69,7 +69,7 @@ impl Ends {
     }
 
     /// Gives a message its place in the connection, or its packet. Returns `false` if its connection has broken.
-    fn enter(&mut self, from: NodeId, to: NodeId, position: Position, packet: Option<PacketId>) -> bool {
+    fn enqueue(&mut self, from: NodeId, to: NodeId, position: Position, packet: Option<PacketId>) -> bool {
         let end = self.at(from, to);
         let (cause, _) = position;
         // A message from a step before the sender's last notice belongs to the previous connection.
@@ -130,7 +130,7 @@ impl Connections {
     #[cold]
     pub(crate) fn reserve(&mut self, from: NodeId, to: NodeId, position: Position) {
         if from != to && (1..=self.ends.nodes).contains(&(to.0 as usize)) {
-            self.ends.enter(from, to, position, None);
+            self.ends.enqueue(from, to, position, None);
         }
     }
 }
@@ -152,7 +152,7 @@ impl Engine<'_> {
             );
             self.stream.fail(Violation::new("Only the harness reports a reconnection", message));
         }
-        let is_open = connections.ends.enter(from, to, position, Some(packet.id));
+        let is_open = connections.ends.enqueue(from, to, position, Some(packet.id));
         if !is_open {
             self.drop_packet(packet, Loss::Partitioned);
         }
@@ -238,7 +238,7 @@ impl Engine<'_> {
         let lost: Vec<_> =
             lost.filter_map(|id| Some(Packet { id, payload: connections.held.remove(&id)? })).collect();
         for (node, peer) in [(one, other), (other, one)] {
-            if !std::mem::replace(&mut connections.ends.at(node, peer).is_planned, true) {
+            if !std::mem::replace(&mut connections.ends.at(node, peer).is_connect_queued, true) {
                 self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
             }
         }
@@ -263,7 +263,7 @@ impl Engine<'_> {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
             return;
         }
-        end.is_planned = false;
+        end.is_connect_queued = false;
         if end.is_broken {
             connections.ends.connect(node, peer, self.now, self.stream.number());
             self.release_next(peer, node);

@@ -93,7 +93,7 @@ impl Engine<'_> {
     }
 
     /// Returns how many outputs the node sends before it crashes, if it crashes after this fsync. At least one stays unsent.
-    pub(crate) fn crash_within_release(&mut self, id: NodeId) -> Option<u64> {
+    pub(crate) fn outputs_before_crash_in_release(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
         server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
         let outputs =
@@ -147,9 +147,9 @@ impl Engine<'_> {
             }
         }
         if let Some(source) = source
-            && self.nemesis.is_last_back(source)
+            && self.nemesis.count_restart(source)
         {
-            self.plan(source);
+            self.schedule_next_fault(source);
         }
     }
 

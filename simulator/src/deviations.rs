@@ -101,6 +101,7 @@ pub struct Strike {
     pub(crate) kind: StrikeKind,
 }
 
+/// What an injected fault does. Replay files store the serialised names.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum StrikeKind {
@@ -109,7 +110,9 @@ pub(crate) enum StrikeKind {
         #[serde(rename = "falls")]
         point: Option<CrashPoint>,
     },
+    /// A crash after which the node has an empty disk.
     Wipe,
+    /// Any other fault, with the generator of its remaining random details.
     #[serde(rename = "deed")]
     Fault {
         #[serde(rename = "deed")]
@@ -132,26 +135,26 @@ pub fn record_deviations<N: synod_protocol::Node, W: Workload<N>, O: Observer<N>
     let log = Some(DeviationLog::recording(config));
     let mut simulation =
         prepare(Simulation::with_deviation_log(config.clone(), node, workload, observer, log)?);
-    let described = describe(simulation.engine(), config);
+    let described = run_and_record(simulation.engine(), config);
     Ok((described, simulation.outcome()))
 }
 
 /// Runs to the end, and returns the configuration with the deviations that were recorded.
-fn describe(engine: &mut Engine<'_>, config: &Config) -> Config {
+fn run_and_record(engine: &mut Engine<'_>, config: &Config) -> Config {
     engine.run();
     let deviations = engine.deviation_log.take().map_or_else(Vec::new, |log| log.into_deviations(engine.now));
-    Config { deviations: Some(deviations), ..nominal(config) }
+    Config { deviations: Some(deviations), ..nominal_config(config) }
 }
 
 /// Returns the same cluster, clients and phases without faults.
-fn nominal(config: &Config) -> Config {
+fn nominal_config(config: &Config) -> Config {
     let mut nominal = config.clone();
     let network = &mut nominal.network;
     network.loss = 0.0;
     network.duplication = 0.0;
     network.bandwidth = None;
     network.priorities = None;
-    network.delay = Delay::Uniform(network.delay.near());
+    network.delay = Delay::Uniform(network.delay.usual_range());
     nominal.clock.drift_ppm = 0;
     nominal.clock.offset = Duration::ZERO;
     nominal.clear_schedules();
@@ -213,7 +216,7 @@ impl Deviation {
     }
 
     /// Returns whether the deviation targets, partitions or calls this node.
-    pub(crate) fn names(&self, node: NodeId) -> bool {
+    pub(crate) fn mentions_node(&self, node: NodeId) -> bool {
         match self {
             Deviation::Strike(Strike { victims, kind, .. }) => {
                 let links = match kind {
@@ -231,7 +234,7 @@ impl Deviation {
     }
 
     /// Returns the deviation after one call was given to another client, or another number.
-    fn renamed(&self, (client, number): (ClientId, u64), to: (ClientId, u64)) -> Deviation {
+    fn with_call_renamed(&self, (client, number): (ClientId, u64), to: (ClientId, u64)) -> Deviation {
         match self {
             Deviation::Call(call) if (call.client, call.number) == (client, number) => {
                 Deviation::Call(Call { client: to.0, number: to.1, ..*call })

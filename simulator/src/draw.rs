@@ -107,7 +107,7 @@ impl Draws {
     }
 
     /// Returns how many draws were made.
-    pub(crate) fn made(&self) -> u64 {
+    pub(crate) fn count_drawn(&self) -> u64 {
         self.next
     }
 

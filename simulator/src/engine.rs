@@ -164,7 +164,7 @@ impl<C> State<C> {
             timer_limit: crate::steps::MIN_TIMER_LIMIT,
             links: Links::new(&config),
             traffic: if deviation_log.is_some() {
-                Some(Traffic::always(&config))
+                Some(Traffic::new_unconditionally(&config))
             } else {
                 Traffic::new(&config)
             },
@@ -239,7 +239,7 @@ impl Engine<'_> {
         match event {
             Event::Message(packet, from, to) => self.message_arrives(packet, from, to),
             Event::Request(packet, caller) => self.request_arrives(packet, caller),
-            Event::Answer(packet, caller) => self.answered(packet, caller),
+            Event::Answer(packet, caller) => self.answer_arrives(packet, caller),
             Event::Timer(id, timer) => self.timer_due(id, timer),
             Event::Synced(id, incarnation) => self.synced(id, incarnation),
             Event::Client(slot) => self.client_wakes(slot),

@@ -7,7 +7,7 @@ use std::{fmt, ops::Range, str::FromStr, time::Duration};
 use serde::{Deserialize, Serialize};
 use synod_protocol::fault::{FaultKind, Target, Timing};
 
-use crate::{Config, Delay, Strikes, config::names, suggestion::near};
+use crate::{Config, Delay, Strikes, config::names, suggestion::did_you_mean};
 
 /// A class of faults that the simulator injects. Each class controls its own settings of the simulator.
 ///
@@ -208,7 +208,7 @@ fn suggest(name: &str) -> String {
         return format!("enable it with the setting {setting} = \"{value}\"");
     }
     let names: Vec<_> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
-    near(name, &names).unwrap_or_else(|| format!("there are {}", names.join(", ")))
+    did_you_mean(name, &names).unwrap_or_else(|| format!("there are {}", names.join(", ")))
 }
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
@@ -269,7 +269,7 @@ impl Config {
             Fault::Loss => self.network.loss = level(0.002, 0.2),
             Fault::Duplication => self.network.duplication = level(0.002, 0.2),
             Fault::Delay => {
-                let near = self.network.delay.near();
+                let near = self.network.delay.usual_range();
                 self.network.delay = match intensity {
                     None => Delay::Uniform(near),
                     Some(_) => Delay::Bimodal {

@@ -1,4 +1,5 @@
-//! Begins and ends injected faults.
+//! Applies faults to links, disks, clocks and processes. A [`FaultAction`] says what a fault does, and an [`OngoingFault`] keeps what the
+//! engine needs to toggle and end it. The module `nemesis` has chosen its time and victims.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,7 @@ use crate::{Config, Counts};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum FaultAction {
+    /// A partition cuts these links.
     Cut(Cut),
     SlowDisk,
     FullDisk,
@@ -36,6 +38,7 @@ pub(crate) enum FaultAction {
     ClockStrobe {
         is_fast: bool,
     },
+    /// The node's links hold all messages until the fault ends.
     Clog,
     /// Messages of this kind are lost. `None`: a kind that is drawn among those that were sent.
     Filter(Option<String>),
@@ -44,6 +47,7 @@ pub(crate) enum FaultAction {
         cut: Cut,
         is_cut: bool,
     },
+    /// The node's TCP-like connections break.
     Disconnect,
 }
 
@@ -118,7 +122,7 @@ impl FaultAction {
     /// Describes the fault at these nodes, for the report of a shrunk run.
     pub(crate) fn describe(&self, targets: &str) -> String {
         match self {
-            FaultAction::Cut(_) | FaultAction::Flap { .. } => self.at(&[]).to_string(),
+            FaultAction::Cut(_) | FaultAction::Flap { .. } => self.announcement(&[]).to_string(),
             FaultAction::SlowDisk => format!("the disk of {targets} is slow"),
             FaultAction::FullDisk => format!("the disk of {targets} is full"),
             FaultAction::FailedSync => format!("the next sync of {targets} fails"),
@@ -139,7 +143,7 @@ impl FaultAction {
     }
 
     /// Returns the fault at these nodes, as observers see it.
-    fn at(&self, victims: &[NodeId]) -> InjectedFault {
+    fn announcement(&self, victims: &[NodeId]) -> InjectedFault {
         let mut fault = InjectedFault::new(self.kind(), victims);
         match self {
             FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } => {
@@ -194,7 +198,7 @@ pub(crate) struct OngoingFault {
 }
 
 impl OngoingFault {
-    pub(crate) fn hits_anybody(&self) -> bool {
+    pub(crate) fn has_victim(&self) -> bool {
         match &self.action {
             FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } => !cut.links.is_empty(),
             FaultAction::Filter(None) => false,
@@ -232,7 +236,7 @@ impl Engine<'_> {
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             action.count(&mut self.counts);
             self.links.cuts.cut(&cut.links);
-            self.announce(FaultEvent::Began(action.at(&[])));
+            self.announce(FaultEvent::Began(action.announcement(&[])));
         }
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
@@ -249,7 +253,7 @@ impl Engine<'_> {
             if let Some(store) = &mut disk.store {
                 action.damage(store, &mut draws);
             }
-            let mut fault = action.at(&[victim]);
+            let mut fault = action.announcement(&[victim]);
             match &action {
                 FaultAction::Clog => {
                     self.traffic.iter_mut().for_each(|traffic| traffic.clog(victim, until));
@@ -302,7 +306,7 @@ impl Engine<'_> {
             if !matches!(action, FaultAction::Flap { is_cut: false, .. }) {
                 self.links.cuts.heal(&cut.links);
             }
-            self.announce(FaultEvent::Ended(action.at(&[])));
+            self.announce(FaultEvent::Ended(action.announcement(&[])));
         }
         for victim in victims {
             // Recompute the node's state from the faults that are still active. Another one of this kind may outlast this one.
@@ -328,7 +332,7 @@ impl Engine<'_> {
                 _ => {}
             }
             if action.is_lasting() || matches!(action, FaultAction::Filter(Some(_))) {
-                self.announce(FaultEvent::Ended(action.at(&[victim])));
+                self.announce(FaultEvent::Ended(action.announcement(&[victim])));
             }
             // The pause may have delayed the node's boot.
             if action == FaultAction::Pause && !self.is_up(victim) {
@@ -344,7 +348,7 @@ impl Engine<'_> {
         change(&mut server.clock, self.now);
         for (timer, alarm) in server.timers.iter_mut() {
             let Some(due) = alarm.due() else { continue };
-            let due = server.clock.when(before.read(due)).max(self.now);
+            let due = server.clock.time_of_reading(before.read(due)).max(self.now);
             alarm.set(due, &mut self.queue, || Event::Timer(id, timer));
         }
     }

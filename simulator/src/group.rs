@@ -36,7 +36,7 @@ impl Group {
     }
 
     /// Returns whether `node` is a member, and too few members are among `healed`.
-    fn wants(&self, node: NodeId, healed: &[NodeId]) -> bool {
+    fn still_needs(&self, node: NodeId, healed: &[NodeId]) -> bool {
         let present = self.members.iter().filter(|id| healed.contains(id));
         self.members.contains(&node) && present.count() < self.needed as usize
     }
@@ -59,13 +59,13 @@ pub(crate) fn choose_healed_nodes(
     let mut healed = Vec::new();
     let mut others = Vec::new();
     for id in nodes {
-        if is_always_healed(&id) || groups.iter().any(|group| group.wants(id, &healed)) {
+        if is_always_healed(&id) || groups.iter().any(|group| group.still_needs(id, &healed)) {
             healed.push(id);
         } else {
             others.push(id);
         }
     }
-    let missing = config.needed().saturating_sub(healed.len());
+    let missing = config.nodes_needed().saturating_sub(healed.len());
     healed.extend(others.drain(..missing));
     healed.sort_unstable();
     others.sort_unstable();

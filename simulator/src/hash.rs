@@ -62,13 +62,13 @@ impl TraceHash {
 
     /// Adds a value, and returns how many words it has, which is what hashing it costs.
     pub(crate) fn add_counted(&mut self, value: &impl Hash) -> u64 {
-        let mut counting = Counting { digest: &mut self.0, words: 0 };
+        let mut counting = WordCounter { digest: &mut self.0, words: 0 };
         value.hash(&mut counting);
         counting.words
     }
 }
 
-/// Hashes steps. Derived data is omitted: the view, which depends on the state of the node; the content of a packet, which was hashed as an
+/// Hashes steps. Derived data is omitted: `Node::view`, which depends on the node's state; the content of a packet, which was hashed as an
 /// effect or a call; and the effects, which are added one by one.
 impl TraceHash {
     /// Hashes a node's step. The caller adds the timer, if the node has handled one.
@@ -216,12 +216,12 @@ fn place_bits(place: Place) -> u64 {
 }
 
 /// Passes words on to the digest, and counts them.
-struct Counting<'a> {
+struct WordCounter<'a> {
     digest: &'a mut Digest,
     words: u64,
 }
 
-impl Hasher for Counting<'_> {
+impl Hasher for WordCounter<'_> {
     fn finish(&self) -> u64 {
         self.digest.finish()
     }

@@ -1,4 +1,6 @@
 //! Injects and ends the faults that the nemesis, the fault scheduler, has planned. That happens only in the safety phase.
+//!
+//! A `FaultSource` is a class of random faults, a scenario's rule, or one listed fault of a shrunk run. Each has one fault at a time.
 use synod_protocol::fault::{FaultEvent, FaultKind};
 use synod_protocol::{NodeId, Time, Violation};
 
@@ -11,11 +13,11 @@ use crate::scenario::When;
 
 impl Engine<'_> {
     pub(crate) fn start_nemesis(&mut self) {
-        FaultKind::scheduled().for_each(|fault| self.plan(FaultSource::Class(fault)));
+        FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Class(fault)));
         if let Some(scenario) = &self.config.scenario {
             let rules = scenario.rules.len() as u16;
             let heal_at = scenario.heal_at;
-            (0..rules).for_each(|rule| self.plan(FaultSource::Rule(rule)));
+            (0..rules).for_each(|rule| self.schedule_next_fault(FaultSource::Rule(rule)));
             if let Some(moment) = heal_at {
                 self.queue.push(Time::ZERO.after(moment.of(self.config.safety)), Event::Heal);
             }
@@ -27,7 +29,7 @@ impl Engine<'_> {
     }
 
     /// Queues the source's next fault, if it has a time.
-    pub(crate) fn plan(&mut self, source: FaultSource) {
+    pub(crate) fn schedule_next_fault(&mut self, source: FaultSource) {
         if let Some(at) = self.nemesis.plan(source, &self.config, self.now) {
             self.queue.push(at, Event::FaultBegins(source));
         }
@@ -70,11 +72,11 @@ impl Engine<'_> {
     fn inject(&mut self, source: FaultSource, injection: Option<Injection>) {
         let injection = injection.map(|injection| self.within_down_limit(injection));
         if !matches!(injection, None | Some(Injection::NoVictim)) {
-            self.apply_requirements();
+            self.activate_requirements();
         }
         match injection {
             None => {}
-            Some(Injection::NoVictim) => self.plan(source),
+            Some(Injection::NoVictim) => self.schedule_next_fault(source),
             Some(Injection::Crash { victims, announcement }) => {
                 self.nemesis.took_down(source, victims.len());
                 if let Some(announcement) = announcement {
@@ -125,7 +127,7 @@ impl Engine<'_> {
         if let Some(fault) = self.nemesis.take_ongoing(source) {
             self.end_fault(fault);
         }
-        self.plan(source);
+        self.schedule_next_fault(source);
     }
 
     /// Executes the rules whose predicates hold now.

@@ -178,7 +178,7 @@ impl Nemesis {
     }
 
     /// Records that a victim has restarted, and returns whether it was the last one.
-    pub(crate) fn is_last_back(&mut self, source: FaultSource) -> bool {
+    pub(crate) fn count_restart(&mut self, source: FaultSource) -> bool {
         let state = self.state_of(source);
         state.down = state.down.saturating_sub(1);
         state.down == 0
@@ -186,7 +186,7 @@ impl Nemesis {
 
     pub(crate) fn begin(&mut self, source: FaultSource, fault: OngoingFault) {
         let state = self.state_of(source);
-        state.has_hit |= fault.hits_anybody();
+        state.has_hit |= fault.has_victim();
         state.ongoing = Some(fault);
     }
 
@@ -237,7 +237,7 @@ impl Nemesis {
         let target = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
         let any_target = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
         let cut = match fault {
-            FaultKind::Crash => return Some(crash(config, target, lasts, draws)),
+            FaultKind::Crash => return Some(draw_crash(config, target, lasts, draws)),
             FaultKind::PowerFailure => {
                 return Some(crash_together(
                     FaultKind::PowerFailure,
@@ -266,7 +266,12 @@ impl Nemesis {
 }
 
 /// Crashes one node, a minority, or all nodes. Half of the single crashes wait for a crash point.
-fn crash(config: &Config, target: Option<NodeId>, lasts: &Range<Duration>, mut draws: Draws) -> Injection {
+fn draw_crash(
+    config: &Config,
+    target: Option<NodeId>,
+    lasts: &Range<Duration>,
+    mut draws: Draws,
+) -> Injection {
     let mut nodes = config.nodes_that_may_fail();
     draws.shuffle(&mut nodes);
     let how_many = draws.below(4);
@@ -329,7 +334,7 @@ impl Nemesis {
                 injection_of_action(config.nodes, action, Some(target), victims, until, draws)
             }
             None => {
-                let victims = victims(config, action, matching_node, preferred_targets, &mut draws);
+                let victims = draw_victims(config, action, matching_node, preferred_targets, &mut draws);
                 injection_of_action(config.nodes, action, None, victims, until, draws)
             }
         };
@@ -369,10 +374,10 @@ fn injection_of_action(
         }
         (FaultKind::OneWay, _) => partition::one_way(nodes, aimed, &mut draws),
         (FaultKind::Partition | FaultKind::Flapping, None | Some(Shape::Halves)) if is_a_side => {
-            Some(partition::separated(nodes, &victims))
+            Some(partition::isolate(nodes, &victims))
         }
         (FaultKind::Partition | FaultKind::Flapping, Some(shape)) => {
-            partition::shaped(shape, nodes, aimed, &mut draws)
+            partition::with_shape(shape, nodes, aimed, &mut draws)
         }
         (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed, &mut draws),
         _ => None,
@@ -387,7 +392,7 @@ fn injection_of_action(
 }
 
 /// Returns the nodes that an action hits, in ascending order if there may be several.
-fn victims(
+fn draw_victims(
     config: &Config,
     action: &Action,
     matching_node: Option<NodeId>,

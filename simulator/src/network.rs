@@ -81,11 +81,11 @@ impl Links {
 pub(crate) struct LinkModel {
     loss: Probability,
     duplication: Probability,
-    delay: Sampler,
+    delay: DelaySampler,
 }
 
 #[derive(Clone, Debug)]
-enum Sampler {
+enum DelaySampler {
     Uniform(DrawRange),
     Exponential { min: u64, mean: u64, max: u64 },
     Bimodal { near: DrawRange, far: DrawRange, far_chance: Probability },
@@ -94,11 +94,11 @@ enum Sampler {
 impl LinkModel {
     pub(crate) fn new(config: &Config) -> LinkModel {
         let delay = match &config.network.delay {
-            Delay::Uniform(range) => Sampler::Uniform(DrawRange::new(range)),
+            Delay::Uniform(range) => DelaySampler::Uniform(DrawRange::new(range)),
             Delay::Exponential { least, mean, most } => {
-                Sampler::Exponential { min: nanos(*least), mean: nanos(*mean), max: nanos(*most) }
+                DelaySampler::Exponential { min: nanos(*least), mean: nanos(*mean), max: nanos(*most) }
             }
-            Delay::Bimodal { near, far, far_probability } => Sampler::Bimodal {
+            Delay::Bimodal { near, far, far_probability } => DelaySampler::Bimodal {
                 near: DrawRange::new(near),
                 far: DrawRange::new(far),
                 far_chance: Probability::new(*far_probability),
@@ -116,7 +116,7 @@ impl LinkModel {
         LinkModel {
             loss: Probability::NEVER,
             duplication: Probability::NEVER,
-            delay: Sampler::Uniform(DrawRange::new(&config.network.delay.near())),
+            delay: DelaySampler::Uniform(DrawRange::new(&config.network.delay.usual_range())),
         }
     }
 
@@ -139,18 +139,18 @@ impl LinkModel {
     }
 }
 
-impl Sampler {
+impl DelaySampler {
     /// Draws a packet's delay. `copy` is the offset of its draws: 0 for the original, and 2 for its duplicate.
     #[inline(always)]
     fn at(&self, key: DrawKey, packet: u64, copy: u64) -> u64 {
         // Each packet has four draws: two for itself and two for its copy.
         let k = packet << 2 | copy;
         match self {
-            Sampler::Uniform(span) => span.at(key.bits(k)),
-            Sampler::Exponential { min, mean, max } => {
+            DelaySampler::Uniform(span) => span.at(key.bits(k)),
+            DelaySampler::Exponential { min, mean, max } => {
                 min.saturating_add(exponential_nanos(key.bits(k), *mean as f64)).min(*max)
             }
-            Sampler::Bimodal { near, far, far_chance } => {
+            DelaySampler::Bimodal { near, far, far_chance } => {
                 let span = if far_chance.hits(key.bits(k | 1)) { far } else { near };
                 span.at(key.bits(k))
             }
@@ -161,12 +161,12 @@ impl Sampler {
 impl Delay {
     /// Returns the range of a round trip after the faults have ended.
     pub fn round_trip(&self) -> Range<Duration> {
-        let Range { start, end } = self.near();
+        let Range { start, end } = self.usual_range();
         start.saturating_mul(2)..end.saturating_mul(2)
     }
 
     /// Returns the usual delays, without the few long ones.
-    pub(crate) fn near(&self) -> Range<Duration> {
+    pub(crate) fn usual_range(&self) -> Range<Duration> {
         match self {
             Delay::Uniform(near) | Delay::Bimodal { near, .. } => near.clone(),
             Delay::Exponential { least, mean, .. } => *least..*least + *mean,
@@ -178,8 +178,8 @@ impl Delay {
 /// could change the result.
 #[inline]
 fn exponential_nanos(bits: u64, mean: f64) -> u64 {
-    let nanos = nearly_exponential(bits) * mean;
-    let error = ERROR * mean;
+    let nanos = approximate_exponential(bits) * mean;
+    let error = MAX_RELATIVE_ERROR * mean;
     let min = (nanos - error) as u64;
     let max = (nanos + error) as u64;
     if min == max { min } else { (exponential(bits) * mean) as u64 }
@@ -187,12 +187,12 @@ fn exponential_nanos(bits: u64, mean: f64) -> u64 {
 
 /// A bound on the approximation's error, relative to the mean. It is five times what the tests find. Most of that is the remainder of the
 /// exact function's series, 2 z^25 / 25 with z up to 1/3.
-const ERROR: f64 = 1e-12;
+const MAX_RELATIVE_ERROR: f64 = 1e-12;
 
 /// Equals [`exponential`] except for the last few bits. With m = c · (1 + r) for one of 64 values c whose logarithms are known, the series
 /// of ln (1 + r) needs few terms.
 #[inline]
-fn nearly_exponential(bits: u64) -> f64 {
+fn approximate_exponential(bits: u64) -> f64 {
     let bits = bits | 1;
     let e = bits.leading_zeros() + 1;
     let m = (bits << (e - 1)) as f64 / (1u64 << 63) as f64;
@@ -231,9 +231,9 @@ impl Cuts {
     }
 
     /// Cuts off each of these nodes from all others.
-    pub(crate) fn around(some: &[NodeId], nodes: u32) -> Cuts {
+    pub(crate) fn isolating(isolated: &[NodeId], nodes: u32) -> Cuts {
         let mut cuts = Cuts::none(nodes);
-        for &id in some {
+        for &id in isolated {
             let others = (1..=nodes).map(NodeId).filter(|&other| other != id);
             let links: Vec<_> = others.flat_map(|other| [(id, other), (other, id)]).collect();
             cuts.cut(&links);
@@ -297,7 +297,7 @@ mod tests {
         for x in (0..100_000).map(mix64).chain(ends) {
             let u = (x | 1) as f64 / 2f64.powi(64);
             assert!((exponential(x) + u.ln()).abs() < 1e-9, "{x}");
-            assert!((exponential(x) - nearly_exponential(x)).abs() < ERROR / 5.0, "{x}");
+            assert!((exponential(x) - approximate_exponential(x)).abs() < MAX_RELATIVE_ERROR / 5.0, "{x}");
             for mean in [1.0, 1e6, 3e7, 1e12] {
                 assert_eq!(exponential_nanos(x, mean), (exponential(x) * mean) as u64, "{x} {mean}");
             }

@@ -1,4 +1,5 @@
-//! Shapes of partitions, after Jepsen's.
+//! Draws network partitions in Jepsen's shapes, each as a [`Cut`]: the directed links that fail. A `target` is the node at which a
+//! partition is aimed, such as the leader.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, fault::Partition, majority};
 
@@ -56,11 +57,11 @@ pub(crate) fn two_way(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> 
         2 => Shape::One,
         _ => Shape::Halves,
     };
-    shaped(shape, nodes, target, draws)
+    with_shape(shape, nodes, target, draws)
 }
 
 /// Returns a partition of this shape, or into halves where there are too few nodes for it.
-pub(crate) fn shaped(shape: Shape, nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
+pub(crate) fn with_shape(shape: Shape, nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
     let mut ids = shuffled(nodes, target, draws);
     if ids.len() < 2 {
         return None;
@@ -68,15 +69,15 @@ pub(crate) fn shaped(shape: Shape, nodes: u32, target: Option<NodeId>, draws: &m
     match shape {
         Shape::Bridge if ids.len() >= 3 => Some(bridge(&ids)),
         Shape::Ring if ids.len() >= 4 => Some(ring(&ids)),
-        Shape::One => Some(halves(&ids.split_off(1), &ids)),
-        _ => Some(halves(&ids.split_off(ids.len() / 2), &ids)),
+        Shape::One => Some(between(&ids.split_off(1), &ids)),
+        _ => Some(between(&ids.split_off(ids.len() / 2), &ids)),
     }
 }
 
 /// Separates these nodes from the rest.
-pub(crate) fn separated(nodes: u32, some: &[NodeId]) -> Cut {
+pub(crate) fn isolate(nodes: u32, some: &[NodeId]) -> Cut {
     let others: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| !some.contains(id)).collect();
-    halves(&others, some)
+    between(&others, some)
 }
 
 /// Draws a one-way cut: one node cannot send, or cannot receive, or a single link fails in one direction.
@@ -102,7 +103,7 @@ fn shuffled(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Vec<NodeId
     ids
 }
 
-pub(crate) fn halves(some: &[NodeId], others: &[NodeId]) -> Cut {
+pub(crate) fn between(some: &[NodeId], others: &[NodeId]) -> Cut {
     let partition = Partition::TwoWay { sides: [sorted(others), sorted(some)], bridge: None };
     Cut { links: both_ways(some, others), partition }
 }

@@ -16,6 +16,7 @@ use crate::stream::UntypedStep;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
+    /// Faults are injected while clients make calls.
     Safety,
     /// The healed nodes must serve.
     Liveness(Progress),
@@ -69,7 +70,7 @@ impl Engine<'_> {
         self.begin_liveness(healed.clone());
         self.links.model = LinkModel::fault_free(&self.config);
         self.end_traffic_shaping();
-        self.links.cuts = Cuts::around(&others, self.config.nodes);
+        self.links.cuts = Cuts::isolating(&others, self.config.nodes);
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
         self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
         // Check again, because a node that has just booted may have found its disk damaged.
@@ -155,14 +156,16 @@ impl Engine<'_> {
     /// Ends the run if the nodes have converged, or at the deadline.
     fn check_convergence(&mut self) {
         let Phase::Converging { until } = self.phase else { return };
-        if let Some(wrong) = self.cluster.disagreement() {
+        if let Some(disagreement) = self.cluster.disagreement() {
             if self.now < until {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
             }
             let within = self.converges_within();
-            self.stream
-                .fail(Violation::new(CONVERGENCE, format!("{within:?} after all were healed, {wrong}")));
+            self.stream.fail(Violation::new(
+                CONVERGENCE,
+                format!("{within:?} after all were healed, {disagreement}"),
+            ));
         }
         self.phase = Phase::Over;
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use synod_protocol::{Time, distribution::exponential};
 
-use crate::config::{ConfigError, duration};
+use crate::config::{ConfigError, parse_duration};
 use crate::draw::{Draws, Site, nanos};
 
 /// The syntax of a rate, for error messages.
@@ -31,7 +31,7 @@ impl Rate {
                 None => (stage, Time::ZERO),
                 Some((before, _)) => {
                     let (rate, from) = stage.split_once(" at ")?;
-                    (rate, Some(Time::ZERO.after(duration(from)?)).filter(|from| from > before)?)
+                    (rate, Some(Time::ZERO.after(parse_duration(from)?)).filter(|from| from > before)?)
                 }
             };
             let rate = rate.trim().replace('_', "").parse().ok()?;

@@ -48,16 +48,17 @@ impl Engine<'_> {
     /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group needs every disk, or if another
     /// node is down, damaged, or has not joined again: damage is only noticed when a disk is read.
     pub(crate) fn wipe(&mut self, source: FaultSource, victim: Option<NodeId>, down_for: u64) {
-        let keeps = |id: &NodeId| {
-            self.config.needed() == self.servers.len()
+        let must_keep_disk = |id: &NodeId| {
+            self.config.nodes_needed() == self.servers.len()
                 || self.config.tolerance.keep_disks.contains(id)
                 || (self.always_restarts)(*id)
         };
-        let victim = victim.filter(|id| !keeps(id) && !self.servers[node_index(*id)].has_failed_for_good);
+        let victim =
+            victim.filter(|id| !must_keep_disk(id) && !self.servers[node_index(*id)].has_failed_for_good);
         let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_have_joined(*id));
         let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
         // Without a victim, skip this fault and schedule the source's next one.
-        let Some(victim) = victim else { return self.plan(source) };
+        let Some(victim) = victim else { return self.schedule_next_fault(source) };
         if let Some(log) = &mut self.deviation_log {
             log.record_wipe(self.now, victim, down_for);
         }

@@ -40,7 +40,7 @@ impl Requirements {
 
 impl Engine<'_> {
     /// Ends the cluster's time to start, unless it has ended already.
-    pub(crate) fn apply_requirements(&mut self) {
+    pub(crate) fn activate_requirements(&mut self) {
         if let (Some(requirements), Phase::Safety) = (&mut self.requirements, &self.phase) {
             requirements.apply_from.get_or_insert(self.now);
             self.check_requirements();

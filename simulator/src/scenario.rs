@@ -47,7 +47,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Nodes};
 
-use crate::config::{Override, duration};
+use crate::config::{Override, parse_duration};
 use crate::{Config, ConfigError, ExtraSettings, Fault, Shape};
 
 mod target;
@@ -235,7 +235,7 @@ impl Scenario {
                         "rule {number} of the scenario targets {target}: {why}"
                     )));
                 }
-                named.extend(target.named().map(|id| (action, Who::Node(id))));
+                named.extend(target.numbered_nodes().map(|id| (action, Who::Node(id))));
             }
             for (action, who) in named {
                 match who {
@@ -291,7 +291,7 @@ impl Scenario {
 impl Moment {
     /// Reads `80%`, or a time.
     pub(crate) fn parse(text: &str) -> Option<Moment> {
-        let Some(share) = text.strip_suffix('%') else { return duration(text).map(Moment::After) };
+        let Some(share) = text.strip_suffix('%') else { return parse_duration(text).map(Moment::After) };
         let share = share.trim().parse().ok().filter(|share| (0.0..=100.0).contains(share));
         share.map(|share: f64| Moment::Share(share / 100.0))
     }

@@ -1,4 +1,4 @@
-//! Nodes that are paused for a while, or need time for each step. What arrives meanwhile waits in order.
+//! Stalled nodes: those that a fault has paused, or has made slow. Events for such a node wait in the inbox of its [`Stall`], in order.
 use std::collections::VecDeque;
 
 use synod_protocol::fault::FaultKind;
@@ -32,10 +32,11 @@ struct Pace {
     takes_next: bool,
 }
 
+/// Counters over all nodes, by which the engine skips the checks for stalls while there is none.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Stalls {
     /// How many nodes are paused or slow.
-    now: usize,
+    stalled_nodes: usize,
     /// How many slow phases have begun in this run.
     slow_phases: u64,
     /// How many events have waited for a node and then happened at once. A long backlog does not mean that time stands still.
@@ -45,7 +46,7 @@ pub(crate) struct Stalls {
 impl Stalls {
     #[inline]
     pub(crate) fn is_any(self) -> bool {
-        self.now > 0
+        self.stalled_nodes > 0
     }
 }
 
@@ -59,7 +60,7 @@ impl Engine<'_> {
         }
         let server = &mut self.servers[node_index(id)];
         let stall = server.stall.get_or_insert_with(|| {
-            self.stalls.now += 1;
+            self.stalls.stalled_nodes += 1;
             Box::new(Stall { inbox: VecDeque::new(), is_paused, pace: None })
         });
         let pause_has_ended = stall.is_paused && !is_paused;
@@ -87,7 +88,7 @@ impl Engine<'_> {
     /// Ends a pause or a slow phase. The node handles its whole backlog at once.
     pub(crate) fn resume(&mut self, id: NodeId) {
         let Some(stall) = self.servers[node_index(id)].stall.take() else { return };
-        self.stalls.now -= 1;
+        self.stalls.stalled_nodes -= 1;
         self.stalls.released += stall.inbox.len() as u64;
         for event in stall.inbox {
             self.requeue(event);

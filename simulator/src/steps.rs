@@ -41,7 +41,7 @@ impl<'a> Engine<'a> {
         if self.stalls.is_any() && self.must_queue(to) {
             return self.hold(to, Event::Request(packet, caller));
         }
-        self.request_arrived(caller, self.is_up(to));
+        self.count_request_arrival(caller, self.is_up(to));
         if !self.is_up(to) {
             return self.drop_packet(packet, Loss::Down);
         }
@@ -109,14 +109,14 @@ impl<'a> Engine<'a> {
         self.refresh_fault_effects(id);
         let (cluster, context) = self.context(id, clock);
         // Only now do observers see the boot, and the node as up.
-        let cause = cluster.join(context);
+        let cause = cluster.finish_boot(context);
         self.check_joined(id);
         self.execute_effects(id, cause, clock);
     }
 
     /// Executes the effects of a step in order.
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
-        let crash_after_outputs = self.crash_within(id);
+        let crash_after_outputs = self.outputs_before_crash_in_step(id);
         // Outputs leave in order, so once one waits, all later ones do. Those after a crash point wait too, and the crash discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
         let mut outputs = 0;
@@ -172,13 +172,13 @@ impl<'a> Engine<'a> {
 
     fn set_timer(&mut self, id: NodeId, clock: Time, timer: TimerId, after: &Range<Duration>) {
         let server = &mut self.servers[node_index(id)];
-        let mut takes = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
+        let mut delay_ns = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
         if let Some(log) = &mut self.deviation_log {
             let at = DrawPlace::of_node(id, server.incarnation, server.timers_set);
-            takes = log.timer(id, at, after, takes);
+            delay_ns = log.timer(id, at, after, delay_ns);
         }
         server.timers_set += 1;
-        let due = server.clock.when(Time(clock.0.saturating_add(takes))).max(self.now);
+        let due = server.clock.time_of_reading(Time(clock.0.saturating_add(delay_ns))).max(self.now);
         server.timers.arm(timer, due, &mut self.queue, || Event::Timer(id, timer));
         if timer.0 >= self.timer_limit {
             self.free_timer_ids(timer);
@@ -202,7 +202,7 @@ impl<'a> Engine<'a> {
     /// Returns how many outputs the node sends before it crashes, if it crashes in this step. A step that writes no record is skipped,
     /// because the crash should fall between a write and its fsync.
     #[inline]
-    fn crash_within(&mut self, id: NodeId) -> Option<u64> {
+    fn outputs_before_crash_in_step(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
         let is_pending = server.pending_crash.is_some_and(|crash| crash.point == CrashPoint::InAStep);
         // A full disk also crashes its node at the next write.

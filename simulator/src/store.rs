@@ -34,7 +34,7 @@ pub(crate) struct ByteStore {
     /// How many faults and crashes have made draws.
     faults_drawn: u64,
     /// How often a crash that loses a record leaves a part of it.
-    tears: Probability,
+    tear_probability: Probability,
     device: Device,
     /// The end of the frames on the disk.
     end: usize,
@@ -42,18 +42,18 @@ pub(crate) struct ByteStore {
     records: u64,
     /// Frames that wait for an fsync, and the end of each.
     cache: Vec<u8>,
-    ends: VecDeque<usize>,
+    cached_frame_ends: VecDeque<usize>,
     /// The next fsync writes one sector to a wrong place.
     misdirects: bool,
     /// What the last boot has decoded.
-    read: Option<Read>,
+    read: Option<DecodedPrefix>,
 }
 
 /// Frames that a boot has decoded. They are unchanged as long as the disk says so.
 #[derive(Clone, Copy, Debug)]
-struct Read {
+struct DecodedPrefix {
     end: Position,
-    verified: bool,
+    verify_checksums: bool,
 }
 
 /// The result of reading a disk.
@@ -83,12 +83,12 @@ impl ByteStore {
             seed,
             node: node.0.into(),
             faults_drawn: 0,
-            tears: Probability::new(torn),
+            tear_probability: Probability::new(torn),
             device: Device::default(),
             end: FIRST_FRAME,
             records: 0,
             cache: Vec::new(),
-            ends: VecDeque::new(),
+            cached_frame_ends: VecDeque::new(),
             misdirects: false,
             read: None,
         }
@@ -112,9 +112,9 @@ impl ByteStore {
     }
 
     fn append(&mut self, encode: &mut dyn FnMut(&mut Vec<u8>)) {
-        let number = self.records + self.ends.len() as u64;
+        let number = self.records + self.cached_frame_ends.len() as u64;
         frame::append(&mut self.cache, number, encode);
-        self.ends.push_back(self.cache.len());
+        self.cached_frame_ends.push_back(self.cache.len());
     }
 
     /// Writes the records up to this number to the disk, and then the marks.
@@ -124,8 +124,8 @@ impl ByteStore {
     }
 
     fn write_frames(&mut self, records: u64) {
-        let count = (records.saturating_sub(self.records) as usize).min(self.ends.len());
-        let Some(length) = self.ends.drain(..count).next_back() else { return };
+        let count = (records.saturating_sub(self.records) as usize).min(self.cached_frame_ends.len());
+        let Some(length) = self.cached_frame_ends.drain(..count).next_back() else { return };
         if std::mem::take(&mut self.misdirects) {
             let mut draws = self.draws();
             let first = self.end / SECTOR;
@@ -140,7 +140,7 @@ impl ByteStore {
             self.device.write(self.end, &self.cache[..length]);
         }
         self.cache.drain(..length);
-        self.ends.iter_mut().for_each(|end| *end -= length);
+        self.cached_frame_ends.iter_mut().for_each(|end| *end -= length);
         self.end += length;
         self.records = records;
     }
@@ -148,12 +148,12 @@ impl ByteStore {
     /// Loses the cache. The records up to this number reach the disk, and perhaps a part of the next write.
     pub(crate) fn crash(&mut self, records: u64) {
         self.misdirects = false;
-        let was_writing = !self.ends.is_empty();
+        let was_writing = !self.cached_frame_ends.is_empty();
         self.write_frames(records);
         let mut draws = self.draws();
-        if was_writing && self.tears.hits(draws.bits()) {
+        if was_writing && self.tear_probability.hits(draws.bits()) {
             // The torn write is the next frame or, if all frames were written, the first mark.
-            let (at, whole) = match self.ends.front() {
+            let (at, whole) = match self.cached_frame_ends.front() {
                 Some(&next) => (self.end, self.cache[..next].to_vec()),
                 None => (0, Mark { records }.to_bytes().to_vec()),
             };
@@ -174,23 +174,25 @@ impl ByteStore {
             self.device.write(at, &part);
         }
         self.cache.clear();
-        self.ends.clear();
+        self.cached_frame_ends.clear();
     }
 
     /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and cuts off what was
-    /// never durable. If `verified` is false, whatever looks like a record is believed. `known_records` is how many records the
+    /// never durable. If `verify_checksums` is false, whatever looks like a record is believed. `known_records` is how many records the
     /// caller has from the last boot.
     ///
     /// # Errors
     /// A durable record is missing or damaged, or cannot be decoded.
     pub(crate) fn recover<R: DeserializeOwned>(
         &mut self,
-        verified: bool,
+        verify_checksums: bool,
         known_records: u64,
     ) -> Result<Recovered<R>, Failure> {
         let from = match self.read {
-            Some(Read { end, verified: was_verified })
-                if was_verified == verified && end.records == known_records && self.device.is_untouched() =>
+            Some(DecodedPrefix { end, verify_checksums: was_verified })
+                if was_verified == verify_checksums
+                    && end.records == known_records
+                    && self.device.is_untouched() =>
             {
                 end
             }
@@ -203,17 +205,17 @@ impl ByteStore {
                 .map(|record| records.push(record))
                 .inspect_err(|_| is_undecodable = true)
         };
-        let scanned = segment::recover(&mut self.device, from, verified, &mut take);
+        let scanned = segment::recover(&mut self.device, from, verify_checksums, &mut take);
         let segment::Scanned { end, was_torn } =
-            scanned.map_err(|damage| match verified && is_undecodable {
+            scanned.map_err(|damage| match verify_checksums && is_undecodable {
                 true => Failure::Undecodable(damage.what),
                 false => Failure::Damaged(damage.what),
             })?;
         self.end = end.offset;
         self.records = end.records;
         // Track writes to these bytes, so that `is_untouched` tells the next boot whether it can skip them.
-        self.device.guard(FIRST_FRAME..end.offset);
-        self.read = Some(Read { end, verified });
+        self.device.track_writes(FIRST_FRAME..end.offset);
+        self.read = Some(DecodedPrefix { end, verify_checksums });
         Ok(Recovered { known: from.records, records, was_torn })
     }
 }

@@ -1,4 +1,5 @@
-//! The stream of steps. Each step is numbered and hashed, and the first violation ends the stream.
+//! [`StepStream`] numbers and hashes the steps of a timed run, and keeps its first violation. [`UntypedStep`] is a step that the
+//! non-generic engine can build, because it holds no message, record or other type of an algorithm.
 use std::hash::Hash;
 
 use synod_protocol::{
@@ -12,8 +13,8 @@ pub(crate) struct StepStream {
     hash: TraceHash,
     next: u64,
     /// At which step the state of a node is hashed next, and how often one was.
-    next_state: u64,
-    states: usize,
+    next_state_hash_at: u64,
+    states_hashed: usize,
     failure: Option<Failure>,
 }
 
@@ -44,7 +45,7 @@ impl<'a> UntypedStep<'a> {
     }
 
     #[inline]
-    pub(crate) fn typed<N: Node>(self) -> StepKind<'a, N> {
+    pub(crate) fn to_step_kind<N: Node>(self) -> StepKind<'a, N> {
         match self {
             UntypedStep::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
             UntypedStep::Dropped { packet, why } => StepKind::Dropped { packet, why },
@@ -65,8 +66,8 @@ impl StepStream {
         StepStream {
             hash: TraceHash::new(seed),
             next: 0,
-            next_state: STATE_HASHED_EVERY,
-            states: 0,
+            next_state_hash_at: STATE_HASHED_EVERY,
+            states_hashed: 0,
             failure: None,
         }
     }
@@ -101,14 +102,14 @@ impl StepStream {
     #[inline]
     pub(crate) fn advance(&mut self, nodes: usize) -> Option<usize> {
         self.next += 1;
-        if self.next == self.next_state { Some(self.states % nodes.max(1)) } else { None }
+        if self.next == self.next_state_hash_at { Some(self.states_hashed % nodes.max(1)) } else { None }
     }
 
     #[cold]
     pub(crate) fn hash_state(&mut self, node: &impl Hash) {
         let words = self.hash.add_counted(node);
-        self.next_state = self.next + STATE_HASHED_EVERY.max(words * STEPS_PER_WORD);
-        self.states += 1;
+        self.next_state_hash_at = self.next + STATE_HASHED_EVERY.max(words * STEPS_PER_WORD);
+        self.states_hashed += 1;
     }
 
     /// Ends the run in this violation, unless it already has one.

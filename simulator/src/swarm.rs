@@ -6,10 +6,10 @@ use crate::fault::log_interpolate;
 use crate::{Config, Delay, Draws, Fault, Priorities, Site};
 
 /// The keys of draws that belong to no class of faults.
-const SIZE: u64 = 1_000;
+const CLUSTER_SIZE: u64 = 1_000;
 const LOAD: u64 = 1_001;
-const ORDER: u64 = 1_002;
-const TAIL: u64 = 1_010;
+const DELIVERY_ORDER: u64 = 1_002;
+const DELAY_DISTRIBUTION: u64 = 1_010;
 
 /// Configurations that the seed draws.
 impl Config {
@@ -24,7 +24,7 @@ impl Config {
             self.set_intensity(fault, intensity);
         }
         // Some delays are exponential instead: most packets are a little late, instead of a few by much.
-        let mut tail = Draws::new(self.seed, Site::Swarm, TAIL, 0);
+        let mut tail = Draws::new(self.seed, Site::Swarm, DELAY_DISTRIBUTION, 0);
         if let Delay::Bimodal { near, far, .. } = &self.network.delay
             && tail.chance(0.3)
         {
@@ -39,9 +39,9 @@ impl Config {
     pub fn swarm_of_all(self, faults: &[Fault]) -> Config {
         let mut config = self.swarm(faults);
         let draws = |key| Draws::new(config.seed, Site::Swarm, key, 0);
-        let mut size = draws(SIZE);
+        let mut size = draws(CLUSTER_SIZE);
         let mut load = draws(LOAD);
-        let mut order = draws(ORDER);
+        let mut order = draws(DELIVERY_ORDER);
         config.nodes = size.pick(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7]).copied().unwrap_or(5);
         config.clients = log_interpolate(1.0, 24.0, load.unit()).ceil() as u32;
         // The more clients there are, the longer each thinks, so that the load spans two orders of magnitude, and not four.

@@ -22,13 +22,14 @@ impl Engine<'_> {
     fn begin_next_sync(&mut self, id: NodeId) {
         let server = &mut self.servers[node_index(id)];
         let span = if server.disk.is_slow { self.slow_sync } else { self.sync };
-        let mut takes = span.at(server.keys.sync.bits(server.disk.syncs));
+        let mut duration_ns = span.at(server.keys.sync.bits(server.disk.syncs));
         if let Some(log) = &mut self.deviation_log {
             let range =
                 if server.disk.is_slow { &self.config.disk.slow_sync } else { &self.config.disk.sync };
-            takes = log.sync(DrawPlace::of_node(id, server.incarnation, server.disk.syncs), range, takes);
+            duration_ns =
+                log.sync(DrawPlace::of_node(id, server.incarnation, server.disk.syncs), range, duration_ns);
         }
-        let at = Time(self.now.0 + takes);
+        let at = Time(self.now.0 + duration_ns);
         server.disk.syncs += 1;
         server.disk.syncing = Some(server.disk.written);
         self.queue.push(at, Event::Synced(id, server.incarnation));
@@ -51,7 +52,7 @@ impl Engine<'_> {
         server.disk.synced(records);
         self.counts.syncs += 1;
         self.emit(Place::Node(id), UntypedStep::Synced { records });
-        let mut crashes_after = self.crash_within_release(id);
+        let mut crashes_after = self.outputs_before_crash_in_release(id);
         while crashes_after != Some(0)
             && let Some(output) = self.servers[node_index(id)].next_output()
         {

@@ -33,35 +33,35 @@ impl<N: Node, W: Workload<N> + Clone, O: Observer<N> + Clone> Steppable for Simu
 #[derive(Clone)]
 #[deprecated(note = "call `UntimedCluster::act` for each action, or use `untimed::play`")]
 pub struct Replay<N: Node, O> {
-    world: UntimedCluster<N, O>,
+    cluster: UntimedCluster<N, O>,
     actions: std::sync::Arc<[Action<N>]>,
     next: usize,
 }
 
 impl<N: Node, O: Observer<N>> Replay<N, O> {
     /// Starts before the first action.
-    pub fn new(world: UntimedCluster<N, O>, actions: impl Into<std::sync::Arc<[Action<N>]>>) -> Self {
-        Replay { world, actions: actions.into(), next: 0 }
+    pub fn new(cluster: UntimedCluster<N, O>, actions: impl Into<std::sync::Arc<[Action<N>]>>) -> Self {
+        Replay { cluster, actions: actions.into(), next: 0 }
     }
 
     /// Returns the cluster after the actions so far.
     pub fn world(&self) -> &UntimedCluster<N, O> {
-        &self.world
+        &self.cluster
     }
 }
 
 impl<N: Node, O: Observer<N> + Clone> Steppable for Replay<N, O> {
     type Node = N;
     fn advance(&mut self) -> bool {
-        let Some(action) = self.actions.get(self.next).filter(|_| self.world.violation().is_none()) else {
+        let Some(action) = self.actions.get(self.next).filter(|_| self.cluster.violation().is_none()) else {
             return false;
         };
-        self.world.act(action);
+        self.cluster.act(action);
         self.next += 1;
         true
     }
     fn nodes(&self) -> Nodes<'_, N> {
-        self.world.nodes()
+        self.cluster.nodes()
     }
 }
 
@@ -84,21 +84,26 @@ impl<N: Node, O: Observer<N> + Clone> Steppable for Replay<N, O> {
     note = "clone a `Simulation` to keep a moment and `step` the clone, or run `synod replay --until`"
 )]
 pub struct TimeTravel<M> {
-    /// Copies after 0, `every`, 2 · `every`, … steps.
-    copies: Vec<M>,
-    every: u64,
+    /// Copies after 0, `interval`, 2 · `interval`, … steps.
+    checkpoints: Vec<M>,
+    interval: u64,
     present: M,
     position: u64,
 }
 
-/// At first, a copy is taken after this many steps.
-const FIRST_EVERY: u64 = 64;
-const MAX_COPIES: usize = 64;
+/// At first, a checkpoint is taken after this many steps.
+const FIRST_INTERVAL: u64 = 64;
+const MAX_CHECKPOINTS: usize = 64;
 
 impl<M: Steppable> TimeTravel<M> {
     /// Starts at position 0, which is the present state of the run.
     pub fn new(machine: M) -> Self {
-        TimeTravel { copies: vec![machine.clone()], every: FIRST_EVERY, present: machine, position: 0 }
+        TimeTravel {
+            checkpoints: vec![machine.clone()],
+            interval: FIRST_INTERVAL,
+            present: machine,
+            position: 0,
+        }
     }
 
     /// Returns how many steps were made.
@@ -127,15 +132,15 @@ impl<M: Steppable> TimeTravel<M> {
             return false;
         }
         self.position += 1;
-        if self.position == self.copies.len() as u64 * self.every {
-            self.copies.push(self.present.clone());
-            if self.copies.len() > MAX_COPIES {
+        if self.position == self.checkpoints.len() as u64 * self.interval {
+            self.checkpoints.push(self.present.clone());
+            if self.checkpoints.len() > MAX_CHECKPOINTS {
                 let mut position = 0;
-                self.copies.retain(|_| {
+                self.checkpoints.retain(|_| {
                     position += 1;
                     position % 2 == 1
                 });
-                self.every *= 2;
+                self.interval *= 2;
             }
         }
         true
@@ -149,9 +154,9 @@ impl<M: Steppable> TimeTravel<M> {
     /// Goes to the moment after this many steps, or to the end of the run. Returns the position there.
     pub fn go_to(&mut self, position: u64) -> u64 {
         if position < self.position {
-            let copy = (position / self.every).min(self.copies.len() as u64 - 1);
-            self.present = self.copies[copy as usize].clone();
-            self.position = copy * self.every;
+            let checkpoint = (position / self.interval).min(self.checkpoints.len() as u64 - 1);
+            self.present = self.checkpoints[checkpoint as usize].clone();
+            self.position = checkpoint * self.interval;
         }
         while self.position < position && self.forward() {}
         self.position
@@ -161,8 +166,8 @@ impl<M: Steppable> TimeTravel<M> {
     /// true. Returns `false` if it never holds, and then the run is at its end.
     pub fn go_to_first(&mut self, mut holds: impl FnMut(&M) -> bool) -> bool {
         if holds(&self.present) {
-            let later = self.copies.partition_point(|copy| !holds(copy)) as u64;
-            self.go_to(later.saturating_sub(1) * self.every);
+            let later = self.checkpoints.partition_point(|checkpoint| !holds(checkpoint)) as u64;
+            self.go_to(later.saturating_sub(1) * self.interval);
         }
         self.forward_until(holds)
     }

@@ -1,4 +1,4 @@
-//! The alarms of a node, one for each of its timers.
+//! The timers of one node. Each has an `Alarm`: a resettable deadline with at most one event in the simulator's queue.
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
@@ -13,21 +13,21 @@ use crate::queue::Queue;
 pub(crate) struct Timers<T> {
     /// In the order in which they were first armed.
     list: Vec<(T, Alarm)>,
-    /// The index of each timer in the list, if there are more than a [`FEW`].
-    indices: HashMap<T, usize, Digests>,
+    /// The index of each timer in the list, if there are more than [`MAX_LINEAR_SEARCH`].
+    indices: HashMap<T, usize, DigestBuilder>,
     /// At this length, the list is cleaned up.
     cleanup_length: usize,
 }
 
-pub(crate) const FEW: usize = 8;
-const MANY: usize = FEW + 1;
+pub(crate) const MAX_LINEAR_SEARCH: usize = 8;
+const MIN_INDEXED: usize = MAX_LINEAR_SEARCH + 1;
 const MIN_CLEANUP_LENGTH: usize = 64;
 
 /// A fast hasher that is the same in each run.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Digests;
+pub(crate) struct DigestBuilder;
 
-impl BuildHasher for Digests {
+impl BuildHasher for DigestBuilder {
     type Hasher = Digest;
     #[inline]
     fn build_hasher(&self) -> Digest {
@@ -56,8 +56,8 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         alarm.set(due, queue, event);
         self.list.push((timer, alarm));
         match self.list.len() {
-            0..=FEW => {}
-            MANY => self.rebuild_index(),
+            0..=MAX_LINEAR_SEARCH => {}
+            MIN_INDEXED => self.rebuild_index(),
             count => {
                 self.indices.insert(timer, count - 1);
             }
@@ -66,7 +66,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
 
     #[inline]
     pub(crate) fn alarm(&mut self, timer: T) -> Option<&mut Alarm> {
-        if self.list.len() <= FEW {
+        if self.list.len() <= MAX_LINEAR_SEARCH {
             return self.list.iter_mut().find(|(known, _)| *known == timer).map(|(_, alarm)| alarm);
         }
         let index = *self.indices.get(&timer)?;
@@ -78,7 +78,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
     pub(crate) fn cancel<E>(&mut self, timer: T, queue: &mut Queue<E>) {
         let Some(alarm) = self.alarm(timer) else { return };
         alarm.cancel(queue);
-        if self.list.len() > FEW {
+        if self.list.len() > MAX_LINEAR_SEARCH {
             self.indices.remove(&timer);
         }
     }
@@ -97,7 +97,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         self.list.retain(|(_, alarm)| !alarm.is_off());
         self.cleanup_length = MIN_CLEANUP_LENGTH.max(2 * self.list.len());
         self.indices.clear();
-        if self.list.len() > FEW {
+        if self.list.len() > MAX_LINEAR_SEARCH {
             self.rebuild_index();
         }
     }
@@ -120,11 +120,11 @@ mod tests {
         /// However many there are, each fires exactly when it would if it was alone.
         #[test]
         fn timers_do_not_disturb_each_other(
-            orders in prop::collection::vec((0u16..200, prop::option::weighted(0.7, 1u64..50)), 1..600),
+            operations in prop::collection::vec((0u16..200, prop::option::weighted(0.7, 1u64..50)), 1..600),
         ) {
-            let (mut timers, mut plain) = (Timers::default(), BTreeMap::<u16, u64>::new());
+            let (mut timers, mut model_deadlines) = (Timers::default(), BTreeMap::<u16, u64>::new());
             let mut queue = Queue::new(QueueKind::Wheel);
-            for (now, (timer, order)) in (0u64..).zip(orders) {
+            for (now, (timer, set_after)) in (0u64..).zip(operations) {
                 while let (at, Some(timer)) = queue.pop() {
                     let alarm = timers.alarm(timer).expect("it has an event");
                     if at.0 > now {
@@ -132,21 +132,21 @@ mod tests {
                         break;
                     }
                     if alarm.ring(at, &mut queue, || timer) {
-                        prop_assert_eq!(plain.remove(&timer), Some(now));
+                        prop_assert_eq!(model_deadlines.remove(&timer), Some(now));
                     }
                 }
-                prop_assert!(plain.values().all(|due| *due > now), "one did not fire");
-                if let Some(after) = order {
-                    plain.insert(timer, now + after);
+                prop_assert!(model_deadlines.values().all(|due| *due > now), "one did not fire");
+                if let Some(after) = set_after {
+                    model_deadlines.insert(timer, now + after);
                     timers.arm(timer, Time(now + after), &mut queue, || timer);
                 } else {
-                    plain.remove(&timer);
+                    model_deadlines.remove(&timer);
                     timers.cancel(timer, &mut queue);
                 }
                 let armed: Vec<u16> = timers.iter_mut().filter_map(|(timer, alarm)| alarm.due().map(|_| timer)).collect();
-                prop_assert_eq!(armed.len(), plain.len());
-                prop_assert_eq!(queue.iter().count(), plain.len());
-                prop_assert!(armed.iter().all(|timer| plain.contains_key(timer)));
+                prop_assert_eq!(armed.len(), model_deadlines.len());
+                prop_assert_eq!(queue.iter().count(), model_deadlines.len());
+                prop_assert!(armed.iter().all(|timer| model_deadlines.contains_key(timer)));
                 prop_assert!(timers.list.len() <= MIN_CLEANUP_LENGTH.max(4 * 50), "what is over is forgotten");
             }
         }

@@ -58,9 +58,9 @@ pub(crate) struct Filter {
 }
 
 /// The bytes of a packet's headers, which count beside the JSON of the message.
-const HEADERS: u64 = 64;
+const HEADER_BYTES: u64 = 64;
 /// A message that would wait longer than this for bandwidth is lost. In nanoseconds.
-const LONGEST_BACKLOG: u64 = 1_000_000_000;
+const MAX_BACKLOG_NS: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
@@ -70,11 +70,11 @@ impl Traffic {
         let is_needed = config.network.bandwidth.is_some()
             || config.network.priorities.is_some()
             || [Fault::Clog, Fault::Filter].into_iter().any(|fault| config.uses_fault(fault));
-        is_needed.then(|| Traffic::always(config))
+        is_needed.then(|| Traffic::new_unconditionally(config))
     }
 
     /// Creates the traffic model even if the run uses none of its features, because a deviation log sees every message here.
-    pub(crate) fn always(config: &Config) -> Box<Self> {
+    pub(crate) fn new_unconditionally(config: &Config) -> Box<Self> {
         let nodes = config.nodes as usize;
         let link = Link { free_at: Time::ZERO, clogged_until: Time::ZERO };
         Box::new(Traffic {
@@ -151,9 +151,9 @@ impl Traffic {
         let link = &mut self.links[(from.0 as usize - 1) * self.nodes + to.0 as usize - 1];
         if let Some(bandwidth) = self.bandwidth {
             let begins = link.free_at.max(now);
-            let takes = (HEADERS + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
+            let takes = (HEADER_BYTES + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
             let waits = begins.0 + takes - now.0;
-            if waits > LONGEST_BACKLOG.max(takes) {
+            if waits > MAX_BACKLOG_NS.max(takes) {
                 return Delivery::Lost;
             }
             link.free_at = Time(begins.0 + takes);
@@ -266,7 +266,7 @@ impl Engine<'_> {
             let at = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
             match (is_held, is_pooled) {
                 (true, _) => log.hold(packet.id, at, now),
-                (false, true) => log.pool(packet.id, at, now, delivery),
+                (false, true) => log.hold_for_priority(packet.id, at, now, delivery),
                 (false, false) => delivery = log.packet(at, delivery),
             }
         }
@@ -296,7 +296,7 @@ impl Engine<'_> {
         let Some(pool) = self.traffic.as_mut().and_then(|traffic| traffic.pool.as_mut()) else { return };
         let Some(event) = pool.next() else { return };
         if let (Some(log), Some(packet)) = (&mut self.deviation_log, event.packet()) {
-            log.unpool(packet.id, self.now);
+            log.release_by_priority(packet.id, self.now);
         }
         if pool.waiting > 0 {
             self.queue.push(pool.next_slot(self.now), Event::Deliver);
@@ -328,14 +328,14 @@ impl Engine<'_> {
         for event in traffic.pool.into_iter().flat_map(|pool| pool.links).flatten() {
             let at = self.now.after(self.config.network.to_self);
             if let (Some(log), Some(packet)) = (&mut self.deviation_log, event.packet()) {
-                log.unpool(packet.id, at);
+                log.release_by_priority(packet.id, at);
             }
             self.queue.push(at, event);
         }
         if self.deviation_log.is_some() {
             // The deviation log sees the messages of the liveness phase, too.
             let network = Network { bandwidth: None, priorities: None, ..self.config.network.clone() };
-            self.traffic = Some(Traffic::always(&Config { network, ..self.config.clone() }));
+            self.traffic = Some(Traffic::new_unconditionally(&Config { network, ..self.config.clone() }));
         }
     }
 }

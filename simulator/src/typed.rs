@@ -1,4 +1,5 @@
-//! The generic part of a simulation. It stores the values behind the handles of the non-generic engine, and calls the nodes.
+//! [`TypedCluster`] is the part of a simulation that knows an algorithm's types. It holds the nodes with their messages, records and
+//! timers, and implements [`Cluster`], through which the non-generic engine refers to those by numbers.
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -108,7 +109,7 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
     #[inline]
     fn show_untyped(&mut self, stream: &mut StepStream, at: Time, place: Place, what: UntypedStep<'_>) {
         // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would take time in each step.
-        let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.typed() });
+        let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.to_step_kind() });
         self.show(stream, &step, what.fault_event());
     }
 }
@@ -170,16 +171,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let id = context.id;
         let at = context.now;
         let clock = context.clock;
-        let made;
+        let built_input;
         let (packet, input) = match input {
             Input::Packet(packet) => (Some(packet), self.payloads.input(packet.payload)),
             Input::Timer(timer) => {
-                made = protocol::Input::Timer(self.timers.timer(timer));
-                (None, &made)
+                built_input = protocol::Input::Timer(self.timers.timer(timer));
+                (None, &built_input)
             }
             Input::Reconnected(peer) => {
-                made = protocol::Input::Message(peer, self.notice.clone()?);
-                (None, &made)
+                built_input = protocol::Input::Message(peer, self.notice.clone()?);
+                (None, &built_input)
             }
         };
         let node = self.observed.nodes[node_index(id)].as_mut()?;
@@ -252,7 +253,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.booted.is_some()
     }
 
-    fn join(&mut self, StepContext { id, now: at, clock, stream, .. }: StepContext<'_>) -> u64 {
+    fn finish_boot(&mut self, StepContext { id, now: at, clock, stream, .. }: StepContext<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
         self.observed.nodes[node_index(id)] = Some(node);
         let number = stream.number();
@@ -274,11 +275,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         Some(match self.pending.pop_front()? {
             protocol::Effect::Send(to, message) => {
                 hash.sends(to, &message);
-                Effect::Send(to, self.payloads.keep(Content::Input(protocol::Input::Message(id, message))))
+                Effect::Send(to, self.payloads.insert(Content::Input(protocol::Input::Message(id, message))))
             }
             protocol::Effect::Reply(caller, answer) => {
                 hash.replies(caller, &answer);
-                Effect::Reply(caller, self.payloads.keep(Content::Answer(answer)))
+                Effect::Reply(caller, self.payloads.insert(Content::Answer(answer)))
             }
             protocol::Effect::Persist(record) => {
                 hash.persists(&record);
@@ -334,12 +335,17 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.records[node_index(id)].write_newest(id, store, is_built_in)
     }
 
-    fn read_back(&mut self, id: NodeId, store: &mut ByteStore, verified: bool) -> Result<ReadBack, Damage> {
-        self.records[node_index(id)].read_back(id, store, verified)
+    fn read_back(
+        &mut self,
+        id: NodeId,
+        store: &mut ByteStore,
+        verify_checksums: bool,
+    ) -> Result<ReadBack, Damage> {
+        self.records[node_index(id)].read_back(id, store, verify_checksums)
     }
 
     fn copy(&mut self, payload: Payload) -> Payload {
-        self.payloads.keep(self.payloads.get(payload).clone())
+        self.payloads.insert(self.payloads.get(payload).clone())
     }
 
     fn free(&mut self, payload: Payload) {
@@ -363,7 +369,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
     }
 
     fn keep_timers(&mut self, is_used: &[bool]) {
-        self.timers.keep(is_used);
+        self.timers.retain(is_used);
     }
 
     fn begin_call(&mut self, client: ClientId, number: u64, now: Time, draws: &mut Draws) {
@@ -391,7 +397,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let what = StepKind::Called { packet: id, caller, request: Cow::Borrowed(request) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
         self.observed.show(stream, &ManuallyDrop::new(step), None);
-        let payload = self.payloads.keep(Content::Input(protocol::Input::Request(caller, request.clone())));
+        let payload = self.payloads.insert(Content::Input(protocol::Input::Request(caller, request.clone())));
         Packet { id, payload }
     }
 

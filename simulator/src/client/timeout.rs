@@ -1,4 +1,7 @@
 //! A client whose call times out gives it up, or starts over if the liveness phase requires an answer to that call.
+//!
+//! The liveness phase follows the faults, and heals enough nodes to serve. Overtime is the extra time that a cluster gets after it has
+//! missed that phase's deadline. A `slot` is an index into the list of clients.
 use synod_protocol::{Caller, NodeId, Place, Time};
 
 use crate::engine::Engine;
@@ -50,6 +53,6 @@ impl Engine<'_> {
         self.count_unanswered(&open);
         self.availability.call_ended(self.now, open.is_write, false);
         self.count_ended_call();
-        self.think(slot);
+        self.schedule_next_call(slot);
     }
 }

@@ -1,4 +1,6 @@
 //! Decodes the texts in [`Config::load`] into [`ExtraSettings`]. The public accessors are released ways to decode one setting.
+//!
+//! The released `Config` cannot gain fields, so newer settings share `load`, a map from names to texts, with the workload's parameters.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Time, fault::FaultKind};
@@ -8,7 +10,7 @@ use crate::config::names::{
     self, CALL, KEEPS_ID, MAX_OUTAGE, MAX_STEPS, OVERTIME, PROMISE, RATE, SEARCH_MEMORY, SEARCH_STEPS,
     STABLE_LEADER, THRESHOLD,
 };
-use crate::config::{A_YEAR, duration, share};
+use crate::config::{A_YEAR, parse_duration, parse_share};
 use crate::rate::Rate;
 use crate::scenario::Target;
 use crate::{Config, ExtraSettings, LivenessPromise, Moment, ScriptedCall, Strikes};
@@ -21,8 +23,8 @@ impl Config {
         ExtraSettings {
             max_steps: text(MAX_STEPS).and_then(|steps| steps.parse().ok()),
             liveness_promise: text(PROMISE).and_then(LivenessPromise::parse),
-            overtime: text(OVERTIME).and_then(duration),
-            max_outage: text(MAX_OUTAGE).and_then(duration),
+            overtime: text(OVERTIME).and_then(parse_duration),
+            max_outage: text(MAX_OUTAGE).and_then(parse_duration),
             stable_leader: text(STABLE_LEADER) == Some("true"),
             clients_keep_ids: self.clients_keep_ids(),
             rate: text(RATE).and_then(Rate::parse),
@@ -33,7 +35,7 @@ impl Config {
             mixed: self.mixed(),
             search_steps: self.search_steps(),
             search_memory_mib: self.search_memory(),
-            old_disk_share: text(names::OLD_DISK_SHARE).and_then(share),
+            old_disk_share: text(names::OLD_DISK_SHARE).and_then(parse_share),
         }
     }
 
@@ -56,14 +58,14 @@ impl Config {
     /// Returns the calls of the settings `client.call.N`.
     pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| parse_call(text));
-        let made = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
+        let to_call = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
             client: ClientId(self.clients.saturating_add(nth)),
             // A longer run is invalid, and a share of its length could overflow before the check says so.
             at: Time::ZERO.after(at.of(self.safety.min(A_YEAR))),
             via,
             request: request.to_owned(),
         };
-        calls.zip(1..).map(made).collect()
+        calls.zip(1..).map(to_call).collect()
     }
 
     fn schedules(&self) -> BTreeMap<FaultKind, Strikes> {

@@ -1,8 +1,10 @@
 //! Stores [`MixedSettings`] as texts in [`Config::load`]: `mixed.node.lease = 2s` and `mixed.n2 = old new`.
+//!
+//! In a mixed run, as in a rolling upgrade, each node boots with either the old or the new values of some settings.
 use synod_protocol::NodeId;
 
 use crate::config::names::{MIXED_SHARE, MIXED_VALUE};
-use crate::config::{Config, MixedSettings, share};
+use crate::config::{Config, MixedSettings, parse_share};
 
 pub(super) const BOOTS: &str = "mixed.n";
 
@@ -13,7 +15,7 @@ pub(super) fn node_of(name: &str) -> Option<NodeId> {
 }
 
 /// Reads a list such as `old new`, in which `new` becomes `true`.
-pub(super) fn boots(text: &str) -> Option<Vec<bool>> {
+pub(super) fn parse_boots(text: &str) -> Option<Vec<bool>> {
     let is_new = |word| matches!(word, "old" | "new").then_some(word == "new");
     text.split_whitespace().map(is_new).collect::<Option<Vec<_>>>().filter(|boots| !boots.is_empty())
 }
@@ -31,7 +33,7 @@ impl Config {
 
     /// Returns the share of a sweep's seeds that add a mixed run, if it is set.
     pub fn mixed_share(&self) -> Option<f64> {
-        share(self.load.get(MIXED_SHARE)?)
+        parse_share(self.load.get(MIXED_SHARE)?)
     }
 
     /// Returns whether some node may boot with new values.
@@ -51,7 +53,7 @@ impl Config {
 
     /// Says for each boot of a node whether it has the new values. The list is empty if the node never has them.
     pub fn mixed_boots(&self, node: NodeId) -> Vec<bool> {
-        self.load.get(&format!("{BOOTS}{}", node.0)).and_then(|text| boots(text)).unwrap_or_default()
+        self.load.get(&format!("{BOOTS}{}", node.0)).and_then(|text| parse_boots(text)).unwrap_or_default()
     }
 
     /// Sets that list, without the repetitions at its end.

@@ -8,7 +8,7 @@ use crate::config::names::{
     self, CALL, KEEPS_ID, MAX_OUTAGE, MAX_STEPS, MIXED_SHARE, MIXED_VALUE, NEMESIS, OLD_DISK_SHARE, OVERTIME,
     PROMISE, RATE, SEARCH_MEMORY, SEARCH_STEPS, STABLE_LEADER, TARGET, THRESHOLD,
 };
-use crate::config::{A_YEAR, duration, share};
+use crate::config::{A_YEAR, parse_duration, parse_share};
 use crate::rate::{self, Rate};
 use crate::scenario::Target;
 use crate::{Config, KnobError, LivenessPromise, Moment, Strikes};
@@ -17,23 +17,26 @@ impl Config {
     /// Returns the workload parameters in [`load`](Config::load). Its other entries are settings of the simulator.
     pub fn workload(&self) -> BTreeMap<String, String> {
         let mut parameters = self.load.clone();
-        parameters.retain(|name, _| find(name).is_none());
+        parameters.retain(|name, _| format_of(name).is_none());
         parameters
     }
 
     /// Lists the extra settings that are set, by name, with their values as they were written.
     pub(crate) fn written_extras(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.load.iter().filter(|(name, _)| find(name).is_some()).map(|(name, value)| (&**name, &**value))
+        self.load
+            .iter()
+            .filter(|(name, _)| format_of(name).is_some())
+            .map(|(name, value)| (&**name, &**value))
     }
 
     /// Returns an extra setting as it was written, or else the word that unsets it, such as `default`.
     pub(crate) fn written_extra(&self, name: &str) -> &str {
-        self.load.get(name).map(String::as_str).or_else(|| Some(find(name)?.unset)).unwrap_or_default()
+        self.load.get(name).map(String::as_str).or_else(|| Some(format_of(name)?.unset)).unwrap_or_default()
     }
 
     /// Returns the place of an extra setting, or `None` if none has this name.
     pub(crate) fn extra_slot(&mut self, name: &str) -> Option<ExtraSlot<'_>> {
-        Some(ExtraSlot { stored: find(name)?, name: name.to_owned(), load: &mut self.load })
+        Some(ExtraSlot { format: format_of(name)?, name: name.to_owned(), load: &mut self.load })
     }
 
     /// Switches all scheduled kinds off.
@@ -47,7 +50,9 @@ impl Config {
     /// Refuses a malformed extra setting. A replay file or a program may have stored any text.
     pub(crate) fn check_extra_syntax(&self) -> Result<(), KnobError> {
         for (name, value) in &self.load {
-            if let Some(Stored { syntax, .. }) = find(name).filter(|it| (it.read)(value).is_none()) {
+            if let Some(SettingFormat { syntax, .. }) =
+                format_of(name).filter(|it| (it.read)(value).is_none())
+            {
                 return Err(KnobError::Value { name: name.clone(), value: value.clone(), due: syntax });
             }
         }
@@ -57,7 +62,7 @@ impl Config {
 
 /// The place of one extra setting in a configuration.
 pub(crate) struct ExtraSlot<'a> {
-    stored: &'static Stored,
+    format: &'static SettingFormat,
     name: String,
     load: &'a mut BTreeMap<String, String>,
 }
@@ -65,22 +70,22 @@ pub(crate) struct ExtraSlot<'a> {
 impl ExtraSlot<'_> {
     /// Describes the values that the setting accepts.
     pub(crate) fn syntax(&self) -> &'static str {
-        self.stored.syntax
+        self.format.syntax
     }
 
     /// Sets or unsets the setting. Returns `None` if the text is malformed.
     pub(crate) fn set(self, text: &str) -> Option<()> {
-        if text == self.stored.unset {
+        if text == self.format.unset {
             self.load.remove(&self.name);
         } else {
-            self.load.insert(self.name, (self.stored.read)(text)?);
+            self.load.insert(self.name, (self.format.read)(text)?);
         }
         Some(())
     }
 }
 
 /// The name and syntax of one stored setting.
-struct Stored {
+struct SettingFormat {
     /// A name that ends with a dot stands for all names that begin with it.
     name: &'static str,
     /// This value removes the setting.
@@ -91,73 +96,73 @@ struct Stored {
     read: fn(&str) -> Option<String>,
 }
 
-const STORED: [Stored; 16] = [
-    Stored {
+const FORMATS: [SettingFormat; 16] = [
+    SettingFormat {
         name: PROMISE,
         unset: "default",
         syntax: LivenessPromise::SYNTAX,
         read: |it| LivenessPromise::parse(it).map(|_| it.to_owned()),
     },
-    Stored {
+    SettingFormat {
         name: OVERTIME,
         unset: "default",
         syntax: "a time of at most a year, such as 200s, or default",
-        read: time,
+        read: read_duration,
     },
-    Stored {
+    SettingFormat {
         name: MAX_OUTAGE,
         unset: "none",
         syntax: "a time of at most a year, such as 1500ms, or none",
-        read: time,
+        read: read_duration,
     },
-    Stored { name: STABLE_LEADER, unset: "false", syntax: "true or false", read: flag },
-    Stored {
+    SettingFormat { name: STABLE_LEADER, unset: "false", syntax: "true or false", read: read_flag },
+    SettingFormat {
         name: TARGET,
         unset: "none",
         syntax: Target::SYNTAX,
         read: |it| Some(Target::parse(it)?.to_string()),
     },
-    Stored {
+    SettingFormat {
         name: NEMESIS,
         unset: "none",
         syntax: Strikes::SYNTAX,
         read: |it| Strikes::parse(it).map(|_| it.to_owned()),
     },
-    Stored {
+    SettingFormat {
         name: RATE,
         unset: "none",
         syntax: rate::SYNTAX,
         read: |it| Rate::parse(it).map(|_| it.to_owned()),
     },
-    Stored { name: MAX_STEPS, unset: "default", syntax: "a whole number", read: number },
-    Stored {
+    SettingFormat { name: MAX_STEPS, unset: "default", syntax: "a whole number", read: read_number },
+    SettingFormat {
         name: SEARCH_STEPS,
         unset: "default",
         syntax: "a whole number of steps for each seed, such as 5_000_000, or default",
-        read: number,
+        read: read_number,
     },
-    Stored {
+    SettingFormat {
         name: SEARCH_MEMORY,
         unset: "default",
         syntax: "a whole number of MiB above 0, or default",
-        read: |it| number(it).filter(|it| it != "0"),
+        read: |it| read_number(it).filter(|it| it != "0"),
     },
-    Stored { name: KEEPS_ID, unset: "false", syntax: "true or false", read: flag },
-    Stored {
+    SettingFormat { name: KEEPS_ID, unset: "false", syntax: "true or false", read: read_flag },
+    SettingFormat {
         name: CALL,
         unset: "none",
         syntax: "a time, a node and a request: \"2s n5 leave\"",
         read: |it| parse_call(it).map(|_| it.to_owned()),
     },
-    Stored {
+    SettingFormat {
         name: THRESHOLD,
         unset: "default",
         syntax: "a whole number above 0, or default",
-        read: |it| number(it).filter(|it| it != "0"),
+        read: |it| read_number(it).filter(|it| it != "0"),
     },
     share_of_seeds(MIXED_SHARE),
     share_of_seeds(OLD_DISK_SHARE),
-    Stored {
+    SettingFormat {
         name: MIXED_VALUE,
         unset: "",
         syntax: "a value of the node setting",
@@ -165,23 +170,23 @@ const STORED: [Stored; 16] = [
     },
 ];
 
-const MIXED_BOOTS: Stored = Stored {
+const MIXED_BOOTS: SettingFormat = SettingFormat {
     name: mixed::BOOTS,
     unset: "old",
     syntax: "old or new for each boot of the node, such as \"old new\"",
-    read: |it| mixed::boots(it).map(|_| it.to_owned()),
+    read: |it| mixed::parse_boots(it).map(|_| it.to_owned()),
 };
 
-const fn share_of_seeds(name: &'static str) -> Stored {
-    Stored {
+const fn share_of_seeds(name: &'static str) -> SettingFormat {
+    SettingFormat {
         name,
         unset: "default",
         syntax: "a share of the seeds, such as 0, 0.5 or 100%, or default",
-        read: |it| share(it).map(|_| it.to_owned()),
+        read: |it| parse_share(it).map(|_| it.to_owned()),
     }
 }
 
-fn find(name: &str) -> Option<&'static Stored> {
+fn format_of(name: &str) -> Option<&'static SettingFormat> {
     if mixed::node_of(name).is_some() {
         return Some(&MIXED_BOOTS);
     }
@@ -190,18 +195,18 @@ fn find(name: &str) -> Option<&'static Stored> {
     {
         return None;
     }
-    STORED.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
+    FORMATS.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
 }
 
-fn flag(text: &str) -> Option<String> {
+fn read_flag(text: &str) -> Option<String> {
     (text == "true").then(|| text.to_owned())
 }
 
-fn time(text: &str) -> Option<String> {
-    (duration(text)? <= A_YEAR).then(|| text.to_owned())
+fn read_duration(text: &str) -> Option<String> {
+    (parse_duration(text)? <= A_YEAR).then(|| text.to_owned())
 }
 
-fn number(text: &str) -> Option<String> {
+fn read_number(text: &str) -> Option<String> {
     Some(text.replace('_', "").parse::<u64>().ok()?.to_string())
 }
 

@@ -1,4 +1,5 @@
-//! Stores verdicts in a [`Tally`], because the lab's released `Subject::seed` returns no other type with room for them.
+//! Stores a run's verdicts on its properties in its [`Tally`], the counts of coverage goals. The lab's released `Subject::seed` returns no
+//! other type with room for them.
 use synod_protocol::verdicts::Verdicts;
 
 use crate::Tally;

@@ -36,30 +36,30 @@ impl Config {
 
     fn check_sizes(&self) -> Result<(), ConfigError> {
         // Accepts values from 1 to the limit. Settings that may be 0 are passed through `max(1)`.
-        let within = |knob, value, max| match value {
+        let check_range = |knob, value, max| match value {
             0 => Err(ConfigError::Zero { knob }),
             value if value > max => Err(ConfigError::TooMany { knob, value, most: max }),
             _ => Ok(()),
         };
-        within("nodes", self.nodes, 1_000)?;
+        check_range("nodes", self.nodes, 1_000)?;
         self.check_liars()?;
         if self.liveness.operations > 0 || self.clients > 0 {
-            within("clients", self.clients, 1_000_000)?;
+            check_range("clients", self.clients, 1_000_000)?;
         }
         if self.network.bandwidth == Some(0) {
             return Err(ConfigError::Zero { knob: "network.bandwidth" });
         }
-        within("clock.drift_ppm", self.clock.drift_ppm.max(1), 500_000)?;
+        check_range("clock.drift_ppm", self.clock.drift_ppm.max(1), 500_000)?;
         if let Some(priorities) = &self.network.priorities {
             // All change points are drawn when the run begins.
-            within("network.priorities (changes)", priorities.change_points.max(1), 1_000_000)?;
+            check_range("network.priorities (changes)", priorities.change_points.max(1), 1_000_000)?;
         }
         // Rules and scripted faults are numbered in 16 bits.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
         let deviations = self.deviations.iter().flatten();
         let deviations = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
         for (knob, number) in [("the number of rules", rules), ("the number of listed faults", deviations)] {
-            within(knob, number.max(1).try_into().unwrap_or(u32::MAX), u16::MAX.into())?;
+            check_range(knob, number.max(1).try_into().unwrap_or(u32::MAX), u16::MAX.into())?;
         }
         Ok(())
     }
@@ -130,7 +130,7 @@ impl Config {
         }
         self.scenario.as_ref().map_or(Ok(()), |scenario| scenario.check(self, extra))?;
         // Deviations may name nodes that a smaller cluster does not have, and then do nothing. But there is never a node 0.
-        if self.deviations.iter().flatten().any(|deviation| deviation.names(NodeId(0))) {
+        if self.deviations.iter().flatten().any(|deviation| deviation.mentions_node(NodeId(0))) {
             return Err(ConfigError::NodeZero);
         }
         if self.uses_fault(Fault::Wipe) && !self.process.may_wipe {
@@ -152,34 +152,36 @@ impl Config {
     /// Returns the longest value of each setting that is a time.
     fn longest_times(&self, extra: &ExtraSettings) -> Vec<(&'static str, Duration)> {
         let Config { client, network, disk, clock, process, .. } = self;
-        let of = |range: &Range<Duration>| range.start.max(range.end);
+        let upper_bound = |range: &Range<Duration>| range.start.max(range.end);
         let mut longest = vec![
             ("safety", self.safety),
             ("liveness.within", self.liveness.within),
-            ("client.think", of(&client.think)),
+            ("client.think", upper_bound(&client.think)),
             ("client.try_for", client.try_for),
-            ("client.back_off", of(&client.back_off)),
+            ("client.back_off", upper_bound(&client.back_off)),
             ("client.give_up_after", client.give_up_after),
             ("network.delay", network.delay.max()),
             ("network.to_self", network.to_self),
-            ("network.flap", of(&network.flap)),
-            ("disk.sync", of(&disk.sync)),
-            ("disk.slow_sync", of(&disk.slow_sync)),
+            ("network.flap", upper_bound(&network.flap)),
+            ("disk.sync", upper_bound(&disk.sync)),
+            ("disk.slow_sync", upper_bound(&disk.slow_sync)),
             ("clock.offset", clock.offset),
             ("clock.jump", clock.jump),
-            ("clock.strobe", of(&clock.strobe)),
-            ("process.slow_step", of(&process.slow_step)),
-            ("process.loop_up", of(&process.loop_up)),
-            ("process.loop_down", of(&process.loop_down)),
+            ("clock.strobe", upper_bound(&clock.strobe)),
+            ("process.slow_step", upper_bound(&process.slow_step)),
+            ("process.loop_up", upper_bound(&process.loop_up)),
+            ("process.loop_down", upper_bound(&process.loop_down)),
         ];
-        longest.extend(network.priorities.iter().map(|found| ("network.priorities", of(&found.slot))));
+        longest
+            .extend(network.priorities.iter().map(|found| ("network.priorities", upper_bound(&found.slot))));
         let strikes = extra.schedules.values().flat_map(|strikes| [&strikes.pause, &strikes.lasts]);
-        longest.extend(strikes.map(|range| ("nemesis.strikes", of(range))));
+        longest.extend(strikes.map(|range| ("nemesis.strikes", upper_bound(range))));
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
-            longest
-                .extend(rule.pick.iter().map(|action| ("the length of a rule's fault", of(&action.lasts))));
+            longest.extend(
+                rule.pick.iter().map(|action| ("the length of a rule's fault", upper_bound(&action.lasts))),
+            );
             if let When::Every(pause) | When::Holds { pause, .. } = &rule.when {
-                longest.push(("the pause of a rule", of(pause)));
+                longest.push(("the pause of a rule", upper_bound(pause)));
             }
         }
         longest

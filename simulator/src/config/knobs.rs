@@ -161,7 +161,7 @@ impl Strikes {
 
     pub(crate) fn parse(text: &str) -> Option<Strikes> {
         let (pause, lasts) = text.strip_prefix("every ")?.split_once(" for ")?;
-        Some(Strikes { pause: span(pause)?, lasts: span(lasts)? })
+        Some(Strikes { pause: parse_duration_range(pause)?, lasts: parse_duration_range(lasts)? })
     }
 }
 
@@ -195,17 +195,17 @@ impl<'a> Slot<'a> {
         match self {
             Slot::U32(slot) => *slot = text.replace('_', "").parse().ok()?,
             Slot::U64(slot) => *slot = text.replace('_', "").parse().ok()?,
-            Slot::Share(slot) => *slot = share(text)?,
+            Slot::Share(slot) => *slot = parse_share(text)?,
             Slot::Flag(slot) => *slot = text.parse().ok()?,
-            Slot::Time(slot) => *slot = duration(text)?,
-            Slot::Span(slot) => *slot = span(text)?,
-            Slot::Delay(slot) => *slot = delay(text)?,
+            Slot::Time(slot) => *slot = parse_duration(text)?,
+            Slot::Span(slot) => *slot = parse_duration_range(text)?,
+            Slot::Delay(slot) => *slot = parse_delay(text)?,
             Slot::Bandwidth(slot) => {
                 *slot = if text == "unlimited" { None } else { Some(text.replace('_', "").parse().ok()?) }
             }
             Slot::NodeCount(slot) => *slot = if text == "default" { None } else { Some(text.parse().ok()?) },
             Slot::Priorities(slot) => {
-                *slot = if text == "none" { None } else { Some(priorities(text)?) };
+                *slot = if text == "none" { None } else { Some(parse_priorities(text)?) };
             }
             Slot::NodeList(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
@@ -222,26 +222,32 @@ impl<'a> Slot<'a> {
     }
 }
 
-fn delay(text: &str) -> Option<Delay> {
+fn parse_delay(text: &str) -> Option<Delay> {
     if let Some(text) = text.strip_prefix("exponential ") {
         let (bounds, mean) = text.split_once(" mean ")?;
-        let Range { start, end } = span(bounds)?;
-        return Some(Delay::Exponential { least: start, mean: duration(mean)?, most: end });
+        let Range { start, end } = parse_duration_range(bounds)?;
+        return Some(Delay::Exponential { least: start, mean: parse_duration(mean)?, most: end });
     }
-    let Some((near, far)) = text.split_once(" but ") else { return span(text).map(Delay::Uniform) };
+    let Some((near, far)) = text.split_once(" but ") else {
+        return parse_duration_range(text).map(Delay::Uniform);
+    };
     let (far, chance) = far.split_once(" at ")?;
-    Some(Delay::Bimodal { near: span(near)?, far: span(far)?, far_probability: share(chance)? })
+    Some(Delay::Bimodal {
+        near: parse_duration_range(near)?,
+        far: parse_duration_range(far)?,
+        far_probability: parse_share(chance)?,
+    })
 }
 
-fn priorities(text: &str) -> Option<Priorities> {
+fn parse_priorities(text: &str) -> Option<Priorities> {
     let (changes, rest) = text.split_once(" changes in ")?;
     let (among, slot) = rest.split_once(" every ")?;
     let change_points = changes.trim().parse().ok()?;
-    Some(Priorities { change_points, among: among.trim().parse().ok()?, slot: span(slot)? })
+    Some(Priorities { change_points, among: among.trim().parse().ok()?, slot: parse_duration_range(slot)? })
 }
 
 /// Parses `0.1` or `10%`.
-pub(crate) fn share(text: &str) -> Option<f64> {
+pub(crate) fn parse_share(text: &str) -> Option<f64> {
     let share = match text.strip_suffix('%') {
         Some(percent) => percent.trim().parse::<f64>().ok()? / 100.0,
         None => text.trim().parse().ok()?,
@@ -250,15 +256,15 @@ pub(crate) fn share(text: &str) -> Option<f64> {
 }
 
 /// Parses a range such as `2s..10s`, or a single duration.
-pub(crate) fn span(text: &str) -> Option<Range<Duration>> {
+pub(crate) fn parse_duration_range(text: &str) -> Option<Range<Duration>> {
     let (start, end) = text.split_once("..").unwrap_or((text, text));
-    let start = duration(start)?;
-    let end = duration(end)?;
+    let start = parse_duration(start)?;
+    let end = parse_duration(end)?;
     (start <= end).then_some(start..end)
 }
 
 /// Parses a number and its unit: us, ms, s or m.
-pub(crate) fn duration(text: &str) -> Option<Duration> {
+pub(crate) fn parse_duration(text: &str) -> Option<Duration> {
     let text = text.trim();
     let unit = text.find(|c: char| !c.is_ascii_digit())?;
     let number: u64 = text[..unit].parse().ok()?;

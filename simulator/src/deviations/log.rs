@@ -19,6 +19,7 @@ use crate::fault_action::FaultAction;
 use crate::nemesis::Injection;
 use crate::network::Delivery;
 
+/// The engine passes each random decision through this log. A `DrawPlace` says which decision it is, and a `Strike` is an injected fault.
 #[derive(Clone, Debug)]
 pub(crate) struct DeviationLog {
     nodes: u64,
@@ -47,7 +48,7 @@ enum Mode {
 
 impl DeviationLog {
     fn new(config: &Config, mode: Mode) -> Box<DeviationLog> {
-        let near = config.network.delay.near();
+        let near = config.network.delay.usual_range();
         let packets = BTreeMap::new();
         Box::new(DeviationLog { nodes: config.places().into(), delay: middle(&near), packets, mode })
     }
@@ -122,7 +123,13 @@ impl DeviationLog {
     }
 
     /// Records that the packet waits for its turn by priority. Its delay is known when it is delivered.
-    pub(crate) fn pool(&mut self, packet: PacketId, at: DrawPlace, now: Time, delivery: Delivery) {
+    pub(crate) fn hold_for_priority(
+        &mut self,
+        packet: PacketId,
+        at: DrawPlace,
+        now: Time,
+        delivery: Delivery,
+    ) {
         if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
             self.decide_unsigned(Site::Duplication, at, duplicate, 0);
         }
@@ -130,7 +137,7 @@ impl DeviationLog {
     }
 
     /// Records the delay of a packet that has waited for its turn by priority.
-    pub(crate) fn unpool(&mut self, packet: PacketId, arrives: Time) {
+    pub(crate) fn release_by_priority(&mut self, packet: PacketId, arrives: Time) {
         let Some((at, since)) = self.take_waiting(packet) else { return };
         self.decide_unsigned(Site::Delay, at, arrives.0 - since.0, self.delay);
     }

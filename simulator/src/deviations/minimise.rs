@@ -50,15 +50,15 @@ pub fn minimise(
     smaller: impl Fn(&Config) -> Option<Config>,
     mut run_trial: impl FnMut(&Config) -> TrialResult,
 ) -> Option<Minimised> {
-    shortest(config, step_budget, &smaller, &mut run_trial)
+    run_passes(config, step_budget, &smaller, &mut run_trial)
 }
 
-type Smaller<'a> = &'a dyn Fn(&Config) -> Option<Config>;
+type RemoveNode<'a> = &'a dyn Fn(&Config) -> Option<Config>;
 
-fn shortest(
+fn run_passes(
     config: Config,
     step_budget: u64,
-    smaller: Smaller<'_>,
+    smaller: RemoveNode<'_>,
     run_trial: &mut dyn FnMut(&Config) -> TrialResult,
 ) -> Option<Minimised> {
     let before = config.deviations.as_ref().map_or(0, Vec::len);
@@ -77,16 +77,16 @@ fn shortest(
             shrinker.remove(remove_pairs);
         }
         // The next two steps copy the list for each candidate, which is slow even if none is tried.
-        if shrinker.is_over() {
+        if shrinker.is_budget_spent() {
             break;
         }
         shrinker.round_values();
         shrinker.renumber_calls();
-        if shrinker.config == last || shrinker.is_over() {
+        if shrinker.config == last || shrinker.is_budget_spent() {
             break;
         }
     }
-    let is_cut_short = shrinker.is_over();
+    let is_cut_short = shrinker.is_budget_spent();
     Some(Minimised { config: shrinker.config, before, tries: shrinker.tries, is_cut_short })
 }
 
@@ -100,12 +100,12 @@ struct Shrinker<'a> {
 }
 
 impl Shrinker<'_> {
-    fn is_over(&self) -> bool {
+    fn is_budget_spent(&self) -> bool {
         self.steps >= self.step_budget
     }
 
     fn fails(&mut self, config: &Config) -> bool {
-        if self.is_over() {
+        if self.is_budget_spent() {
             return false;
         }
         let TrialResult { fails, steps } = (self.run_trial)(config);
@@ -134,13 +134,13 @@ impl Shrinker<'_> {
         self.config.deviations.as_deref().unwrap_or_default()
     }
 
-    fn with(&self, deviations: Vec<Deviation>) -> Config {
+    fn config_with(&self, deviations: Vec<Deviation>) -> Config {
         Config { deviations: Some(deviations), ..self.config.clone() }
     }
 
     fn try_without(&mut self, which: &dyn Fn(&Deviation) -> bool) -> bool {
         let left = self.deviations().iter().filter(|deviation| !which(deviation)).cloned().collect();
-        self.keep_if_failing(self.with(left))
+        self.keep_if_failing(self.config_with(left))
     }
 
     /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when clients called.
@@ -160,19 +160,19 @@ impl Shrinker<'_> {
         let indices = (0..all.len() as u32).collect();
         let mut removal = Removal { shrinker: self, base, all };
         let left = algorithm(indices, &mut removal);
-        let config = removal.with(&left);
+        let config = removal.config_with(&left);
         self.config = config;
     }
 
     /// Tries fewer nodes, clients and calls, and less time.
-    fn shrink_config(&mut self, smaller: Smaller<'_>) {
+    fn shrink_config(&mut self, smaller: RemoveNode<'_>) {
         let reductions: [fn(&mut Config); 8] = [
             |config| config.liveness.operations = 0,
             |config| config.liveness.operations = config.liveness.operations.min(1),
             |config| config.operations = (config.operations / 2).max(1),
             |config| config.clients = (config.clients / 2).max(1),
             |config| config.clients = (config.clients - 1).max(1),
-            |config| config.safety = rounded(config.safety / 2),
+            |config| config.safety = round_down_to_tenths(config.safety / 2),
             |config| config.scenario = None,
             |config| (config.disk.torn, config.disk.checksums) = (0.0, true),
         ];
@@ -184,7 +184,7 @@ impl Shrinker<'_> {
                     continue 'again;
                 }
             }
-            if smaller(&self.config).is_some_and(|smaller| self.smaller_cluster(smaller)) {
+            if smaller(&self.config).is_some_and(|smaller| self.try_smaller_cluster(smaller)) {
                 continue 'again;
             }
             return;
@@ -192,7 +192,7 @@ impl Shrinker<'_> {
     }
 
     /// Adopts a smaller cluster, if it works without deviations: some are too small to do anything at all.
-    fn smaller_cluster(&mut self, candidate: Config) -> bool {
+    fn try_smaller_cluster(&mut self, candidate: Config) -> bool {
         if self.deviations().is_empty() {
             return candidate.nodes >= 3 && self.keep_if_failing(candidate);
         }
@@ -223,9 +223,9 @@ impl Shrinker<'_> {
                 let deviations = self.deviations().to_vec();
                 // In ascending order, so that no new number is one that is still in use.
                 let renamed = of_client.iter().zip(1..).fold(deviations, |all, (call, number)| {
-                    all.iter().map(|deviation| deviation.renamed(*call, (lower, number))).collect()
+                    all.iter().map(|deviation| deviation.with_call_renamed(*call, (lower, number))).collect()
                 });
-                if self.keep_if_failing(self.with(renamed)) {
+                if self.keep_if_failing(self.config_with(renamed)) {
                     break;
                 }
             }
@@ -236,10 +236,10 @@ impl Shrinker<'_> {
     }
 
     fn simplify_value(&mut self, at: usize) -> bool {
-        for plainer in simpler(&self.deviations()[at]) {
+        for candidate in simpler_deviations(&self.deviations()[at]) {
             let mut deviations = self.deviations().to_vec();
-            deviations[at] = plainer;
-            if self.keep_if_failing(self.with(deviations)) {
+            deviations[at] = candidate;
+            if self.keep_if_failing(self.config_with(deviations)) {
                 return true;
             }
         }
@@ -255,7 +255,7 @@ struct Removal<'s, 'a> {
 }
 
 impl Removal<'_, '_> {
-    fn with(&self, indices: &[u32]) -> Config {
+    fn config_with(&self, indices: &[u32]) -> Config {
         let deviations = indices.iter().map(|&index| self.all[index as usize].clone()).collect();
         Config { deviations: Some(deviations), ..self.base.clone() }
     }
@@ -263,11 +263,11 @@ impl Removal<'_, '_> {
 
 impl Trial for Removal<'_, '_> {
     fn fails(&mut self, indices: &[u32]) -> Option<Vec<u32>> {
-        let config = self.with(indices);
+        let config = self.config_with(indices);
         self.shrinker.fails(&config).then(|| indices.to_vec())
     }
-    fn is_over(&self) -> bool {
-        self.shrinker.is_over()
+    fn is_budget_spent(&self) -> bool {
+        self.shrinker.is_budget_spent()
     }
 }
 
@@ -291,15 +291,15 @@ fn removal_rank(deviation: &Deviation) -> u64 {
 }
 
 /// Returns simpler variants, the most promising first. Each is rounder, shorter or smaller, so that shrinking terminates.
-fn simpler(deviation: &Deviation) -> Vec<Deviation> {
+fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
     match deviation {
         Deviation::Draw(draw) => {
             let values = match draw.site {
                 Site::Crash => (0..draw.value).collect(),
                 // A drift is in parts per million.
-                Site::Clock if draw.is_drift() => rounder(draw.value, &[100_000, 10_000, 1_000]),
+                Site::Clock if draw.is_drift() => rounded_candidates(draw.value, &[100_000, 10_000, 1_000]),
                 Site::Loss => Vec::new(),
-                _ => rounder(draw.value, &UNITS),
+                _ => rounded_candidates(draw.value, &UNITS),
             };
             let values = values.into_iter().map(|value| Draw { value, ..*draw });
             // An earlier packet or timer may do as well, and the ones before it can go then.
@@ -311,7 +311,7 @@ fn simpler(deviation: &Deviation) -> Vec<Deviation> {
             earlier.chain(values).map(Deviation::Draw).collect()
         }
         Deviation::Call(call) => {
-            let at = rounder(call.at.0 as i64, &UNITS).into_iter();
+            let at = rounded_candidates(call.at.0 as i64, &UNITS).into_iter();
             at.map(|at| Deviation::Call(Call { at: Time(at.max(0) as u64), ..*call })).collect()
         }
         Deviation::Strike(strike) => simpler_strikes(strike).into_iter().map(Deviation::Strike).collect(),
@@ -330,10 +330,10 @@ fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
             simpler.push(fewer);
         }
     }
-    for lasts in rounder(strike.lasts.as_nanos() as i64, &UNITS) {
+    for lasts in rounded_candidates(strike.lasts.as_nanos() as i64, &UNITS) {
         simpler.push(Strike { lasts: Duration::from_nanos(lasts.max(0) as u64), ..strike.clone() });
     }
-    for at in rounder(strike.at.0 as i64, &UNITS) {
+    for at in rounded_candidates(strike.at.0 as i64, &UNITS) {
         simpler.push(Strike { at: Time(at.max(0) as u64), ..strike.clone() });
     }
     simpler
@@ -343,7 +343,7 @@ fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
 const UNITS: [i64; 4] = [1_000_000_000, 100_000_000, 10_000_000, 1_000_000];
 
 /// Returns the multiples of each unit next to the value, up to the unit of which the value is a multiple. Never 0.
-fn rounder(value: i64, units: &[i64]) -> Vec<i64> {
+fn rounded_candidates(value: i64, units: &[i64]) -> Vec<i64> {
     let mut rounder = Vec::new();
     for &unit in units {
         if value % unit == 0 {
@@ -356,7 +356,7 @@ fn rounder(value: i64, units: &[i64]) -> Vec<i64> {
 }
 
 /// Rounds down to tenths of a second, but not to 0.
-fn rounded(time: Duration) -> Duration {
+fn round_down_to_tenths(time: Duration) -> Duration {
     let tenths = time.as_millis() as u64 / 100;
     if tenths > 0 { Duration::from_millis(100 * tenths) } else { time }
 }
@@ -367,8 +367,11 @@ mod tests {
 
     #[test]
     fn values_are_rounded_until_they_are_round() {
-        assert_eq!(rounder(412_345_678, &UNITS)[..4], [1_000_000_000, 400_000_000, 500_000_000, 410_000_000]);
-        assert!(rounder(2_000_000_000, &UNITS).is_empty());
-        assert_eq!(rounder(-31_234, &[100_000, 10_000]), [-100_000, -30_000, -40_000]);
+        assert_eq!(
+            rounded_candidates(412_345_678, &UNITS)[..4],
+            [1_000_000_000, 400_000_000, 500_000_000, 410_000_000]
+        );
+        assert!(rounded_candidates(2_000_000_000, &UNITS).is_empty());
+        assert_eq!(rounded_candidates(-31_234, &[100_000, 10_000]), [-100_000, -30_000, -40_000]);
     }
 }

@@ -1,4 +1,4 @@
-//! The same queue over a tree from the standard library. It is slower and plainly correct, and the wheel is compared with it.
+//! The reference implementation of the event queue, over a `BTreeMap`. Tests compare the faster timing wheel with it.
 use std::collections::BTreeMap;
 
 use synod_protocol::Time;

@@ -11,7 +11,7 @@ use crate::compat::kinds_without_variant;
 use crate::config::{
     KnobError, Override,
     names::{self, CALL},
-    span,
+    parse_duration_range,
 };
 use crate::{Config, Fault, Shape};
 
@@ -48,6 +48,7 @@ impl Scenario {
     }
 }
 
+/// Converts parsed TOML to a [`Scenario`]. It keeps the text, so that it can turn offsets into line numbers.
 struct Reader<'a> {
     text: &'a str,
     vocabulary: Vocabulary<'a>,
@@ -59,23 +60,23 @@ struct Table<'a> {
     fields: &'a DeTable<'a>,
 }
 
-type Read<T> = Result<T, ScenarioError>;
+type Parsed<T> = Result<T, ScenarioError>;
 type Value<'a> = &'a Spanned<DeValue<'a>>;
 
 impl Reader<'_> {
-    fn scenario(&self, table: &Table<'_>) -> Read<Scenario> {
+    fn scenario(&self, table: &Table<'_>) -> Parsed<Scenario> {
         self.reject_unknown_fields(
             table,
             &["name", "faults", "heal_at", "config", "rule", "call", "require"],
         )?;
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
-        let faults = self.optional(table, "faults", |r, value| r.each(value, Reader::fault))?;
+        let faults = self.optional(table, "faults", |r, value| r.list_of(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
-        let rules = self.optional(table, "rule", |r, value| r.each(value, Reader::rule))?;
+        let rules = self.optional(table, "rule", |r, value| r.list_of(value, Reader::rule))?;
         let mut knobs = Vec::new();
         self.optional(table, "config", |r, value| r.knobs(&r.table_of(value)?, "", &mut knobs))?;
         self.optional(table, "require", |r, value| r.knobs(&r.table_of(value)?, "require.", &mut knobs))?;
-        let calls = self.optional(table, "call", |r, value| r.each(value, Reader::call))?;
+        let calls = self.optional(table, "call", |r, value| r.list_of(value, Reader::call))?;
         knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let faults = faults.unwrap_or_default();
         let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
@@ -88,12 +89,12 @@ impl Reader<'_> {
     }
 
     /// Reads all settings of a table and of the tables within it.
-    fn knobs(&self, table: &Table<'_>, within: &str, knobs: &mut Vec<Override>) -> Read<()> {
+    fn knobs(&self, table: &Table<'_>, prefix: &str, knobs: &mut Vec<Override>) -> Parsed<()> {
         for (name, value) in table.fields {
-            let name_here = format!("{within}{}", name.get_ref());
+            let full_name = format!("{prefix}{}", name.get_ref());
             if let DeValue::Table(fields) = value.get_ref() {
                 // An error that concerns the whole table is reported at its name.
-                self.knobs(&Table { at: name.span(), fields }, &format!("{name_here}."), knobs)?;
+                self.knobs(&Table { at: name.span(), fields }, &format!("{full_name}."), knobs)?;
                 continue;
             }
             let text = match value.get_ref() {
@@ -103,27 +104,27 @@ impl Reader<'_> {
                 DeValue::Boolean(flag) => flag.to_string(),
                 _ => return Err(self.expected("a setting", value)),
             };
-            let is_of_nodes = name_here.starts_with(super::NODE_PREFIX);
-            let set = if is_of_nodes { Ok(()) } else { Config::new(0).set_knob(&name_here, &text) };
+            let is_of_nodes = full_name.starts_with(super::NODE_PREFIX);
+            let set = if is_of_nodes { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
             set.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())
                 }
                 KnobError::Value { .. } => self.error(value.span(), error.to_string()),
             })?;
-            knobs.push((name_here, text));
+            knobs.push((full_name, text));
         }
         Ok(())
     }
 
     /// Returns the rule, and for each of its actions the target that replaces its `who`, if any.
-    fn rule(&self, value: Value<'_>) -> Read<(Rule, Vec<Option<Target>>)> {
+    fn rule(&self, value: Value<'_>) -> Parsed<(Rule, Vec<Option<Target>>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["every", "at", "when", "pause", "pick"])?;
-        let every = self.optional(&table, "every", Reader::span)?;
+        let every = self.optional(&table, "every", Reader::duration_range)?;
         let at = self.optional(&table, "at", Reader::moment)?;
         let predicate = self.optional(&table, "when", Reader::predicate)?;
-        let pause = self.optional(&table, "pause", Reader::span)?;
+        let pause = self.optional(&table, "pause", Reader::duration_range)?;
         let when = match (every, at, predicate, pause) {
             (Some(pause), None, None, None) => When::Every(pause),
             (None, Some(moment), None, None) => When::At(moment),
@@ -138,7 +139,7 @@ impl Reader<'_> {
                 return Err(self.error(table.at, what.into()));
             }
         };
-        let actions = self.required(&table, "pick", |r, value| r.each(value, Reader::action))?;
+        let actions = self.required(&table, "pick", |r, value| r.list_of(value, Reader::action))?;
         let (pick, targets): (Vec<_>, Vec<_>) = actions.into_iter().unzip();
         if !matches!(when, When::Holds { .. }) && pick.iter().any(|action| action.who == Who::It) {
             let what = "\"it\" is the node for which a predicate holds; this rule has no \"when\"";
@@ -154,7 +155,7 @@ impl Reader<'_> {
     }
 
     /// Returns the value of the setting that makes this call.
-    fn call(&self, value: Value<'_>) -> Read<String> {
+    fn call(&self, value: Value<'_>) -> Parsed<String> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["at", "who", "request"])?;
         let at = self.required(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
@@ -166,7 +167,7 @@ impl Reader<'_> {
         if is_valid { Ok(call) } else { Err(self.error(table.at, what.into())) }
     }
 
-    fn action(&self, value: Value<'_>) -> Read<(Action, Option<Target>)> {
+    fn action(&self, value: Value<'_>) -> Parsed<(Action, Option<Target>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind", "link"])?;
         let does = self.required(&table, "do", Reader::injectable_fault)?;
@@ -176,7 +177,7 @@ impl Reader<'_> {
             (Some(who), None) => who,
             _ => return Err(self.error(table.at, "an action takes \"who\" or \"link\"; remove one".into())),
         };
-        let lasts = self.required(&table, "lasts", Reader::span)?;
+        let lasts = self.required(&table, "lasts", Reader::duration_range)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::kind)?;
         for (exists, field, of) in [
@@ -185,7 +186,9 @@ impl Reader<'_> {
         ] {
             if exists && !of.contains(&does) {
                 let of = of.iter().map(|fault| fault.name());
-                return Err(self.error(table.at, format!("{does} has no {field}; {} has", listed(of))));
+                return Err(
+                    self.error(table.at, format!("{does} has no {field}; {} has", comma_separated(of)))
+                );
             }
         }
         let action = Action { does, who, lasts, shape, kind };
@@ -200,22 +203,22 @@ const MICROSECOND: Duration = Duration::from_micros(1);
 
 /// Readers of single values.
 impl Reader<'_> {
-    fn string(&self, value: Value<'_>) -> Read<String> {
+    fn string(&self, value: Value<'_>) -> Parsed<String> {
         self.text_of(value).map(ToOwned::to_owned)
     }
 
-    fn fault(&self, value: Value<'_>) -> Read<Fault> {
+    fn fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.refuse_newer_kind(value)?;
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
-    fn injectable_fault(&self, value: Value<'_>) -> Read<Fault> {
+    fn injectable_fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.refuse_newer_kind(value)?;
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
     }
 
     /// A scenario stores its faults as [`Fault`]s, so a kind without such a variant needs its setting.
-    fn refuse_newer_kind(&self, value: Value<'_>) -> Read<()> {
+    fn refuse_newer_kind(&self, value: Value<'_>) -> Parsed<()> {
         let name = self.text_of(value)?;
         let Some((setting, schedule)) =
             kinds_without_variant().find(|kind| kind.name() == name).and_then(Config::fault_setting)
@@ -228,16 +231,16 @@ impl Reader<'_> {
         ))
     }
 
-    fn shape(&self, value: Value<'_>) -> Read<Shape> {
+    fn shape(&self, value: Value<'_>) -> Parsed<Shape> {
         self.one_of(value, "shape", Shape::ALL.map(|shape| (shape.name(), shape)))
     }
 
-    fn predicate(&self, value: Value<'_>) -> Read<String> {
+    fn predicate(&self, value: Value<'_>) -> Parsed<String> {
         let known = self.vocabulary.predicates.iter().map(|name| (*name, (*name).to_owned()));
         self.one_of(value, "predicate", known)
     }
 
-    fn kind(&self, value: Value<'_>) -> Read<String> {
+    fn kind(&self, value: Value<'_>) -> Parsed<String> {
         if self.vocabulary.kinds.is_empty() {
             return self.string(value);
         }
@@ -245,16 +248,16 @@ impl Reader<'_> {
         self.one_of(value, "kind of message", known)
     }
 
-    fn link(&self, value: Value<'_>) -> Read<Target> {
-        let ends = self.each(value, Reader::string).unwrap_or_default();
+    fn link(&self, value: Value<'_>) -> Parsed<Target> {
+        let ends = self.list_of(value, Reader::string).unwrap_or_default();
         let link = if let [from, to] = &ends[..] { Target::link(from, to) } else { None };
         let what = r#"a link is two different nodes: ["n1", "n2"] or ["leader", "follower"]"#;
         link.ok_or_else(|| self.error(value.span(), what.into()))
     }
 
-    fn who_or_target(&self, value: Value<'_>) -> Read<(Who, Option<Target>)> {
+    fn who_or_target(&self, value: Value<'_>) -> Parsed<(Who, Option<Target>)> {
         let names = match value.get_ref() {
-            DeValue::Array(_) => self.each(value, Reader::string)?,
+            DeValue::Array(_) => self.list_of(value, Reader::string)?,
             DeValue::String(name) if name == "follower" => vec![name.to_string()],
             _ => return Ok((self.who(value)?, None)),
         };
@@ -263,7 +266,7 @@ impl Reader<'_> {
         Ok((Who::Any, Some(target.ok_or_else(|| self.error(value.span(), what.into()))?)))
     }
 
-    fn who(&self, value: Value<'_>) -> Read<Who> {
+    fn who(&self, value: Value<'_>) -> Parsed<Who> {
         let number = self.text_of(value)?.strip_prefix('n').and_then(|number| number.parse().ok());
         if let Some(number @ 1..) = number {
             return Ok(Who::Node(NodeId(number)));
@@ -283,7 +286,7 @@ impl Reader<'_> {
     }
 
     /// Parses a share such as `80%`, or a time.
-    fn moment(&self, value: Value<'_>) -> Read<Moment> {
+    fn moment(&self, value: Value<'_>) -> Parsed<Moment> {
         let text = self.text_of(value)?;
         let expected = if text.ends_with('%') { "share; write" } else { "moment; write \"45s\" or" };
         Moment::parse(text)
@@ -291,9 +294,9 @@ impl Reader<'_> {
     }
 
     /// Parses a range such as `2s..10s`, or a single duration.
-    fn span(&self, value: Value<'_>) -> Read<Range<Duration>> {
+    fn duration_range(&self, value: Value<'_>) -> Parsed<Range<Duration>> {
         let text = self.text_of(value)?;
-        span(text).ok_or_else(|| {
+        parse_duration_range(text).ok_or_else(|| {
             let what = format!("\"{text}\" is not a duration; write \"500ms\", \"2s\" or \"2s..10s\"");
             self.error(value.span(), what)
         })
@@ -311,16 +314,16 @@ impl Reader<'_> {
         self.error(value.span(), format!("expected {what}, found {}", value.get_ref().type_str()))
     }
 
-    fn table_of<'a>(&self, value: Value<'a>) -> Read<Table<'a>> {
+    fn table_of<'a>(&self, value: Value<'a>) -> Parsed<Table<'a>> {
         let DeValue::Table(fields) = value.get_ref() else { return Err(self.expected("a table", value)) };
         Ok(Table { at: value.span(), fields })
     }
 
-    fn text_of<'a>(&self, value: Value<'a>) -> Read<&'a str> {
+    fn text_of<'a>(&self, value: Value<'a>) -> Parsed<&'a str> {
         value.get_ref().as_str().ok_or_else(|| self.expected("a string", value))
     }
 
-    fn each<T>(&self, value: Value<'_>, read: fn(&Self, Value<'_>) -> Read<T>) -> Read<Vec<T>> {
+    fn list_of<T>(&self, value: Value<'_>, read: fn(&Self, Value<'_>) -> Parsed<T>) -> Parsed<Vec<T>> {
         let list = value.get_ref().as_array().ok_or_else(|| self.expected("a list", value))?;
         list.iter().map(|value| read(self, value)).collect()
     }
@@ -329,8 +332,8 @@ impl Reader<'_> {
         &self,
         table: &Table<'_>,
         field: &str,
-        read: impl FnOnce(&Self, Value<'_>) -> Read<T>,
-    ) -> Read<Option<T>> {
+        read: impl FnOnce(&Self, Value<'_>) -> Parsed<T>,
+    ) -> Parsed<Option<T>> {
         let found = table.fields.iter().find(|(name, _)| name.get_ref().as_ref() == field);
         found.map(|(_, value)| read(self, value)).transpose()
     }
@@ -339,19 +342,19 @@ impl Reader<'_> {
         &self,
         table: &Table<'_>,
         field: &str,
-        read: impl FnOnce(&Self, Value<'_>) -> Read<T>,
-    ) -> Read<T> {
+        read: impl FnOnce(&Self, Value<'_>) -> Parsed<T>,
+    ) -> Parsed<T> {
         self.optional(table, field, read)?
             .ok_or_else(|| self.error(table.at.clone(), format!("\"{field}\" is missing")))
     }
 
-    fn reject_unknown_fields(&self, table: &Table<'_>, known: &[&str]) -> Read<()> {
+    fn reject_unknown_fields(&self, table: &Table<'_>, known: &[&str]) -> Parsed<()> {
         match table.fields.keys().find(|name| !known.contains(&name.get_ref().as_ref())) {
             Some(name) => {
                 let what = format!(
                     "there is no field \"{}\"; valid names: {}",
                     name.get_ref(),
-                    listed(known.iter().copied())
+                    comma_separated(known.iter().copied())
                 );
                 Err(self.error(name.span(), what))
             }
@@ -364,20 +367,20 @@ impl Reader<'_> {
         value: Value<'_>,
         what: &str,
         known: impl IntoIterator<Item = (&'a str, T)>,
-    ) -> Read<T> {
+    ) -> Parsed<T> {
         let text = self.text_of(value)?;
         let mut names = Vec::new();
-        for (name, meant) in known {
+        for (name, parsed) in known {
             if name == text {
-                return Ok(meant);
+                return Ok(parsed);
             }
             names.push(name);
         }
-        let known = if names.is_empty() { "none".into() } else { listed(names.into_iter()) };
+        let known = if names.is_empty() { "none".into() } else { comma_separated(names.into_iter()) };
         Err(self.error(value.span(), format!("there is no {what} \"{text}\"; valid names: {known}")))
     }
 }
 
-fn listed<'a>(names: impl Iterator<Item = &'a str>) -> String {
+fn comma_separated<'a>(names: impl Iterator<Item = &'a str>) -> String {
     names.collect::<Vec<_>>().join(", ")
 }

@@ -76,7 +76,7 @@ impl Target {
     }
 
     /// Returns the nodes that are named by their numbers.
-    pub(super) fn named(&self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn numbered_nodes(&self) -> impl Iterator<Item = NodeId> {
         self.members.iter().filter_map(|member| if let Member::Node(id) = member { Some(*id) } else { None })
     }
 
@@ -89,8 +89,9 @@ impl Target {
     ) -> Option<Vec<NodeId>> {
         let leader = draws.pick(leaders).copied();
         let mut followers = running.to_vec();
-        followers
-            .retain(|id| leader.is_some() && !leaders.contains(id) && self.named().all(|named| named != *id));
+        followers.retain(|id| {
+            leader.is_some() && !leaders.contains(id) && self.numbered_nodes().all(|named| named != *id)
+        });
         draws.shuffle(&mut followers);
         let mut nodes = Vec::new();
         for member in &self.members {
@@ -114,7 +115,7 @@ impl Target {
         match fault {
             _ if to.is_empty() => None,
             Fault::OneWay => Some(partition::directed(from, to)),
-            _ => Some(partition::halves(to, from)),
+            _ => Some(partition::between(to, from)),
         }
     }
 }

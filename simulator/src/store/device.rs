@@ -12,7 +12,7 @@ pub(crate) struct Device {
     /// Sectors that fail when they are read.
     unreadable: SortedMap<usize, ()>,
     /// The bytes that the last boot read.
-    guarded: Range<usize>,
+    tracked: Range<usize>,
     /// Whether any of them was written since. If none was, the next boot need not read them again.
     was_touched: bool,
 }
@@ -39,18 +39,18 @@ impl Device {
     }
 
     /// Records from now on whether a byte of this range is written.
-    pub(crate) fn guard(&mut self, range: Range<usize>) {
-        self.guarded = range;
+    pub(crate) fn track_writes(&mut self, range: Range<usize>) {
+        self.tracked = range;
         self.was_touched = false;
     }
 
-    /// Returns whether no byte of the range was written since [`guard`](Device::guard).
+    /// Returns whether no byte of the range was written since [`track_writes`](Device::track_writes).
     pub(crate) fn is_untouched(&self) -> bool {
         !self.was_touched
     }
 
     fn touch(&mut self, range: Range<usize>) {
-        self.was_touched |= range.start < self.guarded.end && self.guarded.start < range.end;
+        self.was_touched |= range.start < self.tracked.end && self.tracked.start < range.end;
     }
 
     pub(crate) fn write(&mut self, at: usize, bytes: &[u8]) {

@@ -13,12 +13,12 @@ fn draws(k: u64) -> Draws {
 }
 
 /// Records of these lengths, numbered so that all differ.
-fn texts(lengths: &[usize]) -> Vec<String> {
+fn records_of_lengths(lengths: &[usize]) -> Vec<String> {
     lengths.iter().zip(0..).map(|(length, number)| format!("{number}:{}", "x".repeat(*length))).collect()
 }
 
 /// Returns a store with these records, of which the first `synced` are durable.
-fn written(texts: &[String], synced: usize, seed: u64) -> ByteStore {
+fn store_with(texts: &[String], synced: usize, seed: u64) -> ByteStore {
     let mut store = ByteStore::new(seed, NodeId(1), 1.0);
     assert_eq!(store.recover::<String>(true, 0).expect("a new disk").records.len(), 0);
     for (word, count) in texts.iter().zip(1..) {
@@ -37,14 +37,14 @@ proptest! {
     fn a_crash_tears_nothing_that_was_promised(
         lengths in prop::collection::vec(0usize..1500, 1..20), synced in 0usize..20, kept in 0usize..20, seed in 0u64..1000,
     ) {
-        let texts = texts(&lengths);
+        let texts = records_of_lengths(&lengths);
         let synced = synced.min(texts.len());
         let kept = kept.clamp(synced, texts.len());
-        let mut store = written(&texts, synced, seed);
+        let mut store = store_with(&texts, synced, seed);
         store.crash(kept as u64);
-        let back = store.recover::<String>(true, 0).expect("nothing was damaged");
-        prop_assert_eq!(&back.records, &texts[..kept]);
-        prop_assert_eq!(back.was_torn, kept < texts.len());
+        let recovered = store.recover::<String>(true, 0).expect("nothing was damaged");
+        prop_assert_eq!(&recovered.records, &texts[..kept]);
+        prop_assert_eq!(recovered.was_torn, kept < texts.len());
         store.write(&"after".to_owned());
         store.sync(kept as u64 + 1);
         let again = store.recover::<String>(true, kept as u64).expect("nothing was damaged");
@@ -56,8 +56,8 @@ proptest! {
     fn damage_is_found_or_does_no_harm(
         lengths in prop::collection::vec(0usize..700, 1..12), faults in prop::collection::vec(0u64..3, 1..4), seed in 0u64..1000,
     ) {
-        let texts = texts(&lengths);
-        let mut store = written(&texts, texts.len() / 2, seed);
+        let texts = records_of_lengths(&lengths);
+        let mut store = store_with(&texts, texts.len() / 2, seed);
         for (&fault, k) in faults.iter().zip(seed * 10..) {
             match fault {
                 0 => store.flip_bit(&mut draws(k)),
@@ -67,7 +67,7 @@ proptest! {
         }
         store.sync(texts.len() as u64);
         match store.recover::<String>(true, 0) {
-            Ok(back) => prop_assert_eq!(back.records, texts),
+            Ok(recovered) => prop_assert_eq!(recovered.records, texts),
             Err(failure) => prop_assert!(matches!(failure, Failure::Damaged(_)), "{:?}", failure),
         }
     }
@@ -86,27 +86,28 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
     ];
     for (name, fault) in faults {
         let mut found = 0;
-        let mut believed = 0;
+        let mut undetected = 0;
         for k in 0..200 {
-            let texts = texts(&[40, 300, 20, 700, 5]);
-            let mut store = written(&texts, texts.len(), k);
+            let texts = records_of_lengths(&[40, 300, 20, 700, 5]);
+            let mut store = store_with(&texts, texts.len(), k);
             fault(&mut store, k);
             found += u32::from(store.clone().recover::<String>(true, 0).is_err());
-            let back = store.recover::<String>(false, 0).expect("whatever looks like a record is believed");
-            believed += u32::from(!back.records.starts_with(&texts));
+            let recovered =
+                store.recover::<String>(false, 0).expect("whatever looks like a record is believed");
+            undetected += u32::from(!recovered.records.starts_with(&texts));
         }
-        assert!(found > 100 && believed > 80, "{name}: found {found}, believed {believed} of 200");
+        assert!(found > 100 && undetected > 80, "{name}: found {found}, believed {undetected} of 200");
     }
 }
 
 #[test]
 fn a_sector_that_cannot_be_read_is_never_overlooked() {
-    let texts = texts(&[40, 300, 20, 700, 5]);
+    let texts = records_of_lengths(&[40, 300, 20, 700, 5]);
     for k in 0..50 {
-        let mut store = written(&texts, texts.len(), k);
+        let mut store = store_with(&texts, texts.len(), k);
         store.lose_sector(&mut draws(k));
-        if let Ok(back) = store.recover::<String>(true, 0) {
-            assert_eq!(back.records, texts, "it was a mark, which has a twin");
+        if let Ok(recovered) = store.recover::<String>(true, 0) {
+            assert_eq!(recovered.records, texts, "it was a mark, which has a twin");
         }
     }
 }
@@ -114,14 +115,14 @@ fn a_sector_that_cannot_be_read_is_never_overlooked() {
 /// Unsynced records that survived a crash are not damaged before the next boot, because the crash has reported their number.
 #[test]
 fn what_nobody_was_promised_does_not_rot_before_it_is_read() {
-    let texts = texts(&[900, 900, 900]);
+    let texts = records_of_lengths(&[900, 900, 900]);
     for seed in 0..200 {
-        let mut store = written(&texts, 1, seed);
+        let mut store = store_with(&texts, 1, seed);
         store.crash(3);
         store.flip_bit(&mut draws(seed));
         store.lose_sector(&mut draws(seed + 1_000));
-        let back = store.recover::<String>(true, 0).expect("nothing was damaged");
-        assert_eq!(back.records, texts);
+        let recovered = store.recover::<String>(true, 0).expect("nothing was damaged");
+        assert_eq!(recovered.records, texts);
         store.flip_bit(&mut draws(seed));
         store.lose_sector(&mut draws(seed + 1_000));
         if store.recover::<String>(true, 0).is_err() {
@@ -133,7 +134,7 @@ fn what_nobody_was_promised_does_not_rot_before_it_is_read() {
 
 /// What may happen between two boots.
 #[derive(Clone, Copy, Debug)]
-enum FaultAction {
+enum Operation {
     Write(usize),
     Sync(u64),
     Crash(u64),
@@ -143,15 +144,15 @@ enum FaultAction {
     Boot,
 }
 
-fn actions() -> impl Strategy<Value = Vec<FaultAction>> {
+fn actions() -> impl Strategy<Value = Vec<Operation>> {
     let action = prop_oneof![
-        4 => (0usize..700).prop_map(FaultAction::Write),
-        4 => (0u64..4).prop_map(FaultAction::Sync),
-        2 => (0u64..4).prop_map(FaultAction::Crash),
-        1 => (0u64..1000).prop_map(FaultAction::Rot),
-        1 => (0u64..1000).prop_map(FaultAction::LoseSector),
-        1 => Just(FaultAction::Misdirect),
-        3 => Just(FaultAction::Boot),
+        4 => (0usize..700).prop_map(Operation::Write),
+        4 => (0u64..4).prop_map(Operation::Sync),
+        2 => (0u64..4).prop_map(Operation::Crash),
+        1 => (0u64..1000).prop_map(Operation::Rot),
+        1 => (0u64..1000).prop_map(Operation::LoseSector),
+        1 => Just(Operation::Misdirect),
+        3 => Just(Operation::Boot),
     ];
     prop::collection::vec(action, 1..60)
 }
@@ -160,33 +161,33 @@ proptest! {
     /// A boot that skips what an earlier one has decoded gets the same records, finds the same damage and leaves the
     /// same bytes as one that reads all: whatever happened in between, with checksums and without.
     #[test]
-    fn skipping_what_was_read_before_changes_nothing(actions in actions(), verified in any::<bool>(), seed in 0u64..1000) {
+    fn skipping_what_was_read_before_changes_nothing(actions in actions(), verify_checksums in any::<bool>(), seed in 0u64..1000) {
         let mut lazy = ByteStore::new(seed, NodeId(1), 0.7);
         let mut eager = lazy.clone();
-        let (mut fold, mut written) = (Vec::new(), 0);
+        let (mut known_records, mut written) = (Vec::new(), 0);
         for action in actions {
             for store in [&mut lazy, &mut eager] {
-                let (synced, waiting) = (store.records, store.ends.len() as u64);
+                let (synced, waiting) = (store.records, store.cached_frame_ends.len() as u64);
                 match action {
-                    FaultAction::Write(length) => store.write(&texts(&[length + written]).remove(0)),
-                    FaultAction::Sync(count) => store.sync(synced + count.min(waiting)),
-                    FaultAction::Crash(count) => store.crash(synced + count.min(waiting)),
-                    FaultAction::Rot(k) => store.flip_bit(&mut draws(k)),
-                    FaultAction::LoseSector(k) => store.lose_sector(&mut draws(k)),
-                    FaultAction::Misdirect => store.misdirect_next_write(),
-                    FaultAction::Boot => {}
+                    Operation::Write(length) => store.write(&records_of_lengths(&[length + written]).remove(0)),
+                    Operation::Sync(count) => store.sync(synced + count.min(waiting)),
+                    Operation::Crash(count) => store.crash(synced + count.min(waiting)),
+                    Operation::Rot(k) => store.flip_bit(&mut draws(k)),
+                    Operation::LoseSector(k) => store.lose_sector(&mut draws(k)),
+                    Operation::Misdirect => store.misdirect_next_write(),
+                    Operation::Boot => {}
                 }
             }
             written += 1;
-            if let FaultAction::Boot = action {
+            if let Operation::Boot = action {
                 [&mut lazy, &mut eager].into_iter().for_each(|store| store.crash(store.records));
                 eager.read = None;
-                let all = eager.recover::<String>(verified, 0);
-                let rest = lazy.recover::<String>(verified, fold.len() as u64);
+                let all = eager.recover::<String>(verify_checksums, 0);
+                let rest = lazy.recover::<String>(verify_checksums, known_records.len() as u64);
                 let joined = rest.map(|rest| {
-                    fold.truncate(rest.known as usize);
-                    fold.extend(rest.records);
-                    Recovered { known: 0, records: fold.clone(), was_torn: rest.was_torn }
+                    known_records.truncate(rest.known as usize);
+                    known_records.extend(rest.records);
+                    Recovered { known: 0, records: known_records.clone(), was_torn: rest.was_torn }
                 });
                 prop_assert_eq!(&joined, &all);
                 if joined.is_err() {
@@ -200,12 +201,12 @@ proptest! {
 
 #[test]
 fn a_boot_decodes_what_is_new_and_all_of_what_was_touched() {
-    let known = |mishap: &dyn Fn(&mut ByteStore)| {
-        let mut store = written(&texts(&[40, 300, 20, 700, 5]), 5, 1);
+    let known = |fault: &dyn Fn(&mut ByteStore)| {
+        let mut store = store_with(&records_of_lengths(&[40, 300, 20, 700, 5]), 5, 1);
         store.recover::<String>(false, 0).expect("nothing was damaged");
         store.write(&"one more".to_owned());
         store.sync(6);
-        mishap(&mut store);
+        fault(&mut store);
         store.recover::<String>(false, 5).expect("what is there is believed").known
     };
     assert_eq!(known(&|_| {}), 5);

@@ -91,14 +91,14 @@ impl<N: Node> Records<N> {
         &self.durable
     }
 
-    /// Takes over the records that the disk decodes to. If checksums are `verified`, they must be those that were written.
+    /// Takes over the records that the disk decodes to. With `verify_checksums`, they must be those that were written.
     pub(super) fn read_back(
         &mut self,
         id: NodeId,
         store: &mut ByteStore,
-        verified: bool,
+        verify_checksums: bool,
     ) -> Result<ReadBack, Damage> {
-        let read = match store.recover::<N::Record>(verified, self.folded) {
+        let read = match store.recover::<N::Record>(verify_checksums, self.folded) {
             Ok(read) => read,
             Err(Failure::Damaged(damage)) => return Err(damage),
             Err(Failure::Undecodable(why)) => {
@@ -107,7 +107,7 @@ impl<N: Node> Records<N> {
             }
         };
         let was_torn = read.was_torn;
-        if verified && !self.agrees_with(&read) {
+        if verify_checksums && !self.agrees_with(&read) {
             let known = read.known;
             let written = self.written();
             let message = format!(
@@ -123,7 +123,7 @@ impl<N: Node> Records<N> {
             self.durable = N::Durable::default();
         }
         // Records that agree keep their long form, so that the boot can compare their expansions with it.
-        if !verified || read.known != self.folded {
+        if !verify_checksums || read.known != self.folded {
             self.folded = read.known;
             self.unfolded = read.records;
         }

@@ -3,13 +3,13 @@ use std::collections::HashMap;
 use std::hash::Hash;
 
 use crate::cluster::TimerId;
-use crate::timers::{Digests, FEW};
+use crate::timers::{DigestBuilder, MAX_LINEAR_SEARCH};
 
 #[derive(Clone)]
 pub(super) struct TimerIds<T> {
     /// The timer of each id. A free id keeps its last one.
     timers: Vec<T>,
-    ids: HashMap<T, TimerId, Digests>,
+    ids: HashMap<T, TimerId, DigestBuilder>,
     free: Vec<TimerId>,
 }
 
@@ -27,7 +27,7 @@ impl<T: Copy + Eq + Hash> TimerIds<T> {
 
     #[inline]
     pub(super) fn find(&self, timer: T) -> Option<TimerId> {
-        if self.timers.len() <= FEW && self.free.is_empty() {
+        if self.timers.len() <= MAX_LINEAR_SEARCH && self.free.is_empty() {
             return Some(TimerId(self.timers.iter().position(|known| *known == timer)? as u32));
         }
         self.ids.get(&timer).copied()
@@ -51,7 +51,7 @@ impl<T: Copy + Eq + Hash> TimerIds<T> {
     }
 
     /// Frees the ids for which `is_used` has no `true`.
-    pub(super) fn keep(&mut self, is_used: &[bool]) {
+    pub(super) fn retain(&mut self, is_used: &[bool]) {
         self.ids.clear();
         self.free.clear();
         for index in (0..self.timers.len()).rev() {
@@ -73,7 +73,7 @@ mod tests {
         for count in [3, 100] {
             let mut ids = TimerIds::default();
             (0..count).for_each(|timer| assert_eq!(ids.id(timer), TimerId(timer)));
-            ids.keep(&[true, false, true]);
+            ids.retain(&[true, false, true]);
             assert_eq!([0, 1, 2].map(|timer| ids.find(timer)), [Some(TimerId(0)), None, Some(TimerId(2))]);
             assert_eq!(ids.id(1_000), TimerId(1));
             assert_eq!((ids.timer(TimerId(1)), ids.find(1)), (1_000, None));

@@ -215,12 +215,12 @@ impl<N: Node> fmt::Display for Action<N> {
             Action::Choose { node, values } => write!(f, "{node} will choose {values:?}"),
             Action::ChooseAtStart { node, values } => write!(f, "{node} chose {values:?} in its first boot"),
             Action::Request { client, via, request, arrives } => {
-                let lost = if *arrives { "" } else { " (in flight)" };
-                write!(f, "{client} asks {via}: {}{lost}", synod_protocol::readable(request))
+                let suffix = if *arrives { "" } else { " (in flight)" };
+                write!(f, "{client} asks {via}: {}{suffix}", synod_protocol::readable(request))
             }
             Action::Retry { client, via, arrives } => {
-                let lost = if *arrives { "" } else { " (in flight)" };
-                write!(f, "{client} tries again at {via}{lost}")
+                let suffix = if *arrives { "" } else { " (in flight)" };
+                write!(f, "{client} tries again at {via}{suffix}")
             }
         }
     }

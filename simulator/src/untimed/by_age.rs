@@ -22,12 +22,12 @@ impl<N: Node> UntimedCluster<N, DynObserver<'_, N>> {
     /// Carries the actions out, and renames their addresses as [`named_by_age`] does.
     pub fn name_by_age(mut self, actions: &mut [Action<N>]) {
         for action in actions {
-            let meant = action.clone();
+            let original = action.clone();
             if let Action::Deliver(address) | Action::Drop(address) = action {
                 address.older = self.age(address).unwrap_or(0);
                 address.digest = None;
             }
-            self.act(&meant);
+            self.act(&original);
         }
     }
 }

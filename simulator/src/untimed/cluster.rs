@@ -231,7 +231,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 None => self.lose(address),
             },
             Action::Fire { node, timer } => {
-                let Some(timer) = self.armed(*node, timer) else { return false };
+                let Some(timer) = self.find_armed_timer(*node, timer) else { return false };
                 if let Some(ArmedTimer { earliest, .. }) = self.hosts[node_index(*node)].timers.remove(&timer)
                 {
                     self.now = self.now.max(earliest);
@@ -289,7 +289,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 _ => false,
             },
             Action::Drop(address) => self.flights.list.find(address).is_some(),
-            Action::Fire { node, timer } => is_up(*node) && self.armed(*node, timer).is_some(),
+            Action::Fire { node, timer } => is_up(*node) && self.find_armed_timer(*node, timer).is_some(),
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
             // An old disk may hold the only copy that its node has of some writes, so no further disk can be spared.

@@ -12,7 +12,7 @@ pub(super) fn remove_with_consequences(
     nodes: u32,
     actions: &mut Vec<InternedAction>,
 ) {
-    if actions.len() > MAX_LENGTH_FOR_SINGLES || shrinker.is_over() {
+    if actions.len() > MAX_LENGTH_FOR_SINGLES || shrinker.is_budget_spent() {
         return;
     }
     let mut sets = consequences(shrinker, nodes, actions);
@@ -28,7 +28,7 @@ pub(super) fn remove_with_consequences(
         return;
     }
     let mut pair = (0, 1);
-    while pair.0 < sets.len() && !shrinker.is_over() {
+    while pair.0 < sets.len() && !shrinker.is_budget_spent() {
         let (one, other) = pair;
         pair = if other + 1 < sets.len() { (one, other + 1) } else { (one + 1, one + 2) };
         if other >= sets.len() || sets[one].contains(&(other as u32)) {
@@ -50,9 +50,9 @@ fn try_without(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
     actions: &mut Vec<InternedAction>,
-    gone: &BTreeSet<u32>,
+    removed: &BTreeSet<u32>,
 ) -> bool {
-    let kept = (0..).zip(&*actions).filter(|(index, _)| !gone.contains(index));
+    let kept = (0..).zip(&*actions).filter(|(index, _)| !removed.contains(index));
     let candidate = kept.map(|(_, action)| action.clone()).collect();
     shrinker.keep_if_failing(nodes, actions, candidate)
 }

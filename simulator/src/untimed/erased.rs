@@ -1,4 +1,5 @@
-//! An untimed cluster without the types of its algorithm, so that the code which draws walks, races and late replies is compiled only once.
+//! [`ErasedCluster`] is an untimed cluster without the types of its algorithm, so that the generators of random runs are compiled only
+//! once. [`ActionRecorder`] implements it, and records the actions that happened. A ticket is a packet's number in the order of sending.
 //!
 //! Some nodes count ticks: they derive their timeouts from a periodic tick timer, and process their inputs when a flush timer fires.
 use std::mem;
@@ -21,7 +22,7 @@ pub(super) struct Timer {
     pub(super) kind: u64,
 }
 
-/// An action that cannot happen is skipped.
+/// The queries and actions that a generator of runs has. An action that is not enabled is skipped.
 pub(super) trait ErasedCluster {
     fn ids(&self) -> Vec<NodeId>;
     /// Returns the nodes that the algorithm marks as important, such as leaders.
@@ -77,7 +78,7 @@ pub(super) struct ActionRecorder<'a, N: Node, O> {
     lost_disks: Option<&'a LostDisks<'a, N>>,
     /// The first ticket that `newly_sent` has not returned.
     pub(super) first_unseen_ticket: u64,
-    done: Vec<Action<N>>,
+    executed: Vec<Action<N>>,
 }
 
 impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
@@ -87,12 +88,12 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         repeats: Option<Repeat<N>>,
         lost_disks: Option<&'a LostDisks<'a, N>>,
     ) -> Self {
-        let done = cluster.first_choices();
-        ActionRecorder { cluster, options, repeats, lost_disks, first_unseen_ticket: 0, done }
+        let executed = cluster.first_choices();
+        ActionRecorder { cluster, options, repeats, lost_disks, first_unseen_ticket: 0, executed }
     }
 
     pub(super) fn into_actions(self) -> Vec<Action<N>> {
-        self.done
+        self.executed
     }
 
     /// Returns no node after a violation, because one that has panicked may be in a state that it cannot describe.
@@ -102,13 +103,13 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
 
     fn act(&mut self, action: Action<N>) -> bool {
         let Some([_, flush]) = self.cluster.tick_and_flush else {
-            return self.cluster.act_and_record(action, &mut self.done);
+            return self.cluster.act_and_record(action, &mut self.executed);
         };
         let node = action.nodes().last();
-        let happens = self.cluster.act_and_record(action, &mut self.done);
+        let happens = self.cluster.act_and_record(action, &mut self.executed);
         // Most inputs are flushed at once, or a schedule would get nothing done. The others are flushed with a later one.
         if let Some(node) = node.filter(|_| !digest(&self.cluster.steps()).is_multiple_of(8)) {
-            self.cluster.act_and_record(Action::Fire { node, timer: flush }, &mut self.done);
+            self.cluster.act_and_record(Action::Fire { node, timer: flush }, &mut self.executed);
         }
         happens
     }
@@ -123,7 +124,7 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
     }
 }
 
-fn described<T>(index: usize, timer: &T) -> Timer {
+fn erase_timer<T>(index: usize, timer: &T) -> Timer {
     Timer { index, kind: digest(&mem::discriminant(timer)) }
 }
 
@@ -174,7 +175,12 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn timers(&self, node: NodeId) -> Vec<Timer> {
-        self.cluster.armed_at(node).iter().enumerate().map(|(index, timer)| described(index, timer)).collect()
+        self.cluster
+            .armed_timers(node)
+            .iter()
+            .enumerate()
+            .map(|(index, timer)| erase_timer(index, timer))
+            .collect()
     }
 
     fn newly_sent(&mut self) -> Vec<Address> {
@@ -208,8 +214,8 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
-        for (index, timer) in self.cluster.armed_at(node).into_iter().enumerate() {
-            if chosen(described(index, &timer)) {
+        for (index, timer) in self.cluster.armed_timers(node).into_iter().enumerate() {
+            if chosen(erase_timer(index, &timer)) {
                 (0..MAX_TICKS).all(|_| self.fire_and_check_idle(node, timer));
             }
         }
@@ -218,7 +224,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn fire_next(&mut self, group: &[NodeId]) -> Option<NodeId> {
         // Fire timers until one is more than a silent tick.
         for _ in 0..MAX_TICKS * group.len() {
-            let (_, node, timer) = self.cluster.due_first(&|id| group.contains(&id), Due::WithJitter)?;
+            let (_, node, timer) = self.cluster.next_due_timer(&|id| group.contains(&id), Due::WithJitter)?;
             if !self.fire_and_check_idle(node, timer) {
                 return Some(node);
             }

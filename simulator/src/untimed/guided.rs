@@ -55,13 +55,13 @@ pub struct Searched {
     pub unrepeated: u64,
 }
 
-struct State {
+struct KeptState {
     walk: Box<[WalkSegment]>,
     /// How often a walk has shown this state's feature, or has continued from it.
     visits: u64,
 }
 
-fn length(walk: &[WalkSegment]) -> u32 {
+fn total_moves(walk: &[WalkSegment]) -> u32 {
     walk.iter().map(|segment| segment.moves).sum()
 }
 
@@ -70,7 +70,7 @@ pub struct Guide {
     draws: Draws,
     budget: u64,
     max_states: u64,
-    states: Vec<State>,
+    states: Vec<KeptState>,
     /// The index in `states` for each feature.
     index: BTreeMap<u64, usize>,
     searched: Searched,
@@ -137,7 +137,7 @@ impl Guide {
                     state.visits += 1;
                     // A short walk is cheap to repeat. One of equal length sometimes replaces it, so that the hidden details vary.
                     let slack = u32::from(self.draws.chance(0.1));
-                    if may_keep && length(start) + moves < length(&state.walk) + slack {
+                    if may_keep && total_moves(start) + moves < total_moves(&state.walk) + slack {
                         state.walk = walk();
                     }
                 }
@@ -146,7 +146,7 @@ impl Guide {
                     self.searched.late_states += u64::from(self.searched.steps >= self.budget / 4 * 3);
                     if may_keep {
                         self.index.insert(feature, self.states.len());
-                        self.states.push(State { walk: walk(), visits: 1 });
+                        self.states.push(KeptState { walk: walk(), visits: 1 });
                         self.searched.states += 1;
                     }
                 }

@@ -22,7 +22,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
         let mut possible: Vec<_> = arrivals.into_iter().map(Action::Deliver).collect();
         for node in self.ids() {
-            possible.extend(self.armed_at(node).into_iter().map(|timer| Action::Fire { node, timer }));
+            possible.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
             possible.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
         // On links like TCP, only the oldest message of a connection is offered.
@@ -63,13 +63,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// neither send nor receive, and their timers wait. It stops after `max` actions, or when the network is quiet after a timer, and
     /// returns the actions.
     pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max: usize) -> Vec<Action<N>> {
-        let hears = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
-        let mut done = Vec::new();
+        let is_connected = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
+        let mut executed = Vec::new();
         let mut has_fired = false;
-        while done.len() < max && self.violation().is_none() {
+        while executed.len() < max && self.violation().is_none() {
             let possible = self.possible();
             let arrives = possible.iter().find(|action| match action {
-                Action::Deliver(Address { from, to, .. }) => hears(*from) && hears(*to),
+                Action::Deliver(Address { from, to, .. }) => is_connected(*from) && is_connected(*to),
                 _ => false,
             });
             let next = match arrives {
@@ -77,15 +77,16 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 None if has_fired => break,
                 None => {
                     has_fired = true;
-                    let Some((_, node, timer)) = self.due_first(&|id| !cut_off.contains(&id), Due::Earliest)
+                    let Some((_, node, timer)) =
+                        self.next_due_timer(&|id| !cut_off.contains(&id), Due::Earliest)
                     else {
                         break;
                     };
                     Action::Fire { node, timer }
                 }
             };
-            self.act_and_record(next, &mut done);
+            self.act_and_record(next, &mut executed);
         }
-        done
+        executed
     }
 }

@@ -51,15 +51,15 @@ pub(super) struct Interner<N: Node> {
 struct InternedRequest<N: Node> {
     request: N::Request,
     /// The index of the earlier response that the request reuses. The response itself changes when earlier calls are removed.
-    repeated: Option<usize>,
+    reused_response: Option<usize>,
 }
 
 impl<N: Node> Interner<N> {
-    /// Replaces timers and requests by numbers. `repeated` gives the response that each action's request reuses.
+    /// Replaces timers and requests by numbers. `reused_response` gives the response that each action's request reuses.
     pub(super) fn intern(
         actions: &[Action<N>],
         repeats: Option<Repeat<N>>,
-        repeated: &[Option<usize>],
+        reused_response: &[Option<usize>],
     ) -> (Self, Vec<InternedAction>) {
         let mut timers = Vec::new();
         let mut requests = Vec::<InternedRequest<N>>::new();
@@ -72,22 +72,22 @@ impl<N: Node> Interner<N> {
             }
         }
         let number_of_timer = |timer: &N::Timer| timers.binary_search(timer).unwrap_or_default() as u32;
-        let mut number_of_request = |request: &N::Request, repeated: Option<usize>| {
+        let mut number_of_request = |request: &N::Request, reused_response: Option<usize>| {
             let digest = digest(request);
             let is_same = |(other, known): (&u64, &InternedRequest<N>)| {
-                *other == digest && known.repeated == repeated && known.request == *request
+                *other == digest && known.reused_response == reused_response && known.request == *request
             };
             let index = digests.iter().zip(&requests).position(is_same).unwrap_or(requests.len());
             if index == requests.len() {
                 digests.push(digest);
-                requests.push(InternedRequest { request: request.clone(), repeated });
+                requests.push(InternedRequest { request: request.clone(), reused_response });
             }
             index as u32
         };
         let mut numbered = Vec::new();
         for (action, index) in actions.iter().zip(0..) {
-            let repeated = repeated.get(index).copied().flatten();
-            let number_of_request = |request: &N::Request| number_of_request(request, repeated);
+            let reused_response = reused_response.get(index).copied().flatten();
+            let number_of_request = |request: &N::Request| number_of_request(request, reused_response);
             numbered.push(map_action(action, number_of_timer, number_of_request));
         }
         (Interner { timers, requests, repeats }, numbered)
@@ -100,7 +100,8 @@ impl<N: Node> Interner<N> {
         calls: &[ClientCall<N>],
     ) -> Option<Action<N>> {
         if let Action::Request { request, .. } = action
-            && let InternedRequest { request, repeated: Some(index) } = &self.requests[*request as usize]
+            && let InternedRequest { request, reused_response: Some(index) } =
+                &self.requests[*request as usize]
         {
             let mut variants = with_each_response(self.repeats?, request, calls);
             let request = variants.swap_remove((*index).min(variants.len().checked_sub(1)?));

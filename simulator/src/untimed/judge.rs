@@ -44,7 +44,8 @@ pub trait Judge<N: Node> {
     /// Returns the configuration of a cluster of this size. Smaller ones than the original are tried too.
     fn config(&self, nodes: u32) -> N::Config;
 
-    /// Makes a cluster of this size. An algorithm that is checked with Byzantine nodes overrides this.
+    /// Creates the untimed cluster of this size in which a list is executed. An algorithm that is checked with Byzantine nodes overrides
+    /// this.
     fn world<'a>(
         &self,
         nodes: u32,

@@ -55,11 +55,11 @@ const MAX_HOPS: u32 = 24;
 const MAX_HELD: usize = 24;
 
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
-    let all = cluster.ids();
+    let all_nodes = cluster.ids();
     let mut draws = Purpose::LateReplies.draws(seed);
     let client = cluster.any_client(&mut draws);
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
-    let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
+    let mut schedule = Schedule { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect_sent();
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
@@ -67,10 +67,11 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     }
 }
 
+/// The generator of one run, with the messages that it may deliver next and the replies that it holds back.
 struct Schedule<'a> {
     cluster: &'a mut dyn ErasedCluster,
     draws: Draws,
-    all: Vec<NodeId>,
+    all_nodes: Vec<NodeId>,
     /// This client makes most calls, so that they build on each other's answers.
     client: ClientId,
     /// The messages that may be delivered next. The cluster also has all that were lost, and the end of the run delivers those.
@@ -110,10 +111,10 @@ struct Episode {
 impl Schedule<'_> {
     /// Returns whether the asker sent a request.
     fn run_episode(&mut self) -> bool {
-        let all = self.all.clone();
-        self.fire_timers(&all, 8);
+        let all_nodes = self.all_nodes.clone();
+        self.fire_timers(&all_nodes, 8);
         if self.draws.chance(0.3) {
-            self.make_calls(&all, &all, 4);
+            self.make_calls(&all_nodes, &all_nodes, 4);
         }
         let stimuli = [Stimulus::Call, Stimulus::Timers, Stimulus::Timers, Stimulus::TimersEverywhere];
         let mut stimulus = self.one_of(&stimuli);
@@ -126,30 +127,30 @@ impl Schedule<'_> {
         if self.draws.chance(0.12) {
             stimulus = Stimulus::Restart;
         }
-        let asker = self.pick_node(&all, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
+        let asker = self.pick_node(&all_nodes, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
         let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
         let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
         let episode = Episode { asker, stimulus, call, wipes };
 
-        self.stimulate(&episode, &all);
+        self.stimulate(&episode, &all_nodes);
         let (requests, repliers) = self.interrupt(&episode);
         if requests.is_empty() {
             return false;
         }
         if stimulus == Stimulus::Restart {
-            self.wait_until_joined(asker, &all);
+            self.wait_until_joined(asker, &all_nodes);
             // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover, it loses them.
             self.make_calls_in_majority(asker);
         }
         // A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
-        let others = without(&all, &[asker]);
+        let others = without(&all_nodes, &[asker]);
         self.cluster.perhaps_disconnect(asker, &mut self.draws);
         if stimulus != Stimulus::Restart && self.draws.chance(0.9) {
             self.allow_redelivery();
             self.forget(&episode, &repliers);
         }
-        let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all, 0.25) };
+        let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all_nodes, 0.25) };
         self.allow_redelivery();
         if self.draws.chance(chance) {
             self.expire_timeouts(group);
@@ -160,7 +161,7 @@ impl Schedule<'_> {
         if self.draws.chance(chance) {
             self.make_calls(&others, group, 6);
         }
-        self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all });
+        self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all_nodes });
         self.ask_again(asker, &repliers);
         if stimulus == Stimulus::Restart {
             self.make_calls_in_majority(asker);
@@ -186,7 +187,7 @@ impl Schedule<'_> {
             return self.cluster.preferred_targets().into_iter().for_each(|node| self.fire_first(node));
         }
         if stimulus == Stimulus::TimersEverywhere {
-            for other in without(&without(&self.all, &[asker]), &self.cluster.preferred_targets()) {
+            for other in without(&without(&self.all_nodes, &[asker]), &self.cluster.preferred_targets()) {
                 self.fire_first(other);
             }
         }
@@ -200,7 +201,7 @@ impl Schedule<'_> {
 
     /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
     fn interrupt(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
-        let all = self.all.clone();
+        let all_nodes = self.all_nodes.clone();
         let asker = episode.asker;
         let is_request =
             |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
@@ -212,11 +213,11 @@ impl Schedule<'_> {
                 }
                 rounds -= 1;
             }
-            self.deliver_one_hop(&all);
+            self.deliver_one_hop(&all_nodes);
         }
         let mut requests = mem::take(&mut self.sent);
         requests.retain(is_request);
-        let mut repliers = all;
+        let mut repliers = all_nodes;
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
         let any = 1 + self.draws.below(repliers.len() as u64) as usize;
@@ -254,7 +255,7 @@ impl Schedule<'_> {
         while let Some(victim) = victims.pop() {
             if self.restart(victim, episode.wipes) {
                 // Victims that still have their state stay cut off, or they would pass that state on to the cluster.
-                self.wait_until_joined(victim, &without(&self.all, &victims));
+                self.wait_until_joined(victim, &without(&self.all_nodes, &victims));
             }
         }
     }
@@ -278,22 +279,22 @@ impl Schedule<'_> {
 
     /// Runs until the asker gets a held reply. Then splits the cluster into the asker's side and the rest, and makes calls on both.
     fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
-        let all = self.all.clone();
+        let all_nodes = self.all_nodes.clone();
         for _ in 0..MAX_HOPS {
             if self.held.iter().any(|held| held.is_delivered && held.reply.to == Place::Node(asker)) {
                 break;
             }
-            self.deliver_one_hop(&all);
+            self.deliver_one_hop(&all_nodes);
         }
-        let mut side = without(&without(&all, repliers), &[asker]);
+        let mut side = without(&without(&all_nodes, repliers), &[asker]);
         self.draws.shuffle(&mut side);
         // With this many fresh replies, the asker has a majority only if it counts the held ones too.
-        let lacking = majority(all.len()).saturating_sub(1 + repliers.len());
-        let any = self.draws.below(all.len() as u64);
+        let lacking = majority(all_nodes.len()).saturating_sub(1 + repliers.len());
+        let any = self.draws.below(all_nodes.len() as u64);
         side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
         side.push(asker);
         self.deliver_within(&side);
-        let rest = without(&all, &side);
+        let rest = without(&all_nodes, &side);
         if self.draws.chance(0.7) {
             self.expire_timeouts(&rest);
         }
@@ -352,9 +353,9 @@ impl Schedule<'_> {
 
     /// Makes calls in a bare majority that this node belongs to.
     fn make_calls_in_majority(&mut self, member: NodeId) {
-        let mut group = without(&self.all, &[member]);
+        let mut group = without(&self.all_nodes, &[member]);
         self.draws.shuffle(&mut group);
-        group.truncate(majority(self.all.len()) - 1);
+        group.truncate(majority(self.all_nodes.len()) - 1);
         group.push(member);
         self.make_calls(&group, &group, 6);
     }

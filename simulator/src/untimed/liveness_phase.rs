@@ -109,12 +109,12 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             // `correct` leaves out Byzantine nodes.
             let nodes = self.cluster.nodes().correct();
             let unfinished = nodes.iter().find_map(|(who, node)| Some((who, self.unfinished_work(node)?)));
-            let wrong = self.check.disagreement.and_then(|disagreement| disagreement(nodes));
-            if waiting.is_empty() && unfinished.is_none() && wrong.is_none() {
+            let divergence = self.check.disagreement.and_then(|disagreement| disagreement(nodes));
+            if waiting.is_empty() && unfinished.is_none() && divergence.is_none() {
                 let after = self.cluster.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
-            let due = self.cluster.due_first(&|_| true, Due::WithJitter);
+            let due = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
             let is_late = self.cluster.now() > end;
             if is_late && !waiting.is_empty() {
                 // The cluster may only be slow. After the last answer, its nodes get a new deadline for their remaining work.
@@ -133,7 +133,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 if let Some((who, owes)) = unfinished {
                     return Liveness::Unsettled { core: healed, who, owes, within };
                 }
-                let message = format!("{within:?} after all were healed, {}", wrong.unwrap_or_default());
+                let message = format!("{within:?} after all were healed, {}", divergence.unwrap_or_default());
                 self.cluster.fail(Violation::new(CONVERGENCE, message));
                 return Liveness::NotJudged;
             }

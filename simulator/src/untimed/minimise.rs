@@ -54,10 +54,10 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let repeated = reused_responses(judge, failing.nodes, actions);
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &repeated);
     let runner =
-        TypedRunner { judge, interner, original_requests: OnceCell::new(), answered: OnceCell::new() };
+        TypedRunner { judge, interner, original_requests: OnceCell::new(), reused_call: OnceCell::new() };
     let mut shrinker = Shrinker::new(&runner, wanted, budget);
-    let (nodes, actions) = shortest(&mut shrinker, failing.nodes, &actions)?;
-    let is_cut_short = shrinker.is_over();
+    let (nodes, actions) = run_passes(&mut shrinker, failing.nodes, &actions)?;
+    let is_cut_short = shrinker.is_budget_spent();
     // Run the result once more, because the violation's message may have changed.
     let violation = shrinker.final_failure(nodes, &actions)?.into_violation();
     let Shrinker { tries, carried_out, .. } = shrinker;
@@ -65,7 +65,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
         judge,
         nodes,
         RandomChoices::of(&actions).same_in_every_step(),
-        runner.typed_actions(nodes, &actions),
+        runner.resolve_actions(nodes, &actions),
     );
     let actions = made_explicit(judge, nodes, actions);
     Some(Minimised { tale: Counterexample { nodes, actions, violation }, tries, carried_out, is_cut_short })
@@ -98,27 +98,27 @@ fn reused_responses<N: Node, J: Judge<N>>(
 fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Action<N>>) -> Vec<Action<N>> {
     let watch = RefCell::new(judge.watch());
     let mut cluster = judge.world(nodes, &watch, RandomChoices::of(&actions));
-    let mut named = Vec::new();
+    let mut explicit = Vec::new();
     for mut action in actions {
         while let Some(earlier) = cluster.delivered_before(&action) {
             cluster.act(&earlier);
-            named.push(earlier);
+            explicit.push(earlier);
         }
         // An earlier message of the connection has ended the run.
-        if cluster.violation().is_some() && !named.is_empty() {
+        if cluster.violation().is_some() && !explicit.is_empty() {
             break;
         }
         if let Action::Fire { node, timer } = &mut action {
-            *timer = cluster.armed(*node, timer).unwrap_or(*timer);
+            *timer = cluster.find_armed_timer(*node, timer).unwrap_or(*timer);
         }
         cluster.act(&action);
-        named.push(action);
+        explicit.push(action);
     }
-    named
+    explicit
 }
 
 /// Runs all passes until nothing changes, and returns the cluster size and the list.
-fn shortest(
+fn run_passes(
     shrinker: &mut Shrinker<'_>,
     mut nodes: u32,
     actions: &[InternedAction],
@@ -155,7 +155,7 @@ fn shortest(
         simplify::simplify_actions(shrinker, nodes, &mut actions);
         simplify::deliver_early(shrinker, nodes, &mut actions);
         simplify::renumber(shrinker, nodes, &mut actions);
-        if before == (nodes, actions.len()) || shrinker.is_over() {
+        if before == (nodes, actions.len()) || shrinker.is_budget_spent() {
             return Some((nodes, actions));
         }
     }

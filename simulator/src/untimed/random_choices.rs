@@ -18,11 +18,11 @@ pub struct RandomChoices {
     /// The seed of the next choice of each node that has chosen.
     seeds: Vec<(NodeId, u64)>,
     /// The choices of the first boots: those that a list pins, and then those that were made.
-    first: Vec<(NodeId, Vec<u32>)>,
+    first_boots: Vec<(NodeId, Vec<u32>)>,
     /// The choices that are pinned for the next action.
     pinned: Option<(NodeId, Vec<u32>)>,
     /// The choices that were made in the last action.
-    made: Option<(NodeId, Vec<u32>)>,
+    last_choices: Option<(NodeId, Vec<u32>)>,
 }
 
 impl RandomChoices {
@@ -36,7 +36,7 @@ impl RandomChoices {
         let mut random_choices = RandomChoices::default();
         for action in actions {
             if let Action::ChooseAtStart { node, values } = action {
-                random_choices.first.push((*node, values.clone()));
+                random_choices.first_boots.push((*node, values.clone()));
             }
         }
         random_choices
@@ -51,23 +51,23 @@ impl RandomChoices {
     /// Pins the choices of the next action.
     pub(super) fn pin(&mut self, node: NodeId, values: &[u32]) {
         self.pinned = Some((node, values.to_vec()));
-        self.made = None;
+        self.last_choices = None;
     }
 
     /// Pins the choices of a first boot.
     pub(super) fn before_first_boot(&mut self, node: NodeId) {
-        self.made = None;
-        self.pinned = self.first.extract_if(.., |(id, _)| *id == node).last();
+        self.last_choices = None;
+        self.pinned = self.first_boots.extract_if(.., |(id, _)| *id == node).last();
     }
 
     pub(super) fn after_first_boot(&mut self) {
-        self.first.extend(self.made.take());
+        self.first_boots.extend(self.last_choices.take());
         self.pinned = None;
     }
 
     #[inline]
     pub(super) fn before_action(&mut self) {
-        self.made = None;
+        self.last_choices = None;
     }
 
     #[inline]
@@ -85,7 +85,7 @@ impl RandomChoices {
 
     /// Records the choices of a step, and the seed that is left after them.
     pub(super) fn chose(&mut self, node: NodeId, choices: &[Choice], seed: u64) {
-        self.made = Some((node, values(choices)));
+        self.last_choices = Some((node, values(choices)));
         if !self.is_same_in_every_step {
             self.seeds.retain(|(id, _)| *id != node);
             self.seeds.push((node, seed));
@@ -108,7 +108,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
         let happens = self.act(&action);
         if happens {
-            if let Some((node, values)) = self.random_choices.made.take() {
+            if let Some((node, values)) = self.random_choices.last_choices.take() {
                 list.push(Action::Choose { node, values });
             }
             list.push(action);
@@ -118,13 +118,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns whether a node chose in the last action.
     pub(super) fn has_chosen(&self) -> bool {
-        self.random_choices.made.is_some()
+        self.random_choices.last_choices.is_some()
     }
 
     /// Returns the actions that pin what the nodes chose in their first boots.
     pub(super) fn first_choices(&self) -> Vec<Action<N>> {
         let mut actions = Vec::new();
-        for (node, values) in &self.random_choices.first {
+        for (node, values) in &self.random_choices.first_boots {
             actions.push(Action::ChooseAtStart { node: *node, values: values.clone() });
         }
         actions

@@ -7,7 +7,7 @@ pub(crate) trait Trial {
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>>;
 
     /// Returns whether shrinking has reached its limit, after which no list is tried.
-    fn is_over(&self) -> bool {
+    fn is_budget_spent(&self) -> bool {
         false
     }
 }
@@ -52,7 +52,7 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
     loop {
         let before = list.len();
         let mut at = 0;
-        while at < list.len() && !trial.is_over() {
+        while at < list.len() && !trial.is_budget_spent() {
             let end = (at + size).min(list.len());
             let without = [&list[..at], &list[end..]].concat();
             match trial.fails(&without) {
@@ -72,7 +72,7 @@ pub(crate) fn remove_chunks(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u3
 pub(crate) fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     'again: loop {
         for first in 0..list.len() {
-            if trial.is_over() {
+            if trial.is_budget_spent() {
                 break;
             }
             for second in first + 1..list.len() {
@@ -94,7 +94,7 @@ pub(super) mod tests {
     use super::*;
 
     /// Fails if these are in it, in order.
-    fn needs(needed: &'static [u32]) -> impl FnMut(&[u32]) -> Option<Vec<u32>> {
+    fn fails_if_it_contains(needed: &'static [u32]) -> impl FnMut(&[u32]) -> Option<Vec<u32>> {
         move |list| {
             let mut rest = list.iter();
             needed.iter().all(|wanted| rest.any(|one| one == wanted)).then(|| list.to_vec())
@@ -104,35 +104,35 @@ pub(super) mod tests {
     #[test]
     fn what_is_needed_stays_and_nothing_else() {
         let needed: &[u32] = &[3, 500, 501, 997];
-        assert_eq!(remove_chunks((0..1000).collect(), &mut needs(needed)), needed);
-        assert_eq!(shortest_suffix((0..1000).collect(), &mut needs(&[997])).len(), 16);
-        assert_eq!(shortest_suffix((0..1000).collect(), &mut needs(needed)).len(), 1000);
-        assert_eq!(shortest_prefix((0..1000).collect(), &mut needs(needed)).len(), 998);
+        assert_eq!(remove_chunks((0..1000).collect(), &mut fails_if_it_contains(needed)), needed);
+        assert_eq!(shortest_suffix((0..1000).collect(), &mut fails_if_it_contains(&[997])).len(), 16);
+        assert_eq!(shortest_suffix((0..1000).collect(), &mut fails_if_it_contains(needed)).len(), 1000);
+        assert_eq!(shortest_prefix((0..1000).collect(), &mut fails_if_it_contains(needed)).len(), 998);
     }
 
     /// Allows this many tries, and counts those that come too late.
-    pub(in crate::untimed) struct LimitedTrial {
+    pub(in crate::untimed) struct BudgetedTrial {
         pub(in crate::untimed) budget: usize,
-        pub(in crate::untimed) late: usize,
+        pub(in crate::untimed) tries_over_budget: usize,
     }
 
-    impl Trial for LimitedTrial {
+    impl Trial for BudgetedTrial {
         fn fails(&mut self, _: &[u32]) -> Option<Vec<u32>> {
-            self.late += usize::from(self.is_over());
+            self.tries_over_budget += usize::from(self.is_budget_spent());
             self.budget = self.budget.saturating_sub(1);
             None
         }
-        fn is_over(&self) -> bool {
+        fn is_budget_spent(&self) -> bool {
             self.budget == 0
         }
     }
 
     #[test]
-    fn nothing_is_tried_after_the_patience_is_over() {
+    fn nothing_is_tried_after_the_budget_is_spent() {
         for removal in [remove_chunks, remove_pairs] {
-            let mut trial = LimitedTrial { budget: 200, late: 0 };
+            let mut trial = BudgetedTrial { budget: 200, tries_over_budget: 0 };
             assert_eq!(removal((0..100).collect(), &mut trial).len(), 100);
-            assert!(trial.late < 100, "{} late tries", trial.late);
+            assert!(trial.tries_over_budget < 100, "{} late tries", trial.tries_over_budget);
         }
     }
 

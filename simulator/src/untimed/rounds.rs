@@ -22,7 +22,7 @@ pub(super) fn remove_rounds<'a>(
 ) -> Vec<u32> {
     let mut at = 0;
     // The last index is behind all calls. There, rounds are removed alone.
-    while at <= list.len() && !trial.is_over() {
+    while at <= list.len() && !trial.is_budget_spent() {
         let call = list.get(at).copied();
         if call.is_some_and(|call| !matches!(role_of(call), ActionRole::Call)) {
             at += 1;
@@ -32,7 +32,7 @@ pub(super) fn remove_rounds<'a>(
         let mut fewer = None;
         for chosen in burst_subsets(rounds.len()) {
             // There may be a million choices, so check the shrinking limit here too.
-            if fewer.is_some() || trial.is_over() {
+            if fewer.is_some() || trial.is_budget_spent() {
                 break;
             }
             let mut removed: Vec<u32> =
@@ -101,7 +101,7 @@ fn burst_subsets(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
 mod tests {
     use synod_protocol::{NodeId, Place};
 
-    use super::super::removal::tests::LimitedTrial;
+    use super::super::removal::tests::BudgetedTrial;
     use super::super::removal::{remove_chunks, remove_pairs};
     use super::*;
 
@@ -145,14 +145,14 @@ mod tests {
 
     /// 200 bursts between 400 nodes have 20,000 choices of neighbours.
     #[test]
-    fn no_choice_is_made_after_the_patience_is_over() {
+    fn no_choice_is_made_after_the_budget_is_spent() {
         let lane = |from, to| Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), "Append");
         let lanes: Vec<Address> =
             (1..=200).flat_map(|pair| [lane(2 * pair - 1, 2 * pair), lane(2 * pair, 2 * pair - 1)]).collect();
         // Two rounds make a burst.
         let role_of = |index: u32| ActionRole::Delivery(&lanes[(index / 4 * 2 + index % 2) as usize]);
-        let mut trial = LimitedTrial { budget: 50, late: 0 };
+        let mut trial = BudgetedTrial { budget: 50, tries_over_budget: 0 };
         assert_eq!(remove_rounds((0..800).collect(), &role_of, &mut trial).len(), 800);
-        assert_eq!((trial.budget, trial.late), (0, 0));
+        assert_eq!((trial.budget, trial.tries_over_budget), (0, 0));
     }
 }

@@ -1,4 +1,5 @@
-//! Executes the shrinker's candidate lists of actions. Only this part of the shrinker is compiled for each algorithm.
+//! Executes the shrinker's candidate lists, whose timers and requests are interned as numbers. The passes see only the trait [`Runner`].
+//! [`TypedRunner`] implements it with an algorithm's own types, and so is compiled for each algorithm.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::{
@@ -35,6 +36,7 @@ pub(super) trait Runner {
     fn enabled_after(&self, nodes: u32, actions: &[InternedAction]) -> Vec<InternedAction>;
 }
 
+/// The result of executing one candidate.
 pub(super) struct Run {
     /// The indices of the actions that could happen.
     pub(super) executed: Vec<u32>,
@@ -48,7 +50,7 @@ pub(super) struct TypedRunner<'a, N: Node, J> {
     /// What each client asked in the first list that was run, which is the one to be shrunk.
     pub(super) original_requests: OnceCell<Vec<Vec<N::Request>>>,
     /// A call of that list whose answer some request repeats.
-    pub(super) answered: OnceCell<Option<ClientCall<N>>>,
+    pub(super) reused_call: OnceCell<Option<ClientCall<N>>>,
 }
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
@@ -79,14 +81,14 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     fn with_fixed_response(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
         // `repeat` inserts an earlier call's response into a request, such as a lock's token.
         let Some(repeat) = self.judge.repeats() else { return request.clone() };
-        let answered = self.answered.get_or_init(|| {
-            let is_repeated = |answered: &&ClientCall<N>| {
-                answered.returned.is_some()
-                    && calls.iter().any(|call| repeat(&call.request, answered).is_some())
+        let reused_call = self.reused_call.get_or_init(|| {
+            let is_repeated = |earlier: &&ClientCall<N>| {
+                earlier.returned.is_some()
+                    && calls.iter().any(|call| repeat(&call.request, earlier).is_some())
             };
             calls.iter().find(is_repeated).cloned()
         });
-        answered.as_ref().and_then(|answered| repeat(request, answered)).unwrap_or_else(|| request.clone())
+        reused_call.as_ref().and_then(|call| repeat(request, call)).unwrap_or_else(|| request.clone())
     }
 
     /// Returns an untimed cluster in which the list can be executed.
@@ -101,11 +103,11 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     }
 
     /// Returns the actions as they are when the list is executed.
-    pub(super) fn typed_actions(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Action<N>> {
+    pub(super) fn resolve_actions(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Action<N>> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
         let has_answers = self.judge.repeats().is_some();
-        let typed_actions = actions.iter().map(|action| {
+        let resolved_actions = actions.iter().map(|action| {
             let resolved = self.interner.action_after_calls(action, cluster.calls());
             let resolved = resolved.unwrap_or_else(|| self.interner.original_action(action));
             if has_answers {
@@ -113,7 +115,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
             }
             resolved
         });
-        typed_actions.collect()
+        resolved_actions.collect()
     }
 }
 
@@ -178,7 +180,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     }
 
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]) {
-        let mut named = self.typed_actions(nodes, actions);
+        let mut named = self.resolve_actions(nodes, actions);
         self.cluster(nodes, RandomChoices::of(&*actions), &RefCell::new(())).name_by_age(&mut named);
         for (action, named) in actions.iter_mut().zip(named) {
             if let (Action::Deliver(address), Action::Deliver(new))
@@ -194,7 +196,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &packets);
         packets.borrow_mut().action_of_step.resize(cluster.steps() as usize, None);
         let mut senders = Vec::new();
-        for (action, index) in self.typed_actions(nodes, actions).iter().zip(0..) {
+        for (action, index) in self.resolve_actions(nodes, actions).iter().zip(0..) {
             let before = cluster.steps();
             cluster.act(action);
             senders.push(packets.borrow_mut().sender(before..cluster.steps(), index));
@@ -205,7 +207,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     fn enabled_after(&self, nodes: u32, actions: &[InternedAction]) -> Vec<InternedAction> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
-        self.typed_actions(nodes, actions).iter().for_each(|action| {
+        self.resolve_actions(nodes, actions).iter().for_each(|action| {
             cluster.act(action);
         });
         let possible = cluster.possible().into_iter().filter_map(|action| match action {

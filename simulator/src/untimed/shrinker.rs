@@ -36,7 +36,7 @@ impl<'a> Shrinker<'a> {
         Shrinker { runner, wanted, needs_final_checks: false, budget, length: None, tries: 0, carried_out: 0 }
     }
 
-    pub(super) fn is_over(&self) -> bool {
+    pub(super) fn is_budget_spent(&self) -> bool {
         self.carried_out >= self.budget
     }
 
@@ -53,7 +53,7 @@ impl<'a> Shrinker<'a> {
                 self.run(nodes, actions)?.executed
             }
         };
-        Some(picked(actions, &executed))
+        Some(actions_at(actions, &executed))
     }
 
     /// Makes the final run, even if the budget is spent.
@@ -70,7 +70,7 @@ impl<'a> Shrinker<'a> {
         candidate: Vec<InternedAction>,
     ) -> bool {
         let Some(Failed { executed, .. }) = self.run(nodes, &candidate) else { return false };
-        *list = picked(&candidate, &executed);
+        *list = actions_at(&candidate, &executed);
         true
     }
 
@@ -90,16 +90,16 @@ impl<'a> Shrinker<'a> {
     }
 
     fn run(&mut self, nodes: u32, actions: &[InternedAction]) -> Option<Failed> {
-        self.run_some(nodes, actions, &mut (0..actions.len() as u32))
+        self.run_subset(nodes, actions, &mut (0..actions.len() as u32))
     }
 
-    fn run_some(
+    fn run_subset(
         &mut self,
         nodes: u32,
         actions: &[InternedAction],
         indices: &mut dyn Iterator<Item = u32>,
     ) -> Option<Failed> {
-        if self.is_over() {
+        if self.is_budget_spent() {
             return None;
         }
         self.tries += 1;
@@ -122,7 +122,7 @@ impl<'a> Shrinker<'a> {
     ) {
         let all = (0..actions.len() as u32).collect();
         let kept = algorithm(all, &mut Trial { shrinker: self, nodes, actions });
-        *actions = picked(actions, &kept);
+        *actions = actions_at(actions, &kept);
     }
 
     /// Removes all that a node does, all calls of a client, or all firings of one timer: much is not needed at all.
@@ -161,14 +161,14 @@ impl<'a> Shrinker<'a> {
         &mut self,
         nodes: u32,
         actions: &mut Vec<InternedAction>,
-        is_gone: &dyn Fn(&InternedAction) -> bool,
+        is_removed: &dyn Fn(&InternedAction) -> bool,
     ) {
-        let kept = actions.iter().filter(|action| !is_gone(action)).cloned().collect();
+        let kept = actions.iter().filter(|action| !is_removed(action)).cloned().collect();
         self.keep_if_failing(nodes, actions, kept);
     }
 }
 
-fn picked(actions: &[InternedAction], indices: &[u32]) -> Vec<InternedAction> {
+fn actions_at(actions: &[InternedAction], indices: &[u32]) -> Vec<InternedAction> {
     indices.iter().map(|&index| actions[index as usize].clone()).collect()
 }
 
@@ -188,9 +188,9 @@ impl Trial<'_, '_> {
 impl removal::Trial for Trial<'_, '_> {
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>> {
         let indices = &mut list.iter().copied();
-        self.shrinker.run_some(self.nodes, self.actions, indices).map(|failed| failed.executed)
+        self.shrinker.run_subset(self.nodes, self.actions, indices).map(|failed| failed.executed)
     }
-    fn is_over(&self) -> bool {
-        self.shrinker.is_over()
+    fn is_budget_spent(&self) -> bool {
+        self.shrinker.is_budget_spent()
     }
 }

@@ -19,11 +19,11 @@ pub(super) fn merge_all_request_deliveries(
         Action::Deliver(address) => address.kind != Address::REQUEST,
         _ => true,
     });
-    at_once.iter_mut().for_each(arrive);
+    at_once.iter_mut().for_each(set_arrives_at_once);
     shrinker.keep_if_failing(nodes, actions, at_once);
 }
 
-fn arrive(action: &mut InternedAction) {
+fn set_arrives_at_once(action: &mut InternedAction) {
     if let Action::Request { arrives, .. } | Action::Retry { arrives, .. } = action {
         *arrives = true;
     }
@@ -36,14 +36,14 @@ pub(super) fn merge_each_request_delivery(
     actions: &mut Vec<InternedAction>,
 ) {
     let mut sent = 0;
-    while sent < actions.len() && !shrinker.is_over() {
-        if let Some(arrival) = arrival(actions, sent) {
+    while sent < actions.len() && !shrinker.is_budget_spent() {
+        if let Some(arrival) = delivery_index(actions, sent) {
             let mut call = actions[sent].clone();
-            arrive(&mut call);
-            for (index, gone) in [(arrival, sent), (sent, arrival)] {
+            set_arrives_at_once(&mut call);
+            for (index, removed) in [(arrival, sent), (sent, arrival)] {
                 let mut candidate = actions.clone();
                 candidate[index] = call.clone();
-                candidate.remove(gone);
+                candidate.remove(removed);
                 if shrinker.keep_if_failing_unskipped(nodes, actions, candidate) {
                     break;
                 }
@@ -54,7 +54,7 @@ pub(super) fn merge_each_request_delivery(
 }
 
 /// Returns the index of the action that delivers the request which this one sends.
-fn arrival(actions: &[InternedAction], sent: usize) -> Option<usize> {
+fn delivery_index(actions: &[InternedAction], sent: usize) -> Option<usize> {
     let (Action::Request { client, via, arrives: false, .. } | Action::Retry { client, via, arrives: false }) =
         &actions[sent]
     else {
@@ -71,11 +71,11 @@ fn arrival(actions: &[InternedAction], sent: usize) -> Option<usize> {
 /// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what a message or a timer would end
 /// as well.
 pub(super) fn replace_crashes(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
-    if actions.len() > WITHOUT_CRASHES_UP_TO {
+    if actions.len() > MAX_LENGTH_TO_REPLACE_CRASHES {
         return;
     }
     let mut at = 0;
-    while at < actions.len() && !shrinker.is_over() {
+    while at < actions.len() && !shrinker.is_budget_spent() {
         if !replace_crash(shrinker, nodes, actions, at) {
             at += 1;
         }
@@ -83,7 +83,7 @@ pub(super) fn replace_crashes(shrinker: &mut Shrinker<'_>, nodes: u32, actions: 
 }
 
 /// Longer lists have too many positions and enabled actions to try.
-const WITHOUT_CRASHES_UP_TO: usize = 100;
+const MAX_LENGTH_TO_REPLACE_CRASHES: usize = 100;
 
 fn replace_crash(
     shrinker: &mut Shrinker<'_>,
@@ -214,7 +214,7 @@ fn try_moving_one(
     actions: &mut Vec<InternedAction>,
     list: &[InternedAction],
 ) -> bool {
-    if list.len() > MOVED_UP_TO {
+    if list.len() > MAX_LENGTH_TO_MOVE_ACTIONS {
         return false;
     }
     for from in 1..list.len() {
@@ -230,18 +230,18 @@ fn try_moving_one(
 }
 
 /// Longer lists have too many such moves.
-const MOVED_UP_TO: usize = 40;
+const MAX_LENGTH_TO_MOVE_ACTIONS: usize = 40;
 
 /// Tries simpler forms of each action.
 pub(super) fn simplify_actions(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     for index in 0..actions.len() {
-        for plain in simpler_forms(actions, index) {
+        for simpler in simpler_forms(actions, index) {
             let Some(action) = actions.get(index) else { return };
-            if plain == *action {
+            if simpler == *action {
                 continue;
             }
             let mut candidate = actions.clone();
-            candidate[index] = plain;
+            candidate[index] = simpler;
             shrinker.keep_if_failing_unskipped(nodes, actions, candidate);
         }
     }
@@ -271,7 +271,7 @@ fn simpler_forms(actions: &[InternedAction], index: usize) -> Vec<InternedAction
 
 /// Moves each delivery as close to its send as possible while the list still fails.
 pub(super) fn deliver_early(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
-    if actions.len() > DELIVERED_EARLY_UP_TO {
+    if actions.len() > MAX_LENGTH_TO_DELIVER_EARLY {
         return;
     }
     for from in 1..actions.len() {
@@ -289,7 +289,7 @@ pub(super) fn deliver_early(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &m
 }
 
 /// Longer lists are too long to read anyway.
-const DELIVERED_EARLY_UP_TO: usize = 64;
+const MAX_LENGTH_TO_DELIVER_EARLY: usize = 64;
 
 /// Renames nodes and clients, so that those which come first are n1 and c1.
 pub(super) fn renumber(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {

@@ -1,4 +1,5 @@
-//! Summarises a node's view without knowing its type, so that a search needs no code from the user.
+//! Summarises a `Node::View`, the part of its state that a node shows to observers, without knowing its type. Random walks and the guided
+//! search thus notice a new role or term with no code from the user.
 //!
 //! A derived `Hash` visits the fields in order. It passes an enum's variant as an `isize`, and each number as an integer of its own.
 use std::hash::{Hash, Hasher};
@@ -25,6 +26,7 @@ impl ViewSummary {
         view_summary
     }
 
+    /// Returns the enum variants as one number, which stands for the node's role.
     pub(super) fn role(&self) -> u32 {
         u32::from_le_bytes(self.variants)
     }

@@ -104,14 +104,20 @@ impl Walker {
     }
 
     pub(super) fn walk_in(&mut self, cluster: &mut dyn ErasedCluster, segments: &[WalkSegment]) {
-        let all = cluster.ids();
+        let all_nodes = cluster.ids();
         for segment in segments {
             let last_step = cluster.steps() + MAX_STEPS;
-            self.features.begin_segment(cluster, &all);
+            self.features.begin_segment(cluster, &all_nodes);
             let draws = Purpose::Walk.draws(segment.seed);
             let style = Style::of(segment.style);
-            let mut walk =
-                Walk { cluster, walker: self, all: &all, style, draws, pending: Default::default() };
+            let mut walk = Walk {
+                cluster,
+                walker: self,
+                all_nodes: &all_nodes,
+                style,
+                draws,
+                pending: Default::default(),
+            };
             walk.collect_sent();
             for _ in 0..segment.moves {
                 if walk.cluster.has_failed() || walk.cluster.steps() > last_step {
@@ -128,7 +134,7 @@ impl Walker {
 struct Walk<'a> {
     cluster: &'a mut dyn ErasedCluster,
     walker: &'a mut Walker,
-    all: &'a [NodeId],
+    all_nodes: &'a [NodeId],
     style: Style,
     draws: Draws,
     pending: network::PendingFaults,
@@ -144,14 +150,17 @@ impl Walk<'_> {
             self.repartition();
         }
         let Some((stimulus, node)) = burst.or_else(|| self.draw_stimulus()) else { return };
-        let Some(node) = self.apply(stimulus, node).filter(|node| self.all.contains(node)) else { return };
+        let Some(node) = self.apply(stimulus, node).filter(|node| self.all_nodes.contains(node)) else {
+            return;
+        };
         self.walker.last = Some((stimulus, node));
-        let group = if self.draws.chance(self.style.healed) { self.all.to_vec() } else { self.side_of(node) };
+        let group =
+            if self.draws.chance(self.style.healed) { self.all_nodes.to_vec() } else { self.side_of(node) };
         self.deliver_within(&group);
     }
 
     fn repartition(&mut self) {
-        let mut side = self.all.to_vec();
+        let mut side = self.all_nodes.to_vec();
         self.draws.shuffle(&mut side);
         if self.draws.chance(self.style.isolate_leader) {
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
@@ -161,8 +170,8 @@ impl Walk<'_> {
         side.truncate(if self.draws.chance(0.1) { any_size } else { majority(side.len()) });
         let old = mem::replace(&mut self.walker.side, side.clone());
         // A connection like TCP either delivers its backlog when a partition heals, or it has broken and lost it.
-        for (index, one) in self.all.iter().enumerate() {
-            for other in &self.all[index + 1..] {
+        for (index, one) in self.all_nodes.iter().enumerate() {
+            for other in &self.all_nodes[index + 1..] {
                 let is_cut = |side: &[NodeId]| side.contains(one) != side.contains(other);
                 if is_cut(&old) && !is_cut(&side) && self.draws.chance(self.style.disconnect) {
                     self.cluster.disconnect(*one, *other);
@@ -174,7 +183,7 @@ impl Walk<'_> {
 
     fn side_of(&self, node: NodeId) -> Vec<NodeId> {
         let side = &self.walker.side;
-        self.all.iter().copied().filter(|id| side.contains(id) == side.contains(&node)).collect()
+        self.all_nodes.iter().copied().filter(|id| side.contains(id) == side.contains(&node)).collect()
     }
 
     fn draw_stimulus(&mut self) -> Option<(Stimulus, NodeId)> {
@@ -195,7 +204,7 @@ impl Walk<'_> {
         let node = match self.walker.last {
             Some((_, node)) if self.draws.chance(self.style.same_node) => node,
             _ if !leaders.is_empty() && self.draws.chance(at_leader) => *self.draws.pick(&leaders)?,
-            _ => *self.draws.pick(self.all)?,
+            _ => *self.draws.pick(self.all_nodes)?,
         };
         Some((stimulus, node))
     }
@@ -300,8 +309,11 @@ impl Walk<'_> {
         let outer =
             mem::replace(&mut self.pending, network::PendingFaults::of_a_recovery(is_network_healthy));
         self.after_step(node, &("boot", wipes));
-        let group =
-            if is_network_healthy || self.draws.chance(0.5) { self.all.to_vec() } else { self.side_of(node) };
+        let group = if is_network_healthy || self.draws.chance(0.5) {
+            self.all_nodes.to_vec()
+        } else {
+            self.side_of(node)
+        };
         self.deliver_within(&group);
         for _ in 0..MAX_RECOVERY_TIMERS {
             if !is_network_healthy || self.cluster.has_joined(node) {

@@ -23,7 +23,7 @@ pub(in crate::untimed) enum Due {
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns this timer if it is armed, or else the latest one with the [same name](have_same_name).
-    pub(in crate::untimed) fn armed(&self, node: NodeId, timer: &N::Timer) -> Option<N::Timer> {
+    pub(in crate::untimed) fn find_armed_timer(&self, node: NodeId, timer: &N::Timer) -> Option<N::Timer> {
         let armed = &self.hosts[node_index(node)].timers;
         if armed.get(timer).is_some() {
             return Some(*timer);
@@ -32,14 +32,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Returns the timers that this node has armed, in the order in which they may fire.
-    pub(in crate::untimed) fn armed_at(&self, node: NodeId) -> Vec<N::Timer> {
+    pub(in crate::untimed) fn armed_timers(&self, node: NodeId) -> Vec<N::Timer> {
         let timers = self.hosts[node_index(node)].timers.as_slice();
-        let order = ascending(timers.iter().map(|(_, armed)| armed.earliest).collect());
+        let order = sorted_indices(timers.iter().map(|(_, armed)| armed.earliest).collect());
         order.into_iter().map(|index| timers[index].0).collect()
     }
 
     /// Returns the timer that is due first among the nodes that count, and when.
-    pub(in crate::untimed) fn due_first(
+    pub(in crate::untimed) fn next_due_timer(
         &self,
         is_included: &dyn Fn(NodeId) -> bool,
         when: Due,
@@ -61,7 +61,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 }
 
 /// Returns the indices of these times in ascending order. A sort is a lot of code, so it is kept out of the generic methods.
-fn ascending(times: Vec<Time>) -> Vec<usize> {
+fn sorted_indices(times: Vec<Time>) -> Vec<usize> {
     let mut order: Vec<_> = times.into_iter().zip(0..).collect();
     order.sort_unstable();
     order.into_iter().map(|(_, index)| index).collect()

@@ -1,5 +1,5 @@
-//! The steps of a trace file, as far as a list of actions needs them: without events, timers and views, which are most of what there
-//! is to read.
+//! Feeds the lines of a trace file to [`Extract`], which turns a run into a list of actions. Only the fields that it needs are decoded to
+//! the algorithm's types.
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -41,11 +41,11 @@ impl<N: Node> Extract<N> {
         match (what, place) {
             (Recorded::Booted { effects }, Place::Node(id)) => {
                 self.booted(id);
-                written = records(&effects);
+                written = count_records(&effects);
             }
             (Recorded::Handled { packet, input, effects }, Place::Node(id)) => {
                 self.handled(id, packet, &input);
-                written = records(&effects);
+                written = count_records(&effects);
             }
             (Recorded::Crashed { records }, Place::Node(id)) => self.crashed(id, records),
             (Recorded::Ended(_), Place::Node(id)) => self.ended(id),
@@ -64,6 +64,6 @@ impl<N: Node> Extract<N> {
     }
 }
 
-fn records(effects: &[Value]) -> u64 {
+fn count_records(effects: &[Value]) -> u64 {
     effects.iter().filter(|effect| effect.get("Persist").is_some()).count() as u64
 }

@@ -29,9 +29,9 @@ pub fn with_old_disk<N: Node, O: Observer<N>>(
 
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut draws = Purpose::OldDisk.draws(seed);
-    let (all, client) = (cluster.ids(), cluster.any_client(&mut draws));
-    let old = NodeId(all.len() as u32 + 1);
-    let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
+    let (all_nodes, client) = (cluster.ids(), cluster.any_client(&mut draws));
+    let old = NodeId(all_nodes.len() as u32 + 1);
+    let mut schedule = Schedule { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect_sent();
     let Some(mut new) = schedule.replace_a_disk(None) else { return };
     // The disk that returns need not be its node's first.
@@ -54,19 +54,19 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
 impl Schedule<'_> {
     /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot spare the disk.
     fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
-        let all = self.all.clone();
-        self.fire_timers(&all, 3 * all.len() as u32);
-        self.make_calls(&all, &all, 3);
-        let mut victims = wanted.map_or(all.clone(), |node| vec![node]);
+        let all_nodes = self.all_nodes.clone();
+        self.fire_timers(&all_nodes, 3 * all_nodes.len() as u32);
+        self.make_calls(&all_nodes, &all_nodes, 3);
+        let mut victims = wanted.map_or(all_nodes.clone(), |node| vec![node]);
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
             return None;
         }
         let victim = self.pick_node(&victims, 0.3);
         self.restart(victim, true);
-        let mut group = without(&all, &[victim]);
+        let mut group = without(&all_nodes, &[victim]);
         self.draws.shuffle(&mut group);
-        group.truncate(self.one_of(&[majority(all.len()), all.len()]));
+        group.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
         group.push(victim);
         if self.draws.chance(0.75) {
             // A large cluster has many timers to fire before it notices the new disk.
@@ -85,10 +85,10 @@ impl Schedule<'_> {
 
     /// Lets each of the two processes work with some of the other nodes, one side after the other.
     fn split(&mut self, old: NodeId, new: NodeId) {
-        let mut others = without(&self.all, &[new]);
+        let mut others = without(&self.all_nodes, &[new]);
         self.draws.shuffle(&mut others);
         // An algorithm that needs more than a majority makes progress only if all nodes turn from one process to the other.
-        let peers = self.one_of(&[majority(self.all.len()) - 1, others.len()]);
+        let peers = self.one_of(&[majority(self.all_nodes.len()) - 1, others.len()]);
         let mut sides =
             [[&others[..peers], &[new]].concat(), [&others[others.len() - peers..], &[old]].concat()];
         self.draws.shuffle(&mut sides);

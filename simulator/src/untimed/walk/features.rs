@@ -2,8 +2,8 @@
 //!
 //! Exact states hardly ever repeat, because terms and logs grow. A feature is a hash of something coarser:
 //!
-//! - A step: its cause, how stale its message was, the node's role before and after, which numbers of its view rose or fell, the kinds of
-//!   its effects, and a summary of the node's past.
+//! - A step: its cause, how stale its message was, the node's role before and after, which numbers of its `Node::View` rose or fell, the
+//!   kinds of its effects, and a summary of the node's past.
 //! - A cluster after a move, which is one stimulus with its deliveries: the roles of its nodes, and in which numbers each lags
 //!   behind another node.
 use std::hash::Hash;
@@ -15,15 +15,15 @@ use crate::untimed::{erased::ErasedCluster, flights::digest, view_summary::ViewS
 
 /// Counts the changes that make a node's earlier messages stale.
 #[derive(Clone, Copy, Default, Hash)]
-pub(super) struct Age {
+pub(super) struct ChangeCounts {
     lost_disks: u32,
     roles: u32,
 }
 
-impl Age {
+impl ChangeCounts {
     /// Tells only none, one and several changes apart.
-    pub(super) fn since(self, earlier: Age) -> Age {
-        Age {
+    pub(super) fn since(self, earlier: ChangeCounts) -> ChangeCounts {
+        ChangeCounts {
             lost_disks: (self.lost_disks - earlier.lost_disks).min(1),
             roles: (self.roles - earlier.roles).min(2),
         }
@@ -33,7 +33,7 @@ impl Age {
 #[derive(Clone, Copy, Default)]
 struct NodeHistory {
     view: ViewSummary,
-    age: Age,
+    changes: ChangeCounts,
     /// A set of bits for the roles that the node has had.
     roles: u64,
     /// Whether the node has had its present role before.
@@ -96,14 +96,14 @@ impl Features {
         self.moves = 0;
     }
 
-    /// Clients, and nodes outside the cluster, never age.
-    pub(super) fn age(&self, node: Option<NodeId>) -> Age {
-        node.and_then(|id| self.histories.get(index(id))).map(|history| history.age).unwrap_or_default()
+    /// Clients, and nodes outside the cluster, never change.
+    pub(super) fn changes(&self, node: Option<NodeId>) -> ChangeCounts {
+        node.and_then(|id| self.histories.get(index(id))).map(|history| history.changes).unwrap_or_default()
     }
 
     pub(super) fn restarted(&mut self, node: NodeId, has_lost_disk: bool) {
         let history = &mut self.histories[index(node)];
-        history.age.lost_disks += u32::from(has_lost_disk);
+        history.changes.lost_disks += u32::from(has_lost_disk);
         history.is_booting = true;
     }
 
@@ -120,7 +120,7 @@ impl Features {
         let has_new_role = role != before.role();
         if has_new_role {
             let bit = 1 << (digest(&role) % 64);
-            history.age.roles += 1;
+            history.changes.roles += 1;
             history.has_old_role = history.roles & bit != 0;
             history.roles |= bit;
         }

@@ -1,13 +1,16 @@
 //! The network of a walk: it delivers the consequences of a stimulus, and holds the other messages.
 //!
 //! A held message is still in flight in the cluster. The walk only remembers its address, and may forget it, which loses the message.
+//!
+//! A walk is a random untimed run. Each of its moves applies one stimulus, such as a timer or a call, and its `style` has the
+//! probabilities.
 use std::hash::Hash;
 use std::mem;
 
 use synod_protocol::{NodeId, Place, majority};
 
 use super::Walk;
-use super::features::Age;
+use super::features::ChangeCounts;
 use crate::Draws;
 use crate::untimed::{Address, flights::digest};
 
@@ -31,18 +34,18 @@ pub(super) struct Packet {
     kind: u64,
     /// The step that sent it, as long as a move may resume that step's messages.
     step: Option<u64>,
-    /// The age of its sender when it was sent.
-    sender_age: Age,
-    receiver_age: Age,
+    /// How often its sender had changed its role or disk when it was sent. Later changes make the packet stale.
+    sender_changes: ChangeCounts,
+    receiver_changes: ChangeCounts,
 }
 
 impl Packet {
     fn receiver(&self) -> Option<NodeId> {
-        node(self.address.to)
+        node_at(self.address.to)
     }
 }
 
-fn node(place: Place) -> Option<NodeId> {
+fn node_at(place: Place) -> Option<NodeId> {
     if let Place::Node(id) = place { Some(id) } else { None }
 }
 
@@ -126,9 +129,10 @@ impl Walk<'_> {
     pub(super) fn collect_sent(&mut self) {
         let step = Some(self.cluster.steps());
         for address in self.cluster.newly_sent() {
-            let sender_age = self.walker.features.age(node(address.from));
-            let receiver_age = self.walker.features.age(node(address.to));
-            let packet = Packet { kind: digest(&address.kind), step, sender_age, receiver_age, address };
+            let sender_changes = self.walker.features.changes(node_at(address.from));
+            let receiver_changes = self.walker.features.changes(node_at(address.to));
+            let packet =
+                Packet { kind: digest(&address.kind), step, sender_changes, receiver_changes, address };
             // A request is in flight only if it is meant to arrive late.
             match packet.address.from {
                 Place::Client(_) => self.hold(packet),
@@ -150,7 +154,7 @@ impl Walk<'_> {
         if peers.len() < 2 {
             return;
         }
-        let needed = majority(self.all.len()) - 1;
+        let needed = majority(self.all_nodes.len()) - 1;
         let is_paused = self.draws.chance(pause);
         let reached = match is_paused {
             true if self.draws.chance(0.6) => 0,
@@ -206,7 +210,7 @@ impl Walk<'_> {
 impl Walk<'_> {
     /// Delivers the new messages within the group, and those that they cause, until the group is silent.
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
-        let is_inside = |place| node(place).is_none_or(|id| group.contains(&id));
+        let is_inside = |place| node_at(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
         let mut next_move = Vec::new();
         self.inject_pending_faults();
@@ -244,7 +248,7 @@ impl Walk<'_> {
         self.draws.chance(if waits_for_disk {
             self.style.slow_disks
         } else {
-            self.style.delay_of(packet.kind)
+            self.style.hold_probability(packet.kind)
         })
     }
 
@@ -285,8 +289,8 @@ impl Walk<'_> {
         self.cluster.deliver(Address { again, ..packet.address.clone() });
         let Some(receiver) = packet.receiver() else { return };
         let features = &self.walker.features;
-        let sender_since = features.age(node(packet.address.from)).since(packet.sender_age);
-        let receiver_since = features.age(Some(receiver)).since(packet.receiver_age);
+        let sender_since = features.changes(node_at(packet.address.from)).since(packet.sender_changes);
+        let receiver_since = features.changes(Some(receiver)).since(packet.receiver_changes);
         let first = self.walker.deliverable.len();
         self.after_step(receiver, &(packet.kind, sender_since, receiver_since));
         for reply in self.walker.deliverable[first..].iter().filter(|it| it.address.to == packet.address.from)
@@ -303,7 +307,7 @@ impl Walk<'_> {
         kinds.retain(|(_, packets)| !packets.is_empty());
         let kind = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
         let packets = &mut kinds[kind].1;
-        let packet = packets.remove(recent(packets.len(), 8, &mut self.draws)?);
+        let packet = packets.remove(draw_recent_index(packets.len(), 8, &mut self.draws)?);
         let leaves_copy = self.cluster.can_duplicate() && self.draws.chance(0.3);
         self.deliver(&packet, leaves_copy);
         let receiver = packet.receiver();
@@ -327,20 +331,20 @@ impl Walk<'_> {
         let mut steps: Vec<u64> = held.filter_map(|packet| packet.step).collect();
         steps.sort_unstable();
         steps.dedup();
-        let step = Some(steps[recent(steps.len(), 4, &mut self.draws)?]);
+        let step = Some(steps[draw_recent_index(steps.len(), 4, &mut self.draws)?]);
         let first = self.walker.deliverable.len();
         for (_, packets) in &mut self.walker.held.kinds {
             self.walker.deliverable.extend(packets.extract_if(.., |packet| packet.step == step));
         }
         let Address { from, to, .. } = self.walker.deliverable[first].address;
-        let sender = node(from).or(node(to))?;
+        let sender = node_at(from).or(node_at(to))?;
         self.limit_broadcast(sender, first, 0.0);
         Some(sender)
     }
 }
 
 /// Draws an index below `len`, from among the last 1, 2, 4, … ones. `doublings` limits the number of these ranges.
-fn recent(len: usize, doublings: u64, draws: &mut Draws) -> Option<usize> {
+fn draw_recent_index(len: usize, doublings: u64, draws: &mut Draws) -> Option<usize> {
     let among = len.min(1 << draws.below(doublings));
     len.checked_sub(1 + draws.below(among as u64) as usize)
 }

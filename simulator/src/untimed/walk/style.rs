@@ -1,4 +1,5 @@
-//! The styles of walks.
+//! A [`Style`] is the set of probabilities that shapes a random untimed run, a walk. Each move of a walk applies one [`Stimulus`], and then
+//! delivers the resulting messages or holds them for later.
 //!
 //! A deep bug needs several kinds of event often, and the others almost never. With independent probabilities, such a combination is
 //! rare. So there are seven styles, each for one class of bug, and a walk draws only the details. `scripts/bench-detection` measures them.
@@ -95,14 +96,14 @@ pub(super) struct Style {
 impl Style {
     pub(super) fn of(key: u64) -> Style {
         let draws = &mut Purpose::WalkStyle.draws(key);
-        let plain = Style::plain(key, draws);
+        let base = Style::base(key, draws);
         let styles =
             [split_brain, churn, amnesia, crashes_after_sends, slow_disks, restarts, shifting_majorities];
-        one_of(draws, &styles)(plain, draws)
+        one_of(draws, &styles)(base, draws)
     }
 
     /// Partitions come and go, and nothing else goes wrong.
-    fn plain(key: u64, draws: &mut Draws) -> Style {
+    fn base(key: u64, draws: &mut Draws) -> Style {
         Style {
             key,
             moves: 50,
@@ -148,16 +149,16 @@ impl Style {
             (Stimulus::Resume, resume),
             (Stimulus::Crash, crash),
         ];
-        weighted(options, draws).unwrap_or(Stimulus::Call)
+        pick_weighted(options, draws).unwrap_or(Stimulus::Call)
     }
 
     /// Returns the index of one of these kinds of timer or message. The style prefers some kinds up to eight times over others.
     pub(super) fn choose(&self, kinds: impl Iterator<Item = u64>, draws: &mut Draws) -> Option<usize> {
-        weighted(kinds.map(|kind| 1 << (digest(&(self.key, kind)) % 4)).enumerate(), draws)
+        pick_weighted(kinds.map(|kind| 1 << (digest(&(self.key, kind)) % 4)).enumerate(), draws)
     }
 
     /// Returns the probability that a message of this kind is held although it could arrive.
-    pub(super) fn delay_of(&self, kind: u64) -> f64 {
+    pub(super) fn hold_probability(&self, kind: u64) -> f64 {
         if self.slow_kinds == 0.0 {
             return 0.0;
         }
@@ -167,7 +168,7 @@ impl Style {
 }
 
 /// Leaders are cut off and go on taking calls, and old replies reach them when they lead again.
-fn split_brain(plain: Style, draws: &mut Draws) -> Style {
+fn split_brain(base: Style, draws: &mut Draws) -> Style {
     let time = one_of(draws, &[0, 8]);
     Style {
         moves: 80,
@@ -178,54 +179,54 @@ fn split_brain(plain: Style, draws: &mut Draws) -> Style {
         isolate_leader: 0.9,
         copies: true,
         stale_replies: 1.0,
-        ..plain
+        ..base
     }
 }
 
 /// A long walk with many leaders, whose followers miss some of their messages.
-fn churn(plain: Style, draws: &mut Draws) -> Style {
+fn churn(base: Style, draws: &mut Draws) -> Style {
     let old_message = one_of(draws, &[4, 16]);
     Style {
         moves: 160,
-        weights: Weights { time: 16, call: 32, old_message, crash: one_of(draws, &[0, 2]), ..plain.weights },
+        weights: Weights { time: 16, call: 32, old_message, crash: one_of(draws, &[0, 2]), ..base.weights },
         repartition: 0.4,
         isolate_leader: one_of(draws, &[0.3, 0.7]),
         pause: one_of(draws, &[0.0, 0.15]),
         slow_kinds: one_of(draws, &[0.0, 0.3]),
         overtaking: one_of(draws, &[0.0, 0.2]),
-        ..plain
+        ..base
     }
 }
 
 /// Nodes lose their state right after they have committed to something, and their messages outlive them.
-fn amnesia(plain: Style, draws: &mut Draws) -> Style {
+fn amnesia(base: Style, draws: &mut Draws) -> Style {
     Style {
         moves: 40,
-        weights: Weights { timer: 16, time: 0, call: 32, ..plain.weights },
+        weights: Weights { timer: 16, time: 0, call: 32, ..base.weights },
         burst: 0.0,
         isolate_leader: 0.0,
         stale_replies: one_of(draws, &[0.0, 1.0]),
         crash_after_new_role: 0.9,
         hold_pre_crash: 1.0,
         wipes: true,
-        ..plain
+        ..base
     }
 }
 
 /// Nodes crash between a message and the disk records that belong to it.
-fn crashes_after_sends(plain: Style, draws: &mut Draws) -> Style {
+fn crashes_after_sends(base: Style, draws: &mut Draws) -> Style {
     Style {
         pause: one_of(draws, &[0.0, 0.3]),
         crash_after_send: one_of(draws, &[0.05, 0.2]),
         crash_after_new_role: one_of(draws, &[0.0, 0.3, 0.9]),
         hold_pre_crash: one_of(draws, &[0.0, 0.0, 0.5]),
         healthy_recovery: draws.chance(0.5),
-        ..plain
+        ..base
     }
 }
 
 /// Records stay unsynced while their node goes on, so its early sends may reveal what a crash then loses.
-fn slow_disks(plain: Style, draws: &mut Draws) -> Style {
+fn slow_disks(base: Style, draws: &mut Draws) -> Style {
     Style {
         moves: 30,
         weights: Weights {
@@ -235,28 +236,28 @@ fn slow_disks(plain: Style, draws: &mut Draws) -> Style {
             old_message: 1,
             resume: 2,
             crash: 12,
-            ..plain.weights
+            ..base.weights
         },
         slow_disks: one_of(draws, &[0.5, 0.9]),
         wipes: false,
-        ..plain
+        ..base
     }
 }
 
 /// A node restarts, repeats a request, and gets the replies from before its restart.
-fn restarts(plain: Style, draws: &mut Draws) -> Style {
+fn restarts(base: Style, draws: &mut Draws) -> Style {
     Style {
         moves: 25,
-        weights: Weights { old_message: one_of(draws, &[0, 4]), crash: 8, ..plain.weights },
+        weights: Weights { old_message: one_of(draws, &[0, 4]), crash: 8, ..base.weights },
         same_node: 0.5,
         copies: true,
         stale_replies: one_of(draws, &[0.5, 1.0]),
-        ..plain
+        ..base
     }
 }
 
 /// Each phase of a protocol reaches another majority, and concurrent rounds interleave.
-fn shifting_majorities(plain: Style, draws: &mut Draws) -> Style {
+fn shifting_majorities(base: Style, draws: &mut Draws) -> Style {
     Style {
         weights: Weights {
             timer: one_of(draws, &[2, 8]),
@@ -274,7 +275,7 @@ fn shifting_majorities(plain: Style, draws: &mut Draws) -> Style {
         pause: one_of(draws, &[0.15, 0.35, 0.35]),
         overtaking: one_of(draws, &[0.0, 0.3]),
         healthy_recovery: draws.chance(0.5),
-        ..plain
+        ..base
     }
 }
 
@@ -283,7 +284,7 @@ fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
 }
 
 /// Picks an option with a probability that is proportional to its weight.
-fn weighted<T>(options: impl IntoIterator<Item = (T, u64)>, draws: &mut Draws) -> Option<T> {
+fn pick_weighted<T>(options: impl IntoIterator<Item = (T, u64)>, draws: &mut Draws) -> Option<T> {
     let mut total = 0;
     let mut chosen = None;
     for (option, weight) in options {
