@@ -1,8 +1,8 @@
 //! Clients: tries, redirects, and calls that stay unknown.
 //!
 //! The nodes run `Ledger`, a toy set that stores each value on a majority. Its last two nodes redirect clients, one with a hint and one
-//! without, and with `Bug::Silent` no call gets a result. `short(seed)` configures five nodes for 100 calls or 20 s, without faults. By
-//! default, a client retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
+//! without, and with `Bug::Silent` no call gets a result. `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults.
+//! By default, a client retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -10,33 +10,33 @@ use insta::assert_snapshot;
 use synod_protocol::{Answer, ClientId, Place, Recording, StepKind};
 use synod_simulator::{Client, Config, Fault};
 
-use crate::toys::{Bug, LedgerConfig, run, run_with, short};
+use crate::toys::{Bug, LedgerConfig, run, run_with, short_config};
 
 #[test]
 fn a_call_that_gets_no_answer_is_tried_at_the_next_node_under_its_number() {
     let mut recording = Recording::default();
-    run(short(1).with_faults(&[Fault::Loss, Fault::Crash]), &mut recording);
+    run(short_config(1).with_faults(&[Fault::Loss, Fault::Crash]), &mut recording);
     let mut tries = BTreeMap::<_, Vec<_>>::new();
-    let mut again_after = 0;
+    let mut retries_after_timeout = 0;
     for step in recording.steps() {
         if let StepKind::Called { caller, request, .. } = &step.what {
             let earlier = tries.entry((caller.client, caller.number)).or_default();
             if let Some(&(at, asked)) = earlier.last() {
                 assert_eq!(asked, **request);
-                again_after += u32::from(step.at - at == Duration::from_millis(400));
+                retries_after_timeout += u32::from(step.at - at == Duration::from_millis(400));
             }
             earlier.push((step.at, **request));
         }
     }
-    assert!(again_after > 3, "{again_after} tries after a time-out");
+    assert!(retries_after_timeout > 3, "{retries_after_timeout} tries after a time-out");
 }
 
 #[test]
 fn a_client_that_gives_up_leaves_its_call_unknown_and_is_replaced() {
     let mut recording = Recording::default();
-    let config = Config { clients: 2, operations: 6, ..short(1) };
-    let rules = LedgerConfig::with(&config, Bug::Silent);
-    let outcome = run_with(config.clone(), rules, &mut recording);
+    let config = Config { clients: 2, operations: 6, ..short_config(1) };
+    let node_config = LedgerConfig::with_bug(&config, Bug::Silent);
+    let outcome = run_with(config.clone(), node_config, &mut recording);
     let mut given_up = BTreeSet::new();
     for step in recording.steps() {
         match &step.what {
@@ -61,20 +61,20 @@ fn a_client_that_gives_up_leaves_its_call_unknown_and_is_replaced() {
 
 #[test]
 fn a_client_that_keeps_its_id_goes_on_with_its_next_number() {
-    let mut config = Config { clients: 1, operations: 3, ..short(1) };
+    let mut config = Config { clients: 1, operations: 3, ..short_config(1) };
     config.set_knob("client.keeps_id", "true").unwrap();
     let outcome =
-        run_with(config.clone(), LedgerConfig::with(&config, Bug::Silent), &mut Recording::default());
+        run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), &mut Recording::default());
     let calls: Vec<_> = outcome.calls.iter().map(|call| (call.client.0, call.number)).collect();
     assert_eq!(calls[..3], [(1, 1), (1, 2), (1, 3)]);
 }
 
 #[test]
 fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
-    let mut config = Config { clients: 2, ..short(1) };
+    let mut config = Config { clients: 2, ..short_config(1) };
     let mut recording = Recording::default();
     config.set_knob("client.call.1", "100ms n2 anything").unwrap();
-    run_with(config.clone(), LedgerConfig::with(&config, Bug::Silent), &mut recording);
+    run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), &mut recording);
     // The scripted call gets a client of its own, c3, after the two ordinary ones.
     let tries = recording.steps().iter().filter_map(|step| match &step.what {
         StepKind::Called { caller, .. } if caller.client == ClientId(3) => {
@@ -83,8 +83,9 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
         _ => None,
     });
     assert_eq!(tries.collect::<Vec<_>>(), (0..10).map(|nth| (100 + 400 * nth, 2)).collect::<Vec<_>>());
-    let few = Config { operations: 1, ..config.clone() };
-    let clients: Vec<_> = run(few, &mut Recording::default()).calls.iter().map(|it| it.client.0).collect();
+    let one_call = Config { operations: 1, ..config.clone() };
+    let clients: Vec<_> =
+        run(one_call, &mut Recording::default()).calls.iter().map(|it| it.client.0).collect();
     assert!(clients.contains(&3), "the limit on calls has dropped it: {clients:?}");
     let mut messages = Vec::new();
     for call in ["1s n9 x", "100% n1 x"] {
@@ -100,30 +101,32 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
 #[test]
 fn only_a_call_that_reached_no_node_failed_for_certain() {
     let mut recording = Recording::default();
-    let mut config = short(1).with_faults(&[Fault::Loss]);
+    let mut config = short_config(1).with_faults(&[Fault::Loss]);
     config.network.loss = 0.9;
     config.client = Client { give_up_after: Duration::from_millis(900), ..config.client };
     let outcome = run(config, &mut recording);
-    let mut handed = BTreeSet::new();
+    let mut reached_a_node = BTreeSet::new();
     for step in recording.steps() {
         if let StepKind::Handled { input, .. } = &step.what
             && let synod_protocol::Input::Request(caller, _) = &**input
         {
-            handed.insert((caller.client, caller.number));
+            reached_a_node.insert((caller.client, caller.number));
         }
     }
     let failed: Vec<_> = outcome.calls.iter().filter(|call| !call.reached).collect();
     assert!(failed.len() > 10 && outcome.counts.unknown > 10, "{:?}", outcome.counts);
     assert_eq!(failed.len() as u64, outcome.counts.failed);
     assert!(
-        failed.iter().all(|call| !handed.contains(&(call.client, call.number)) && call.returned.is_none())
+        failed
+            .iter()
+            .all(|call| !reached_a_node.contains(&(call.client, call.number)) && call.returned.is_none())
     );
 }
 
 #[test]
 fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
     let mut recording = Recording::default();
-    run(short(2), &mut recording);
+    run(short_config(2), &mut recording);
     let mut followed = 0;
     let mut backed_off = 0;
     for (step, next) in recording.steps().iter().zip(1..) {
@@ -154,7 +157,7 @@ fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
 #[test]
 fn calls_are_what_the_steps_say() {
     let mut recording = Recording::default();
-    let outcome = run(short(5).with_faults(&Fault::DEFAULT), &mut recording);
+    let outcome = run(short_config(5).with_faults(&Fault::DEFAULT), &mut recording);
     let mut called = BTreeMap::new();
     let mut returned = BTreeMap::new();
     for step in recording.steps() {

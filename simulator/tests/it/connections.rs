@@ -1,8 +1,8 @@
 //! Links like TCP: in the simulator, in an untimed cluster, and in shrunk lists. The contract's checker checks the order of every message.
 //!
 //! A notice (`CounterMessage::Reconnected`) tells a node that its connection to a peer was replaced. `Extract` records a list of actions
-//! from a run, `random_walk` and `with_late_replies` generate one, and `minimise` shrinks one to its `tale`. `heard` lists the handled
-//! messages as `(time, sender, receiver, message)`.
+//! from a run, `random_walk` and `with_late_replies` generate one, and `minimise` shrinks one to the counterexample in its field `tale`. A
+//! violation's `story` is its message. `handled_messages` lists the handled messages as `(time, sender, receiver, message)`.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ use synod_simulator::untimed::{
 use synod_simulator::{Config, Draws, Fault, LivenessGoal, Outcome, Scenario, Simulation, Vocabulary};
 use synod_tests_child::redacted;
 
-use crate::toys::{MS, ObserverJudge, heard};
+use crate::toys::{MS, ObserverJudge, handled_messages};
 
 /// Sends each peer 0, 1, 2, … on each connection, and asserts that it hears the same. That is right only on connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -42,7 +42,7 @@ struct Settings {
     chooses: bool,
 }
 
-const SOUND: Settings = Settings { nodes: 3, has_connections: true, panics_after: None, chooses: false };
+const CORRECT: Settings = Settings { nodes: 3, has_connections: true, panics_after: None, chooses: false };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 enum CounterMessage {
@@ -51,16 +51,16 @@ enum CounterMessage {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct Blank;
+struct NoState;
 
-impl Durable for Blank {
+impl Durable for NoState {
     type Record = ();
     fn apply(&mut self, (): &()) {}
 }
 
 impl Counter {
     /// Every third number is an early send, which does not wait for an fsync and so could overtake the others.
-    fn count(&mut self, out: &mut Effects<Self>) {
+    fn send_next_numbers(&mut self, out: &mut Effects<Self>) {
         for (peer, (next, _)) in &mut self.peers {
             let send = if *next % 3 == 2 { Effects::send_early } else { Effects::send };
             send(out, *peer, CounterMessage::Number(*next));
@@ -77,14 +77,14 @@ impl Node for Counter {
     type Response = ();
     type Event = Never;
     type Record = ();
-    type Durable = Blank;
+    type Durable = NoState;
     type View = ();
 
     fn reconnected(settings: &Settings) -> Option<CounterMessage> {
         settings.has_connections.then_some(CounterMessage::Reconnected)
     }
 
-    fn boot(id: NodeId, settings: &Settings, _: Blank, out: &mut Effects<Self>) -> Self {
+    fn boot(id: NodeId, settings: &Settings, _: NoState, out: &mut Effects<Self>) -> Self {
         let peers = (1..=settings.nodes).map(NodeId).filter(|peer| *peer != id).map(|peer| (peer, (0, 0)));
         let mut node = Counter { settings: *settings, peers: peers.collect() };
         node.on_timer((), out);
@@ -107,21 +107,21 @@ impl Node for Counter {
     }
 
     fn on_timer(&mut self, (): (), out: &mut Effects<Self>) {
-        self.count(out);
+        self.send_next_numbers(out);
         out.set_timer((), MS(50)..MS(100));
     }
 
     fn on_request(&mut self, from: Caller, (): &(), out: &mut Effects<Self>) {
         out.persist(());
-        self.count(out);
-        self.count(out);
+        self.send_next_numbers(out);
+        self.send_next_numbers(out);
         out.reply(from, ());
     }
 
     fn view(&self) {}
 }
 
-fn short(seed: u64) -> Config {
+fn short_config(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 5, within: MS(5_000) };
     let mut config =
         Config { nodes: 3, clients: 2, operations: 1_000, safety: MS(3_000), liveness, ..Config::new(seed) };
@@ -131,7 +131,7 @@ fn short(seed: u64) -> Config {
 
 /// Draws classes of faults, and injects them often.
 fn with_frequent_faults(seed: u64) -> Config {
-    let mut config = short(seed).swarm(&Fault::WITH_DISCONNECT);
+    let mut config = short_config(seed).swarm(&Fault::WITH_DISCONNECT);
     config.network.priorities = Config::new(seed).swarm_of_all(&[]).network.priorities;
     for (_, strikes) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
     {
@@ -142,33 +142,39 @@ fn with_frequent_faults(seed: u64) -> Config {
 }
 
 fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>) -> Outcome<Counter> {
-    let ask = |_: ClientId, _: u64, _: &mut Draws| ();
-    Simulation::new(config, settings, ask, observer).expect("valid config").run()
+    let workload = |_: ClientId, _: u64, _: &mut Draws| ();
+    Simulation::new(config, settings, workload, observer).expect("valid config").run()
 }
 
 fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, CounterMessage)> {
-    heard(recording.steps()).into_iter().map(|(_, from, to, text)| (Place::Node(to), from, text)).collect()
+    handled_messages(recording.steps())
+        .into_iter()
+        .map(|(_, from, to, text)| (Place::Node(to), from, text))
+        .collect()
 }
 
 #[test]
-fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
+fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
     let mut numbers = 0;
     let mut notices = 0;
     for seed in 0..100 {
-        let mut watch = (Recording::default(), (Extract::default(), Checker::new(SOUND)));
-        let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), SOUND, &mut watch);
+        let mut watch = (Recording::default(), (Extract::default(), Checker::new(CORRECT)));
+        let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), CORRECT, &mut watch);
         assert_eq!(violation, None, "seed {seed}");
         let ended = counts.delivered + counts.lost + counts.partitioned + counts.down;
         assert_eq!(counts.sent + counts.duplicated, ended + counts.in_flight, "seed {seed}");
 
-        let mut world = UntimedCluster::new(3, SOUND, (Recording::default(), Checker::new(SOUND)));
+        let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
         let (extract, _) = &watch.1;
         for action in extract.actions() {
-            world.act(action);
+            cluster.act(action);
         }
-        assert_eq!(world.violation(), None, "seed {seed}");
+        assert_eq!(cluster.violation(), None, "seed {seed}");
         let transcript = received(&watch.0);
-        assert!(received(&world.observer().0) == transcript, "seed {seed} is another run in a world");
+        assert!(
+            received(&cluster.observer().0) == transcript,
+            "seed {seed} is another run in an untimed cluster"
+        );
         notices +=
             transcript.iter().filter(|(.., transcript)| *transcript == CounterMessage::Reconnected).count();
         numbers += transcript.len();
@@ -178,8 +184,8 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
 
 #[test]
 fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
-    let ordinary = Settings { has_connections: false, ..SOUND };
-    let config = short(1).with_faults(&[Fault::Loss]);
+    let ordinary = Settings { has_connections: false, ..CORRECT };
+    let config = short_config(1).with_faults(&[Fault::Loss]);
     let message = run(config, ordinary, &mut ()).violation.expect("a number is lost").story;
     assert_snapshot!(redacted(&message), @"
     assertion `left == right` failed: numbers arrive in order
@@ -188,22 +194,22 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
     ");
 
     // The toy would panic before the checker sees the step, so the packets of two recorded deliveries are swapped.
-    let mut world = UntimedCluster::new(3, SOUND, Recording::default());
-    world.act(&Action::Fire { node: NodeId(1), timer: () });
-    world.act(&Action::Deliver(Address::new(Place::Node(NodeId(1)), Place::Node(NodeId(2)), "Number")));
-    let mut steps = world.observer().steps().to_vec();
+    let mut cluster = UntimedCluster::new(3, CORRECT, Recording::default());
+    cluster.act(&Action::Fire { node: NodeId(1), timer: () });
+    cluster.act(&Action::Deliver(Address::new(Place::Node(NodeId(1)), Place::Node(NodeId(2)), "Number")));
+    let mut steps = cluster.observer().steps().to_vec();
     let last = steps.pop().expect("the second number arrives");
     steps.last_mut().expect("the first number arrives").what = last.what;
-    let mut checker = Checker::new(SOUND);
+    let mut checker = Checker::new(CORRECT);
     let mut nodes = vec![None, None, None];
     let breach = steps.iter().find_map(|step| {
         let mut out = Effects::default();
         match (&step.what, step.place) {
             (StepKind::Booted { .. }, Place::Node(id)) => {
-                nodes[id.0 as usize - 1] = Some(out.boot(step.at, id, &SOUND, Blank))
+                nodes[id.0 as usize - 1] = Some(out.boot(step.at, id, &CORRECT, NoState))
             }
             (StepKind::Handled { packet: None, .. }, _) => {
-                nodes[0].iter_mut().for_each(|node: &mut Counter| node.count(&mut out))
+                nodes[0].iter_mut().for_each(|node: &mut Counter| node.send_next_numbers(&mut out))
             }
             _ => {}
         }
@@ -215,12 +221,14 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
 /// Returns the notices of a run in which n1 has this fault from 1 s to 2 s, as `(node, peer, whole seconds)`.
 fn notices_of(fault: &str) -> Vec<(u32, u32, u64)> {
     let text = format!("[[rule]]\nat = \"1s\"\npick = [{{ do = {fault}, who = \"n1\", lasts = \"1s\" }}]\n");
-    let config = short(1).with_scenario(Scenario::read(&text, Vocabulary::default()).expect("a scenario"));
+    let config =
+        short_config(1).with_scenario(Scenario::read(&text, Vocabulary::default()).expect("a scenario"));
     let mut recording = Recording::default();
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
-    assert_eq!(run(Config { liveness, ..config }, SOUND, &mut recording).violation, None);
-    let notices =
-        heard(recording.steps()).into_iter().filter(|(.., message)| *message == CounterMessage::Reconnected);
+    assert_eq!(run(Config { liveness, ..config }, CORRECT, &mut recording).violation, None);
+    let notices = handled_messages(recording.steps())
+        .into_iter()
+        .filter(|(.., message)| *message == CounterMessage::Reconnected);
     let mut notices: Vec<_> = notices.map(|(at, from, to, _)| (to.0, from.0, at.0 / 1_000_000_000)).collect();
     notices.sort_unstable();
     notices
@@ -237,10 +245,10 @@ fn each_end_gets_one_notice_when_the_connection_is_back() {
 
 #[test]
 fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
-    let mut config = short(1);
+    let mut config = short_config(1);
     config.network.loss = 0.5;
     let mut recording = Recording::default();
-    assert_eq!(run(config, SOUND, &mut recording).violation, None);
+    assert_eq!(run(config, CORRECT, &mut recording).violation, None);
     let is_notice = |expected: &&(Place, NodeId, CounterMessage)| {
         **expected == (Place::Node(NodeId(1)), NodeId(2), CounterMessage::Reconnected)
     };
@@ -250,19 +258,19 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
 #[test]
 fn untimed_schedules_break_connections_and_never_reorder_them() {
     let request = &|_, _, _: &mut Draws| ();
-    let moves = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
-    let expected =
+    let options = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
+    let check =
         LivenessCheck { clients: 2, request, unsettled: |_| None, disagreement: None, within: MS(5_000) };
     let mut notices = 0;
     for seed in 0..100 {
-        let mut world = UntimedCluster::new(3, SOUND, (Recording::default(), Checker::new(SOUND)));
+        let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
         let mut actions = match seed % 2 {
-            0 => random_walk(&mut world, seed, &moves),
-            _ => with_late_replies(&mut world, seed, &moves, None, None),
+            0 => random_walk(&mut cluster, seed, &options),
+            _ => with_late_replies(&mut cluster, seed, &options, None, None),
         };
-        assert!(!run_fault_free(&mut world, &expected).0.is_stuck(), "seed {seed}");
-        assert_eq!(world.violation(), None, "seed {seed}");
-        notices += received(&world.observer().0)
+        assert!(!run_fault_free(&mut cluster, &check).0.is_stuck(), "seed {seed}");
+        assert_eq!(cluster.violation(), None, "seed {seed}");
+        notices += received(&cluster.observer().0)
             .iter()
             .filter(|(.., text)| *text == CounterMessage::Reconnected)
             .count();
@@ -270,15 +278,15 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         // A list that was shuffled and edited, as a replay file may be, keeps the guarantee too.
         let mut draws = Draws::new(seed, synod_simulator::Site::Workload, 0, 0);
         draws.shuffle(&mut actions);
-        let mut world = UntimedCluster::new(3, SOUND, (Recording::default(), Checker::new(SOUND)));
+        let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
         for action in actions {
-            world.act(&match (action, draws.below(10)) {
+            cluster.act(&match (action, draws.below(10)) {
                 (Action::Deliver(address), 0) => Action::Drop(address),
                 (Action::Deliver(address), 1) => Action::Deliver(Address { again: true, ..address }),
                 (action, _) => action,
             });
         }
-        assert_eq!(world.violation(), None, "seed {seed}, shuffled");
+        assert_eq!(cluster.violation(), None, "seed {seed}, shuffled");
     }
     assert!(notices > 300, "{notices} notices");
 }
@@ -286,8 +294,8 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
 #[test]
 fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
     let request = &|_, _, _: &mut Draws| ();
-    let settings = Settings { chooses: true, ..SOUND };
-    let moves = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
+    let settings = Settings { chooses: true, ..CORRECT };
+    let options = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
     let chosen = |recording: &Recording<Counter>| {
         let mut all = Vec::new();
         for step in recording.steps() {
@@ -299,40 +307,41 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
     };
     for seed in 1..10 {
         let observers = || (Recording::default(), Checker::new(settings));
-        let mut world = UntimedCluster::with_chance(3, settings, observers(), RandomChoices::seeded(seed));
-        let actions = with_late_replies(&mut world, seed, &moves, None, None);
+        let mut cluster = UntimedCluster::with_chance(3, settings, observers(), RandomChoices::seeded(seed));
+        let actions = with_late_replies(&mut cluster, seed, &options, None, None);
         let mut again = UntimedCluster::with_chance(3, settings, observers(), RandomChoices::of(&actions));
         for action in &actions {
             again.act(action);
         }
-        assert_eq!(chosen(&again.observer().0), chosen(&world.observer().0), "seed {seed}");
+        assert_eq!(chosen(&again.observer().0), chosen(&cluster.observer().0), "seed {seed}");
     }
 }
 
-const FRAGILE: Settings = Settings { panics_after: Some(3), ..SOUND };
+const PANICS_ON_RECONNECT: Settings = Settings { panics_after: Some(3), ..CORRECT };
 
-fn fragile() -> impl Judge<Counter> {
-    ObserverJudge { least_nodes: 1, config: |nodes| Settings { nodes, ..FRAGILE }, watch: || () }
+fn panic_judge() -> impl Judge<Counter> {
+    ObserverJudge { least_nodes: 1, config: |nodes| Settings { nodes, ..PANICS_ON_RECONNECT }, watch: || () }
 }
 
-fn failing(seed: u64) -> Option<Counterexample<Counter>> {
+fn counterexample_of(seed: u64) -> Option<Counterexample<Counter>> {
     let mut extract = Extract::default();
-    let violation = run(with_frequent_faults(seed), FRAGILE, &mut extract).violation?;
+    let violation = run(with_frequent_faults(seed), PANICS_ON_RECONNECT, &mut extract).violation?;
     Some(Counterexample { nodes: 3, actions: extract.into_actions(), violation })
 }
 
 #[test]
 fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
-    let lists: Vec<_> = (0..10).filter_map(failing).collect();
+    let lists: Vec<_> = (0..10).filter_map(counterexample_of).collect();
     assert!(lists.len() > 5);
     for list in lists {
-        let shrunk = minimise(&fragile(), list, 100_000).expect("the list fails").tale;
+        let shrunk = minimise(&panic_judge(), list, 100_000).expect("the list fails").tale;
         let message = &shrunk.violation.story;
         assert!(
             message.starts_with("a used connection broke; n") && message.contains("connections.rs:"),
             "{message}"
         );
-        let (violation, recording) = play(&fragile(), shrunk.nodes, &shrunk.actions, Recording::default());
+        let (violation, recording) =
+            play(&panic_judge(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
         let text: Vec<_> = received(&recording).into_iter().map(|(.., text)| text).collect();
         assert_eq!(text[..3], [0, 1, 2].map(CounterMessage::Number));
@@ -344,7 +353,7 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
 
 #[test]
 fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
-    let list = (0..10).find_map(failing).expect("a seed fails");
+    let list = (0..10).find_map(counterexample_of).expect("a seed fails");
     let calls = Rc::new(Cell::new(0));
     let counted = calls.clone();
     // The monitor is called after each trial, and `false` asks the shrinker to stop.
@@ -352,9 +361,9 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
         counted.set(counted.get() + 1);
         false
     });
-    let cut = minimise(&fragile(), list.clone(), 100_000).expect("the list fails");
+    let cut = minimise(&panic_judge(), list.clone(), 100_000).expect("the list fails");
     drop(monitoring);
-    let whole = minimise(&fragile(), list, 100_000).expect("the list fails");
+    let whole = minimise(&panic_judge(), list, 100_000).expect("the list fails");
     assert!(cut.is_cut_short && !whole.is_cut_short && cut.tale.actions.len() > whole.tale.actions.len());
     assert_snapshot!(redacted(&cut.tale.violation.story), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
     assert_eq!((cut.tries, calls.get()), (2, 2), "only the first and the last run are made");

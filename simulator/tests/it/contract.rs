@@ -1,16 +1,16 @@
 //! Every run keeps the contract: the protocol crate's checker re-executes it from its steps.
 //!
 //! The contract is the set of rules for disks, timers, links and clients that `Node` documents. The nodes run `Ledger`, a toy set that
-//! stores each value on a majority. `LedgerConfig::sound` is its bug-free configuration. `short(seed)` configures five nodes for 100
-//! calls or 20 s, without faults. `swarm` lets the seed choose the faults.
+//! stores each value on a majority. `LedgerConfig::correct` is its bug-free configuration. `short_config(seed)` configures five nodes for
+//! 100 calls or 20 s, without faults. `swarm` lets the seed choose the faults.
 use synod_protocol::contract::Checker;
 use synod_simulator::{Config, Counts, Fault, Liveness};
 
-use crate::toys::{LedgerConfig, MajorityHoldsAcked, run, short};
+use crate::toys::{LedgerConfig, MajorityHoldsAcked, run, short_config};
 
 fn check(config: Config) -> Counts {
     let seed = config.seed;
-    let checker = Checker::new(LedgerConfig::sound(&config));
+    let checker = Checker::new(LedgerConfig::correct(&config));
     let outcome = run(config, (checker, MajorityHoldsAcked::default()));
     assert_eq!(outcome.violation, None, "seed {seed}");
     assert!(matches!(outcome.liveness, Liveness::Live { .. }), "seed {seed}: {:?}", outcome.liveness);
@@ -24,7 +24,7 @@ fn check(config: Config) -> Counts {
 #[test]
 fn without_faults() {
     for seed in 0..10 {
-        let counts = check(short(seed));
+        let counts = check(short_config(seed));
         assert_eq!((counts.lost, counts.duplicated, counts.crashes), (0, 0, 0));
     }
 }
@@ -34,7 +34,7 @@ fn without_faults() {
 fn with_all_faults() {
     // Clients give up only while faults are injected, so they need a deadline that a fault outlasts.
     let impatient = |seed| {
-        let mut config = short(seed).with_faults(&Fault::DEFAULT);
+        let mut config = short_config(seed).with_faults(&Fault::DEFAULT);
         config.client.give_up_after = std::time::Duration::from_millis(500);
         config
     };
@@ -53,7 +53,7 @@ fn with_all_faults() {
 fn with_drawn_faults_and_other_clusters() {
     for seed in 0..150 {
         let nodes = [1, 2, 3, 4, 5, 7][seed as usize % 6];
-        check(Config { nodes, ..short(seed) }.swarm(&Fault::DEFAULT));
+        check(Config { nodes, ..short_config(seed) }.swarm(&Fault::DEFAULT));
     }
 }
 
@@ -62,7 +62,7 @@ fn with_drawn_faults_and_other_clusters() {
 fn with_each_fault_alone() {
     for fault in Fault::DEFAULT {
         for seed in 0..6 {
-            check(short(seed).with_faults(&[fault]));
+            check(short_config(seed).with_faults(&[fault]));
         }
     }
 }

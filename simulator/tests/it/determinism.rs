@@ -1,19 +1,19 @@
 //! The same seed gives the same run.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
-//! without faults. `swarm` lets the seed choose the faults, `()` is the empty observer, and `on` selects the implementation of the event
-//! queue.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
+//! 20 s, without faults. `swarm` lets the seed choose the faults, `()` is the empty observer, and `on` selects the implementation of the
+//! event queue.
 use synod_protocol::Recording;
 use synod_simulator::{Fault, QueueKind};
 
-use crate::toys::{run, short, simulation};
+use crate::toys::{run, short_config, simulation};
 
 #[test]
 fn the_same_seed_twice_gives_the_same_steps_and_the_same_outcome() {
     for seed in 0..20 {
         let run = || {
             let mut recording = Recording::default();
-            let outcome = run(short(seed).swarm(&Fault::DEFAULT), &mut recording);
+            let outcome = run(short_config(seed).swarm(&Fault::DEFAULT), &mut recording);
             (recording.into_steps(), outcome)
         };
         let first = run();
@@ -25,7 +25,7 @@ fn the_same_seed_twice_gives_the_same_steps_and_the_same_outcome() {
 
 #[test]
 fn other_seeds_give_other_hashes() {
-    let mut hashes: Vec<u64> = (0..200).map(|seed| run(short(seed), ()).trace_hash).collect();
+    let mut hashes: Vec<u64> = (0..200).map(|seed| run(short_config(seed), ()).trace_hash).collect();
     hashes.sort_unstable();
     hashes.dedup();
     assert_eq!(hashes.len(), 200);
@@ -33,13 +33,13 @@ fn other_seeds_give_other_hashes() {
 
 #[test]
 fn observers_do_not_change_a_run() {
-    let config = || short(3).with_faults(&Fault::DEFAULT);
+    let config = || short_config(3).with_faults(&Fault::DEFAULT);
     assert_eq!(run(config(), ()).trace_hash, run(config(), Recording::default()).trace_hash);
 }
 
 #[test]
 fn one_event_at_a_time_is_the_same_run() {
-    let config = short(4).with_faults(&Fault::DEFAULT);
+    let config = short_config(4).with_faults(&Fault::DEFAULT);
     let at_once = simulation(config.clone(), ()).run();
     let mut simulation = simulation(config, ());
     let mut now = simulation.now();
@@ -55,7 +55,7 @@ fn one_event_at_a_time_is_the_same_run() {
 #[test]
 fn it_makes_no_difference_what_the_events_wait_in() {
     for seed in 0..60 {
-        let config = short(seed).swarm(&Fault::DEFAULT);
+        let config = short_config(seed).swarm(&Fault::DEFAULT);
         let outcomes = QueueKind::ALL.map(|kind| simulation(config.clone(), ()).on(kind).run());
         assert_eq!(outcomes[0], outcomes[1], "seed {seed}");
     }
@@ -65,7 +65,7 @@ fn it_makes_no_difference_what_the_events_wait_in() {
 #[test]
 fn the_events_may_move_to_another_queue_in_the_middle() {
     for seed in 0..20 {
-        let config = short(seed).swarm(&Fault::DEFAULT);
+        let config = short_config(seed).swarm(&Fault::DEFAULT);
         let start = || simulation(config.clone(), ());
         let mut simulation = start();
         for kind in QueueKind::ALL {
@@ -79,7 +79,7 @@ fn the_events_may_move_to_another_queue_in_the_middle() {
 /// If this hash changes, every printed seed means another run. It is the same in debug and release builds.
 #[test]
 fn a_seed_replays_after_any_upgrade() {
-    let outcome = run(short(1).with_faults(&Fault::DEFAULT[..8]), ());
+    let outcome = run(short_config(1).with_faults(&Fault::DEFAULT[..8]), ());
     assert_eq!(
         (outcome.trace_hash, outcome.counts.steps, outcome.end.0),
         (2023501390345616378, 6814, 18054045745)

@@ -15,7 +15,7 @@ use synod_simulator::deviations::{
 use synod_simulator::untimed::{self, Counterexample, Extract};
 use synod_simulator::{Config, Draws, Fault, Liveness, Outcome, Simulation, Site, Strikes};
 
-use crate::toys::{ObserverJudge, erased};
+use crate::toys::{ObserverJudge, as_dyn_observer};
 
 /// n1 gives a lease to one node at a time, and waits until it ends. The node with the lease answers clients.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -39,8 +39,11 @@ enum Bug {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 enum LeaseMessage {
+    /// A node asks for the lease, at this reading of its clock.
     Ask(Time),
+    /// n1 grants the lease with this number, and echoes that reading.
     Lend(u64, Time),
+    /// The previous lease has not expired.
     Wait,
 }
 
@@ -53,7 +56,7 @@ enum LeaseEvent {
 }
 
 const ARBITER: NodeId = NodeId(1);
-const TERM: Duration = Duration::from_millis(100);
+const LEASE_DURATION: Duration = Duration::from_millis(100);
 
 impl Node for Lease {
     type Config = Option<Bug>;
@@ -73,10 +76,11 @@ impl Node for Lease {
     fn on_message(&mut self, from: NodeId, message: &LeaseMessage, out: &mut Effects<Self>) {
         match *message {
             LeaseMessage::Ask(at) => {
-                // Waiting twice the term is safe even if n1's clock is a third too fast, and the holder's a third too slow.
-                let term = if self.bug == Some(Bug::TrustsClocks) { TERM } else { 2 * TERM };
+                // Waiting twice the duration is safe even if n1's clock is a third too fast, and the holder's a third too slow.
+                let wait =
+                    if self.bug == Some(Bug::TrustsClocks) { LEASE_DURATION } else { 2 * LEASE_DURATION };
                 let (number, since) = self.lent.map_or((0, None), |(number, since)| (number, Some(since)));
-                if since.is_some_and(|since| out.now() < since.after(term)) {
+                if since.is_some_and(|since| out.now() < since.after(wait)) {
                     return out.send(from, LeaseMessage::Wait);
                 }
                 self.lent = Some((number + 1, out.now()));
@@ -84,8 +88,8 @@ impl Node for Lease {
                 out.send(from, LeaseMessage::Lend(number + 1, at));
             }
             LeaseMessage::Lend(number, asked) => {
-                // The holder counts the term from when it asked, which is before n1 granted the lease.
-                self.held = Some((number, asked.after(TERM)));
+                // The holder counts the duration from when it asked, which is before n1 granted the lease.
+                self.held = Some((number, asked.after(LEASE_DURATION)));
                 self.asked = false;
             }
             LeaseMessage::Wait => self.asked = false,
@@ -157,19 +161,22 @@ fn config(seed: u64, nodes: u32) -> Config {
     config
 }
 
-fn ask(_: ClientId, _: u64, _: &mut Draws) {}
+fn workload(_: ClientId, _: u64, _: &mut Draws) {}
 
 fn run(config: &Config, bug: Option<Bug>) -> Outcome<Lease> {
-    Simulation::new(config.clone(), bug, ask, erased(&mut OneHolder::default())).expect("valid config").run()
+    Simulation::new(config.clone(), bug, workload, as_dyn_observer(&mut OneHolder::default()))
+        .expect("valid config")
+        .run()
 }
 
 /// Returns the deviations of a run, and its outcome.
-fn recorded(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
-    record_deviations(config, bug, ask, OneHolder::default(), |simulation| simulation).expect("valid config")
+fn run_and_record(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
+    record_deviations(config, bug, workload, OneHolder::default(), |simulation| simulation)
+        .expect("valid config")
 }
 
-fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Minimised {
-    let (scripted, outcome) = recorded(config, Some(bug));
+fn shrink(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Minimised {
+    let (scripted, outcome) = run_and_record(config, Some(bug));
     assert!(fails(&outcome));
     let judge = |config: &Config| {
         let outcome = run(config, Some(bug));
@@ -177,7 +184,7 @@ fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Mini
     };
     let smaller =
         |config: &Config| (config.nodes > 1).then(|| Config { nodes: config.nodes - 1, ..config.clone() });
-    minimise(scripted, 4_000_000, smaller, judge).expect("it fails as it is told")
+    minimise(scripted, 4_000_000, smaller, judge).expect("the recorded deviations fail too")
 }
 
 fn descriptions(config: &Config) -> Vec<String> {
@@ -193,7 +200,7 @@ fn deviations_describe_a_run() {
         config.nodes = config.nodes.max(3);
         config.operations = 60;
         config.safety = Duration::from_secs(4);
-        let (scripted, drawn) = recorded(&config, None);
+        let (scripted, drawn) = run_and_record(&config, None);
         let again = run(&scripted, None);
         let calls = |outcome: &Outcome<Lease>| -> Vec<_> {
             outcome.calls.iter().map(|call| (call.client, call.called, call.returned)).collect()
@@ -220,7 +227,7 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
-        let (scripted, drawn) = recorded(&config, None);
+        let (scripted, drawn) = run_and_record(&config, None);
         let again = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
@@ -238,7 +245,7 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
 fn recording_deviations_does_not_change_a_run() {
     for seed in 0..20 {
         let config = config(seed, 5).with_faults(&Fault::DEFAULT);
-        assert_eq!(recorded(&config, None).1.trace_hash, run(&config, None).trace_hash, "seed {seed}");
+        assert_eq!(run_and_record(&config, None).1.trace_hash, run(&config, None).trace_hash, "seed {seed}");
     }
 }
 
@@ -253,7 +260,7 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
         // The list of actions alone does not fail, because the violation needs a wrong clock.
         let mut extract = Extract::default();
         let mut observer = (&mut extract, OneHolder::default());
-        let outcome = Simulation::new(config.clone(), Some(bug), ask, erased(&mut observer))
+        let outcome = Simulation::new(config.clone(), Some(bug), workload, as_dyn_observer(&mut observer))
             .expect("valid config")
             .run();
         let violation = outcome.violation.expect("it fails");
@@ -261,9 +268,9 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
         let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
         assert_eq!(untimed::minimise(&judge, found, 2_000_000), None, "seed {seed}");
 
-        let minimised = shrunk(&config, bug, fails);
+        let minimised = shrink(&config, bug, fails);
         if seed == failing[0] {
-            assert_eq!(minimised, shrunk(&config, bug, fails), "the same run shrinks to the same bytes");
+            assert_eq!(minimised, shrink(&config, bug, fails), "the same run shrinks to the same bytes");
             let text = serde_json::to_string(&minimised.config).expect("it is written");
             assert_eq!(serde_json::from_str::<Config>(&text).expect("it is read"), minimised.config);
         }
@@ -294,7 +301,7 @@ fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
     let fails = |outcome: &Outcome<Lease>| matches!(outcome.liveness, Liveness::Stuck { .. });
     let seed = (0..60).find(|&seed| fails(&run(&config(seed, 2), Some(Bug::AsksOnce))));
     let config = config(seed.expect("a seed that is stuck"), 2);
-    let Minimised { config, before, .. } = shrunk(&config, Bug::AsksOnce, fails);
+    let Minimised { config, before, .. } = shrink(&config, Bug::AsksOnce, fails);
     let descriptions = descriptions(&config);
     assert!(before > 100 && descriptions.len() == 1 && config.clients == 1, "{before} to {descriptions:#?}");
     assert_snapshot!(descriptions[0], @"the 1st message n1 → n2 is lost");

@@ -1,16 +1,16 @@
 //! Disks: group commit, and what a crash keeps.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
-//! without faults. `steps` runs a configuration and returns its trace. A record is one disk write, and an output is a message or reply. A
-//! `Sent` step names the step that produced its output (`cause`), and the index among that step's effects.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
+//! 20 s, without faults. `trace_of` runs a configuration and returns its trace. A record is one disk write, and an output is a message or
+//! reply. A `Sent` step names the step that produced its output (`cause`), and the index among that step's effects.
 use std::time::Duration;
 
 use synod_protocol::{Effect, NodeId, Place, StepKind};
 use synod_simulator::{Config, Disk, Fault};
 
-use crate::toys::{Ledger, short, steps};
+use crate::toys::{Ledger, short_config, trace_of};
 
-fn slow(config: Config) -> Config {
+fn with_30_ms_syncs(config: Config) -> Config {
     let sync = Duration::from_millis(30)..Duration::from_millis(31);
     Config { disk: Disk { sync, ..config.disk.clone() }, ..config }
 }
@@ -21,7 +21,7 @@ fn records_in(effects: &[Effect<Ledger>]) -> u64 {
 
 #[test]
 fn one_sync_covers_all_records_that_were_written_before_it_began() {
-    let mut config = Config { clients: 30, ..slow(short(1)) };
+    let mut config = Config { clients: 30, ..with_30_ms_syncs(short_config(1)) };
     config.client.think = Duration::ZERO..Duration::from_millis(1);
     let node = Place::Node(NodeId(1));
     let mut written = 0;
@@ -29,7 +29,7 @@ fn one_sync_covers_all_records_that_were_written_before_it_began() {
     let mut largest = 0;
     // When the fsync in progress began, and what it must cover.
     let mut under_way = None;
-    for step in steps(config).iter().filter(|step| step.place == node) {
+    for step in trace_of(config).iter().filter(|step| step.place == node) {
         written += records_in(step.what.effects());
         if let StepKind::Synced { records } = step.what {
             let (since, covers) = under_way.take().expect("a sync that began");
@@ -48,7 +48,7 @@ fn one_sync_covers_all_records_that_were_written_before_it_began() {
 
 #[test]
 fn an_output_leaves_when_the_records_before_it_are_durable_and_not_before() {
-    let steps = steps(slow(short(1)));
+    let steps = trace_of(with_30_ms_syncs(short_config(1)));
     let mut at_once = 0;
     for step in &steps {
         let StepKind::Sent { cause, effect, .. } = step.what else { continue };
@@ -65,13 +65,13 @@ fn an_output_leaves_when_the_records_before_it_are_durable_and_not_before() {
 
 #[test]
 fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
-    let mut none = 0;
-    let mut some = 0;
-    let mut all = 0;
+    let mut kept_none = 0;
+    let mut kept_some = 0;
+    let mut kept_all = 0;
     for seed in 0..60 {
-        let config = slow(short(seed).with_faults(&[Fault::Crash, Fault::Disk]));
+        let config = with_30_ms_syncs(short_config(seed).with_faults(&[Fault::Crash, Fault::Disk]));
         let nodes = config.nodes;
-        let steps = steps(config);
+        let steps = trace_of(config);
         for id in (1..=nodes).map(NodeId) {
             let mut written: u64 = 0;
             let mut synced: u64 = 0;
@@ -81,9 +81,9 @@ fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
                     StepKind::Crashed { records } => {
                         assert!((synced..=written).contains(&records), "{step:?}: {synced}..={written}");
                         if written - synced >= 2 {
-                            none += u32::from(records == synced);
-                            all += u32::from(records == written);
-                            some += u32::from(synced < records && records < written);
+                            kept_none += u32::from(records == synced);
+                            kept_all += u32::from(records == written);
+                            kept_some += u32::from(synced < records && records < written);
                         }
                         written = records;
                         synced = records;
@@ -96,28 +96,28 @@ fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
         }
     }
     assert!(
-        none > 0 && some > 0 && all > 0,
-        "kept of two records or more: none {none}, some {some}, all {all}"
+        kept_none > 0 && kept_some > 0 && kept_all > 0,
+        "kept of two records or more: none {kept_none}, some {kept_some}, all {kept_all}"
     );
 }
 
 #[test]
-fn a_crash_may_fall_between_two_outputs_of_a_step() {
-    let mut cut = 0;
+fn a_crash_may_interrupt_a_step_that_writes_a_record() {
+    let mut interrupted = 0;
     for seed in 0..40 {
-        let steps = steps(short(seed).with_faults(&[Fault::Crash]));
-        for (crash, next) in
+        let steps = trace_of(short_config(seed).with_faults(&[Fault::Crash]));
+        for (crash, index) in
             steps.iter().zip(0usize..).filter(|(step, _)| matches!(step.what, StepKind::Crashed { .. }))
         {
-            // The last step of this node before the crash, of whose outputs some may have left.
-            let Some(last) = steps[..next]
+            // The crash has interrupted the node's last step if both have the same time.
+            let Some(last) = steps[..index]
                 .iter()
                 .rfind(|step| step.place == crash.place && !step.what.effects().is_empty())
             else {
                 continue;
             };
-            cut += u32::from(records_in(last.what.effects()) > 0 && last.at == crash.at);
+            interrupted += u32::from(records_in(last.what.effects()) > 0 && last.at == crash.at);
         }
     }
-    assert!(cut > 10, "{cut} crashes in a step that wrote a record");
+    assert!(interrupted > 10, "{interrupted} crashes in a step that wrote a record");
 }

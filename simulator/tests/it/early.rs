@@ -20,7 +20,7 @@ const N2: NodeId = NodeId(2);
 
 /// Counts calls on its disk, and sends n2 each count twice: early, and when it is durable. It also sends the count to itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Herald {
+struct EarlySender {
     id: NodeId,
     disk: u64,
     count: Stable<Count>,
@@ -33,7 +33,7 @@ const ORDINARY: u32 = 1;
 const EARLY: u32 = 2;
 const TO_ITSELF: u32 = 3;
 
-impl Node for Herald {
+impl Node for EarlySender {
     type Config = ();
     type Message = Count;
     type Timer = Never;
@@ -45,7 +45,7 @@ impl Node for Herald {
     type View = u64;
 
     fn boot(id: NodeId, (): &(), count: Count, out: &mut Effects<Self>) -> Self {
-        Herald { id, disk: out.disk(), count: Stable::recovered(count), heard: 0 }
+        EarlySender { id, disk: out.disk(), count: Stable::recovered(count), heard: 0 }
     }
 
     fn on_message(&mut self, from: NodeId, count: &Count, _: &mut Effects<Self>) {
@@ -75,8 +75,8 @@ impl Node for Herald {
 /// Claims that n2 never hears a count that n1 forgets. Only an early send can refute that.
 struct NothingForgotten;
 
-impl Observer<Herald> for NothingForgotten {
-    fn observe(&mut self, _: &Step<'_, Herald>, nodes: Nodes<'_, Herald>) -> Result<(), Violation> {
+impl Observer<EarlySender> for NothingForgotten {
+    fn observe(&mut self, _: &Step<'_, EarlySender>, nodes: Nodes<'_, EarlySender>) -> Result<(), Violation> {
         match nodes.get(N1).zip(nodes.get(N2)) {
             Some((n1, n2)) if n2.heard > n1.count.0 => {
                 Err(Violation::new("Nothing forgotten", "n2 knows more"))
@@ -86,7 +86,7 @@ impl Observer<Herald> for NothingForgotten {
     }
 }
 
-fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<Herald>) -> Option<Violation> {
+fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<EarlySender>) -> Option<Violation> {
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     let mut config = Config { nodes: 3, operations: 300, liveness, ..Config::new(seed) }.with_faults(faults);
     config.process.may_wipe = faults.contains(&Fault::Wipe);
@@ -96,8 +96,8 @@ fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<Herald>) -> Opti
     if config.process.may_wipe {
         config.set_knob("nemesis.wipe", "every 100ms..1s for 50ms..100ms").expect("a knob");
     }
-    let ask = |_: ClientId, _: u64, _: &mut Draws| ();
-    Simulation::new(config, (), ask, (observer, Checker::new(()))).expect("valid config").run().violation
+    let workload = |_: ClientId, _: u64, _: &mut Draws| ();
+    Simulation::new(config, (), workload, (observer, Checker::new(()))).expect("valid config").run().violation
 }
 
 #[test]
@@ -124,20 +124,21 @@ fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() 
     for seed in 0..40 {
         let mut observers = (Extract::default(), NothingForgotten);
         let Some(violation) = run(seed, &[Fault::Crash, Fault::Disk], &mut observers) else { continue };
-        let mut world = UntimedCluster::new(3, (), (Checker::new(()), NothingForgotten));
+        let mut cluster = UntimedCluster::new(3, (), (Checker::new(()), NothingForgotten));
         for action in observers.0.actions() {
-            world.act(action);
+            cluster.act(action);
         }
-        assert_eq!((world.violation(), &*violation.property), (Some(&violation), "Nothing forgotten"));
+        assert_eq!((cluster.violation(), &*violation.property), (Some(&violation), "Nothing forgotten"));
         found += 1;
     }
     assert!(found > 2, "found in {found} of 40 seeds");
 }
 
-const CALL: Action<Herald> = Action::Request { client: ClientId(1), via: N1, request: (), arrives: true };
+const CALL: Action<EarlySender> =
+    Action::Request { client: ClientId(1), via: N1, request: (), arrives: true };
 
 #[test]
-fn in_a_world_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
+fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
     let newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
     let crash = || Action::Crash { node: N1, lose: 1 };
     // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1 itself is ordinary, so its
@@ -145,29 +146,32 @@ fn in_a_world_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
     for (first, second, kept) in
         [(newest(N2), crash(), 0), (crash(), newest(N2), 0), (newest(N1), crash(), 1)]
     {
-        let mut world = UntimedCluster::new(2, (), Checker::new(()));
+        let mut cluster = UntimedCluster::new(2, (), Checker::new(()));
         for action in [CALL, first, second, Action::Boot { node: N1 }] {
-            assert!(world.act(&action), "{action} cannot happen");
+            assert!(cluster.act(&action), "{action} cannot happen");
         }
-        assert_eq!((world.violation(), world.nodes().get(N1).map(|node| node.count.0)), (None, Some(kept)));
+        assert_eq!(
+            (cluster.violation(), cluster.nodes().get(N1).map(|node| node.count.0)),
+            (None, Some(kept))
+        );
     }
 }
 
 /// Forges a trace in which these effects of a call are sent before and after the fsync, and returns the rule that the checker finds
 /// broken. Steps 0 to 3 are the two boots, the call and its handling.
-fn breach(before: &[u32], after: &[u32]) -> Option<String> {
-    let mut world = UntimedCluster::new(2, (), Recording::default());
-    let booted = [N1, N2].map(|id| world.nodes().get(id).cloned());
-    world.act(&CALL);
-    let called = [N1, N2].map(|id| world.nodes().get(id).cloned());
-    let mut steps = world.observer().steps()[..4].to_vec();
+fn broken_rule(before: &[u32], after: &[u32]) -> Option<String> {
+    let mut cluster = UntimedCluster::new(2, (), Recording::default());
+    let booted = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
+    cluster.act(&CALL);
+    let called = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
+    let mut steps = cluster.observer().steps()[..4].to_vec();
     let effects = before.iter().map(Some).chain([None]).chain(after.iter().map(Some));
     for (effect, number) in effects.zip(4..) {
         let what = effect.map_or(StepKind::Synced { records: 1 }, |&effect| {
             let to = Place::Node(if effect == TO_ITSELF { N1 } else { N2 });
             StepKind::Sent { packet: PacketId(number), to, cause: 3, effect }
         });
-        steps.push(Step { number, at: world.now(), place: Place::Node(N1), what });
+        steps.push(Step { number, at: cluster.now(), place: Place::Node(N1), what });
     }
     let mut checker = Checker::new(());
     let nodes = |step: u64| Nodes::new(if step < 3 { &booted } else { &called });
@@ -176,17 +180,17 @@ fn breach(before: &[u32], after: &[u32]) -> Option<String> {
 
 #[test]
 fn the_contract_lets_an_early_send_leave_at_any_time_and_no_other() {
-    assert_eq!(breach(&[EARLY], &[ORDINARY, TO_ITSELF]), None);
-    assert_eq!(breach(&[], &[ORDINARY, EARLY, TO_ITSELF]), None);
-    assert_eq!(breach(&[], &[ORDINARY, TO_ITSELF, EARLY]), None);
-    assert!(breach(&[EARLY, ORDINARY], &[]).is_some_and(|rule| rule.contains("rule 1")));
-    assert!(breach(&[EARLY], &[TO_ITSELF]).is_some_and(|rule| rule.contains("rule 1")));
-    assert!(breach(&[EARLY], &[EARLY]).is_some_and(|rule| rule.contains("rule 5")));
+    assert_eq!(broken_rule(&[EARLY], &[ORDINARY, TO_ITSELF]), None);
+    assert_eq!(broken_rule(&[], &[ORDINARY, EARLY, TO_ITSELF]), None);
+    assert_eq!(broken_rule(&[], &[ORDINARY, TO_ITSELF, EARLY]), None);
+    assert!(broken_rule(&[EARLY, ORDINARY], &[]).is_some_and(|rule| rule.contains("rule 1")));
+    assert!(broken_rule(&[EARLY], &[TO_ITSELF]).is_some_and(|rule| rule.contains("rule 1")));
+    assert!(broken_rule(&[EARLY], &[EARLY]).is_some_and(|rule| rule.contains("rule 5")));
 }
 
 #[test]
 fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself() {
-    let mut cluster = Cluster::<Herald, ()>::with((), 2, |_| Ok(()));
+    let mut cluster = Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()));
     cluster.slow_disk(1);
     // n1 gets call 1 of client 1.
     cluster.call(1, 1, 1, ());
@@ -200,7 +204,7 @@ fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself()
 
 #[test]
 fn a_node_boots_knowing_how_often_its_disk_was_replaced() {
-    let mut cluster = Cluster::<Herald, ()>::with((), 2, |_| Ok(()));
+    let mut cluster = Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()));
     for id in [1, 1, 2] {
         cluster.crash(id);
         cluster.wipe(id);

@@ -1,49 +1,54 @@
 //! Classes of faults are switched one by one, and leave each other's draws alone.
 //!
 //! A class is a kind of fault, a strike is one injection of it, and a knob is a named setting. The nodes run `Ledger`, a toy set that
-//! stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s, without faults. `steps` returns a run's
-//! trace, in which each injection is announced as text.
+//! stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. `trace_of` returns a
+//! run's trace, in which each injection is announced as text.
 use std::time::Duration;
 
 use insta::assert_snapshot;
 use synod_protocol::{Place, Step, StepKind, Time};
 use synod_simulator::{Action, Config, Fault, Moment, Scenario};
 
-use crate::toys::{Ledger, announcements, run, short, steps};
+use crate::toys::{Ledger, announcements, run, short_config, trace_of};
 
-/// Returns all announcements with their times, except those of the liveness phase, whose beginning depends on the clients.
-fn strikes(steps: &[Step<'static, Ledger>], of: &str) -> Vec<(Time, String)> {
-    announcements(steps).into_iter().filter(|(_, what)| what.contains(of)).collect()
+/// Returns the announcements that contain this text, with their times, except those of the liveness phase, whose beginning depends on the
+/// clients.
+fn announcements_with(steps: &[Step<'static, Ledger>], text_part: &str) -> Vec<(Time, String)> {
+    announcements(steps).into_iter().filter(|(_, what)| what.contains(text_part)).collect()
 }
 
 #[test]
 fn a_class_that_is_removed_leaves_the_strikes_of_the_others_as_they_were() {
     for seed in 0..10 {
-        let mut config = Config { operations: u64::MAX, ..short(seed) }.with_faults(&Fault::DEFAULT);
+        let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         // Which node is the leader depends on all faults before, so no fault may be aimed at leaders here.
         config.nemesis.at_favourite = 0.0;
-        let all = steps(config.clone());
+        let all = trace_of(config.clone());
         for (fault, kept) in [
             (Fault::Crash, ["cut", "ring", "slow disk"]),
             (Fault::Disk, ["cut", "ring", "one-way"]),
             (Fault::Loss, ["cut", "ring", "slow disk"]),
         ] {
-            let fewer = steps(config.clone().without_faults(&[fault]));
-            for of in kept {
-                assert_eq!(strikes(&all, of), strikes(&fewer, of), "seed {seed} without {fault}");
+            let fewer = trace_of(config.clone().without_faults(&[fault]));
+            for text_part in kept {
+                assert_eq!(
+                    announcements_with(&all, text_part),
+                    announcements_with(&fewer, text_part),
+                    "seed {seed} without {fault}"
+                );
             }
         }
-        assert!(!strikes(&all, "slow disk").is_empty());
+        assert!(!announcements_with(&all, "slow disk").is_empty());
     }
 }
 
 #[test]
 fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
     // Both runs are equal until the first loss, because the delay of a packet depends only on its link and its number.
-    let lossy = short(1).with_faults(&[Fault::Loss]);
-    let lossless = short(1);
-    let lossy = steps(lossy);
-    let lossless = steps(lossless);
+    let lossy = short_config(1).with_faults(&[Fault::Loss]);
+    let lossless = short_config(1);
+    let lossy = trace_of(lossy);
+    let lossless = trace_of(lossless);
     let first = lossy.iter().position(|step| matches!(step.what, StepKind::Dropped { .. })).expect("a loss");
     assert!(first > 10);
     assert_eq!(lossy[..first], lossless[..first]);
@@ -87,8 +92,8 @@ fn a_swarm_draws_which_faults_and_how_hard() {
     for fault in Fault::DEFAULT {
         let on = drawn.iter().filter(|config| config.faults().contains(&fault)).count();
         // A swarm enables the classes up to `Clock` with probability 0.75, and the others with 0.4.
-        let often = if fault <= Fault::Clock { 55..95 } else { 22..60 };
-        assert!(often.contains(&on), "{fault} is on in {on} of 100");
+        let expected = if fault <= Fault::Clock { 55..95 } else { 22..60 };
+        assert!(expected.contains(&on), "{fault} is on in {on} of 100");
     }
     let losses = drawn.iter().map(|config| config.network.loss).filter(|&loss| loss > 0.0);
     let mild = losses.clone().filter(|&loss| loss < 0.02).count();
@@ -132,7 +137,7 @@ fn knobs_that_make_no_sense_are_refused_by_name() {
 #[test]
 fn knobs_that_ask_for_too_much_are_refused_by_name() {
     let with_setting = |name: &str, value: &str| {
-        let mut config = short(1);
+        let mut config = short_config(1);
         config.set_knob(name, value).expect("a value of its kind");
         config
     };
@@ -149,13 +154,13 @@ fn knobs_that_ask_for_too_much_are_refused_by_name() {
     let error = Config::new(1).with_scenario(rules).check().expect_err("a rule has 16 bits").to_string();
     assert_eq!(error, "the number of rules is 70000; it may be at most 65535");
 
-    let ages = "300000000000m";
+    let too_long = "300000000000m";
     for name in Config::knobs() {
         let value = match name.as_str() {
-            "network.delay" => format!("1ms..5ms but 10ms..{ages} at 5%"),
-            "network.priorities" => format!("3 changes in 1000 every 50us..{ages}"),
-            name if name.starts_with("nemesis.") => format!("every 2s..{ages} for 1s..2s"),
-            _ => ages.to_owned(),
+            "network.delay" => format!("1ms..5ms but 10ms..{too_long} at 5%"),
+            "network.priorities" => format!("3 changes in 1000 every 50us..{too_long}"),
+            name if name.starts_with("nemesis.") => format!("every 2s..{too_long} for 1s..2s"),
+            _ => too_long.to_owned(),
         };
         let mut config = Config::new(1);
         // Settings that are not durations reject this value, and are skipped.
@@ -169,11 +174,11 @@ fn knobs_that_ask_for_too_much_are_refused_by_name() {
 
 #[test]
 fn clocks_stay_within_their_bounds_and_differ() {
-    let config = short(3).with_faults(&[Fault::Clock, Fault::Crash]);
+    let config = short_config(3).with_faults(&[Fault::Clock, Fault::Crash]);
     let bound = f64::from(config.clock.drift_ppm) / 1e6;
     let offset = config.clock.offset;
     let mut readings = std::collections::BTreeMap::<Place, Vec<_>>::new();
-    for step in steps(config) {
+    for step in trace_of(config) {
         match step.what {
             StepKind::Booted { clock, .. } => {
                 let drift = (step.at.0 as f64 * bound) as u64;

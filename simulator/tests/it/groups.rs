@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use synod_protocol::{NodeId, Place, Recording, Step, StepKind};
 use synod_simulator::{Config, Fault, Group, Liveness, Tolerance};
 
-use crate::toys::{Ledger, LedgerConfig, erased, short, simulation};
+use crate::toys::{Ledger, LedgerConfig, as_dyn_observer, short_config, simulation};
 
 /// Three nodes of which two are needed, one that is needed alone, and two that can replace each other. The node n7 is in no group.
 fn groups(_: &LedgerConfig) -> Vec<Group> {
@@ -18,7 +18,8 @@ fn groups(_: &LedgerConfig) -> Vec<Group> {
 /// Configures seven nodes, of which the whole cluster needs `needed`, in addition to what the groups need.
 fn config(seed: u64, needed: u32, faults: &[Fault]) -> Config {
     let tolerance = Tolerance { needed: Some(needed), ..Tolerance::default() };
-    let mut config = Config { nodes: 7, operations: u64::MAX, tolerance, ..short(seed) }.with_faults(faults);
+    let mut config =
+        Config { nodes: 7, operations: u64::MAX, tolerance, ..short_config(seed) }.with_faults(faults);
     config.clients = 1;
     config.liveness.within /= 10;
     config
@@ -27,7 +28,7 @@ fn config(seed: u64, needed: u32, faults: &[Fault]) -> Config {
 /// Returns the nodes that lost their disks, and those that were healed.
 fn run(config: Config) -> (BTreeSet<u32>, Vec<u32>) {
     let mut recording = Recording::default();
-    let healed = match simulation(config, erased(&mut recording)).groups(groups).run().liveness {
+    let healed = match simulation(config, as_dyn_observer(&mut recording)).groups(groups).run().liveness {
         Liveness::Live { core, .. } | Liveness::Stuck { core, .. } => core.iter().map(|id| id.0).collect(),
         _ => Vec::new(),
     };

@@ -1,26 +1,26 @@
 //! A run that is not the same twice is caught, at the first event that differs.
 //!
-//! A `Journal` has a cumulative hash and a description for each event of a run. `short(seed)` configures five nodes for 100 calls or 20
-//! s, without faults. `Ledger` is a deterministic toy algorithm, and `QueueKind` selects the implementation of the event queue.
+//! A `Journal` has a cumulative hash and a description for each event of a run. `short_config(seed)` configures five nodes for 100 calls or
+//! 20 s, without faults. `Ledger` is a deterministic toy algorithm, and `QueueKind` selects the implementation of the event queue.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use synod_protocol::{Caller, ClientId, Effects, Never, Node, NodeId};
 use synod_simulator::{Config, Draws, Fault, Journal, QueueKind, Simulation};
 
-use crate::toys::{Ledger, LedgerConfig, new_values, short};
+use crate::toys::{Ledger, LedgerConfig, short_config, unique_values};
 
 /// How often any node of this process was asked. A node must not know this.
-static ASKED: AtomicU64 = AtomicU64::new(0);
+static GLOBAL_REQUESTS: AtomicU64 = AtomicU64::new(0);
 /// A value that differs between two runs, as an address or a clock would.
-static MOOD: AtomicU64 = AtomicU64::new(0);
+static GLOBAL_COUNTER: AtomicU64 = AtomicU64::new(0);
 
 /// A node that reads global state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 enum Leaky {
     /// Answers 7, except at the 50th call of the whole process.
     Output,
-    /// Copies [`MOOD`] at its tenth call, which changes no output.
-    State { asked: u64, mood: u64 },
+    /// Copies [`GLOBAL_COUNTER`] at its tenth call, which changes no output.
+    State { requests: u64, leaked: u64 },
 }
 
 impl Node for Leaky {
@@ -45,13 +45,15 @@ impl Node for Leaky {
     }
     fn on_request(&mut self, from: Caller, _: &(), out: &mut Effects<Self>) {
         match self {
-            Leaky::Output => out.reply(from, if ASKED.fetch_add(1, Ordering::Relaxed) == 50 { 8 } else { 7 }),
-            Leaky::State { asked, mood } => {
-                *asked += 1;
-                if *asked == 10 {
-                    *mood = MOOD.fetch_add(1, Ordering::Relaxed);
+            Leaky::Output => {
+                out.reply(from, if GLOBAL_REQUESTS.fetch_add(1, Ordering::Relaxed) == 50 { 8 } else { 7 })
+            }
+            Leaky::State { requests, leaked } => {
+                *requests += 1;
+                if *requests == 10 {
+                    *leaked = GLOBAL_COUNTER.fetch_add(1, Ordering::Relaxed);
                 }
-                out.reply(from, *asked);
+                out.reply(from, *requests);
             }
         }
     }
@@ -68,7 +70,7 @@ fn run_twice(config: &Config, node: &Leaky) -> [Journal; 2] {
 
 #[test]
 fn a_leak_is_found_at_its_event() {
-    let [one, other] = run_twice(&short(3), &Leaky::Output);
+    let [one, other] = run_twice(&short_config(3), &Leaky::Output);
     let divergence = one.divergence(&other).expect("they differ");
     let first = one.entries().iter().zip(other.entries()).position(|(a, b)| a.hash != b.hash);
     assert_eq!(Some(divergence.event), first);
@@ -84,10 +86,10 @@ fn a_leak_is_found_at_its_event() {
 #[test]
 fn the_same_run_twice_and_over_both_queues_has_one_journal() {
     let journal = |kind| {
-        let config = Config { operations: 60, ..short(5) }.with_faults(&Fault::DEFAULT);
-        let rules = LedgerConfig::sound(&config);
+        let config = Config { operations: 60, ..short_config(5) }.with_faults(&Fault::DEFAULT);
+        let node_config = LedgerConfig::correct(&config);
         Journal::of(|recording| {
-            Ok(Simulation::<Ledger, _, _>::new(config, rules, new_values, recording)?.on(kind))
+            Ok(Simulation::<Ledger, _, _>::new(config, node_config, unique_values, recording)?.on(kind))
         })
     };
     let one = journal(QueueKind::default()).expect("valid config");
@@ -105,8 +107,8 @@ fn the_same_run_twice_and_over_both_queues_has_one_journal() {
 /// The steps of both runs are equal, and only the states of the nodes differ.
 #[test]
 fn a_state_that_differs_is_found_at_its_event() {
-    let config = Config { nodes: 1, clients: 1, ..short(3) };
-    let [one, other] = run_twice(&config, &Leaky::State { asked: 0, mood: 0 });
+    let config = Config { nodes: 1, clients: 1, ..short_config(3) };
+    let [one, other] = run_twice(&config, &Leaky::State { requests: 0, leaked: 0 });
     let divergence = one.divergence(&other).expect("they differ");
     let line = divergence.one.expect("an event");
     assert!(line.contains("number: 10") && line.contains("Done(10)"), "{line}");

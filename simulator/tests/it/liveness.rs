@@ -4,50 +4,52 @@
 //! successful calls and an answer to each open one. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`),
 //! and an optional convergence check (`disagreement`) must pass on all nodes.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
-//! without faults. `heard` lists the handled messages as `(time, sender, receiver, message)`.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
+//! 20 s, without faults. `handled_messages` lists the handled messages as `(time, sender, receiver, message)`.
 use synod_protocol::{NodeId, Recording, StepKind};
 use synod_simulator::{CONVERGENCE, Config, Fault, Liveness, LivenessGoal};
 
-use crate::toys::{Bug, Ledger, LedgerConfig, announced, heard, run, run_with, short, simulation};
+use crate::toys::{
+    Bug, Ledger, LedgerConfig, fault_text, handled_messages, run, run_with, short_config, simulation,
+};
 
 #[test]
 fn a_cluster_that_never_answers_is_stuck() {
-    let config = short(1).with_faults(&Fault::DEFAULT);
-    let rules = LedgerConfig::with(&config, Bug::Silent);
+    let config = short_config(1).with_faults(&Fault::DEFAULT);
+    let node_config = LedgerConfig::with_bug(&config, Bug::Silent);
     let within = config.liveness.within;
-    let outcome = run_with(config, rules, ());
-    let Liveness::Stuck { core: healed, succeeded, wanted, within: had } = outcome.liveness else {
+    let outcome = run_with(config, node_config, ());
+    let Liveness::Stuck { core: healed, succeeded, wanted, within: waited } = outcome.liveness else {
         panic!("{:?}", outcome.liveness)
     };
     assert_eq!(
-        (healed.len(), succeeded, wanted, had),
+        (healed.len(), succeeded, wanted, waited),
         (3, 0, 10, within * 11),
         "the overtime is ten deadlines"
     );
 }
 
 /// Runs a ledger that ignores some calls and serves the others, under this value of `liveness.promise`.
-fn picky(promise: &str, needed: u32) -> Liveness {
-    let mut config = short(1);
+fn liveness_with_ignored_calls(promise: &str, needed: u32) -> Liveness {
+    let mut config = short_config(1);
     config.tolerance.needed = Some(needed);
     config.set_knob("liveness.promise", promise).expect("a promise");
-    let rules = LedgerConfig::with(&config, Bug::Picky);
-    run_with(config, rules, ()).liveness
+    let node_config = LedgerConfig::with_bug(&config, Bug::IgnoresThirdCall);
+    run_with(config, node_config, ()).liveness
 }
 
 #[test]
 fn a_retried_call_must_be_answered_unless_less_is_promised() {
-    assert!(picky("default", 3).is_stuck());
-    assert!(picky("sticky", 5).is_stuck());
+    assert!(liveness_with_ignored_calls("default", 3).is_stuck());
+    assert!(liveness_with_ignored_calls("sticky", 5).is_stuck());
     for (promise, needed) in [("sticky", 3), ("some-calls", 5), ("under-load", 5)] {
-        assert!(matches!(picky(promise, needed), Liveness::Live { .. }), "{promise}");
+        assert!(matches!(liveness_with_ignored_calls(promise, needed), Liveness::Live { .. }), "{promise}");
     }
 }
 
 #[test]
 fn a_cluster_that_serves_after_the_deadline_is_overloaded_and_not_stuck() {
-    let mut config = short(1);
+    let mut config = short_config(1);
     assert!(!run(config.clone(), ()).liveness.is_overloaded(&config.liveness));
     config.set_knob("liveness.within", "1ms").expect("a time");
     let liveness = run(config.clone(), ()).liveness;
@@ -59,7 +61,7 @@ fn a_cluster_that_serves_after_the_deadline_is_overloaded_and_not_stuck() {
 /// The clients of this run give up before any answer can arrive.
 #[test]
 fn clients_become_patient_after_the_deadline() {
-    let mut config = short(1);
+    let mut config = short_config(1);
     for (name, value) in [("network.delay", "100ms..200ms"), ("client.give_up_after", "50ms")] {
         config.set_knob(name, value).expect("a setting");
     }
@@ -72,20 +74,20 @@ fn clients_become_patient_after_the_deadline() {
 fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
     for seed in 0..30 {
         let mut recording = Recording::default();
-        let outcome = run(short(seed).with_faults(&Fault::DEFAULT), &mut recording);
+        let outcome = run(short_config(seed).with_faults(&Fault::DEFAULT), &mut recording);
         let Liveness::Live { core: healed, first_commit_after, all_after } = outcome.liveness else {
             panic!("seed {seed}: {:?}", outcome.liveness)
         };
         assert!(first_commit_after <= all_after);
         let names: Vec<String> = healed.iter().map(ToString::to_string).collect();
         let text = format!("liveness phase: {} healed", names.join(" "));
-        let heal = recording.steps().iter().position(|step| announced(step) == Some(&text));
+        let heal = recording.steps().iter().position(|step| fault_text(step) == Some(&text));
         let after = &recording.steps()[heal.expect("an announcement")..];
         for step in after {
             let is_fault = matches!(step.what, StepKind::Crashed { .. } | StepKind::Duplicated { .. });
             assert!(!is_fault, "seed {seed}: {step:?}");
         }
-        for (at, from, to, _) in heard(after) {
+        for (at, from, to, _) in handled_messages(after) {
             let is_within = from == to || healed.contains(&from) && healed.contains(&to);
             assert!(is_within, "seed {seed}: {from} reached {to} at {at}");
         }
@@ -99,11 +101,14 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
 /// Clients stop, so that the nodes can finish what they had begun, and the run goes on until they have.
 #[test]
 fn what_healed_nodes_owe_is_settled_or_reported() {
-    let config = short(2).with_faults(&Fault::DEFAULT);
-    let owing = |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).unsettled(owes).run();
-    let settled = owing(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));
+    let config = short_config(2).with_faults(&Fault::DEFAULT);
+    let run_with_unfinished_work =
+        |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).unsettled(owes).run();
+    let settled =
+        run_with_unfinished_work(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));
     assert!(matches!(settled.liveness, Liveness::Live { .. }), "{:?}", settled.liveness);
-    let for_ever = owing(|ledger| (ledger.id().0 > 1).then(|| "waits for ever".to_owned()));
+    let for_ever =
+        run_with_unfinished_work(|ledger| (ledger.id().0 > 1).then(|| "waits for ever".to_owned()));
     let Liveness::Unsettled { core: healed, who, owes, within } = for_ever.liveness else {
         panic!("{:?}", for_ever.liveness)
     };
@@ -115,7 +120,7 @@ fn what_healed_nodes_owe_is_settled_or_reported() {
 /// A node that was cut off or down lacks what the others stored meanwhile, and no node sends it again.
 #[test]
 fn nodes_that_never_come_to_agree_are_a_violation() {
-    let config = short(2).with_faults(&[Fault::Crash]);
+    let config = short_config(2).with_faults(&[Fault::Crash]);
     let within = config.liveness.within;
     let outcome = simulation(config, ())
         .disagreement(|nodes| {
@@ -136,7 +141,7 @@ fn nodes_that_never_come_to_agree_are_a_violation() {
 #[test]
 fn all_nodes_are_back_when_they_are_judged_together() {
     for seed in 0..20 {
-        let outcome = simulation(short(seed).with_faults(&[Fault::Crash, Fault::Partition]), ())
+        let outcome = simulation(short_config(seed).with_faults(&[Fault::Crash, Fault::Partition]), ())
             .disagreement(|nodes| {
                 let up = nodes.iter().count();
                 (up < 5).then(|| format!("{up} nodes are up"))
@@ -149,7 +154,7 @@ fn all_nodes_are_back_when_they_are_judged_together() {
 
 #[test]
 fn a_run_may_have_no_liveness_phase() {
-    let config = short(1);
+    let config = short_config(1);
     let liveness = LivenessGoal { operations: 0, ..config.liveness.clone() };
     let outcome = run(Config { liveness, ..config }, ());
     assert_eq!(outcome.liveness, Liveness::NotJudged);
@@ -158,10 +163,10 @@ fn a_run_may_have_no_liveness_phase() {
 
 #[test]
 fn the_safety_phase_ends_with_its_calls_or_with_its_time() {
-    let few = run(Config { operations: 20, ..short(1) }, ());
+    let few = run(Config { operations: 20, ..short_config(1) }, ());
     // Ten calls succeed in the liveness phase, and those still open at its end count as unknown.
     assert_eq!(few.calls.len() as u64 - 10, 20 + few.counts.unknown);
-    let long = Config { operations: u64::MAX, ..short(1) };
+    let long = Config { operations: u64::MAX, ..short_config(1) };
     let safety = long.safety;
     let outcome = run(long, ());
     assert!(outcome.end > synod_protocol::Time::ZERO.after(safety), "{}", outcome.end);

@@ -10,7 +10,7 @@ use synod_simulator::{
     untimed::{LivenessCheck, UntimedCluster, WalkOptions, random_walk, run_fault_free},
 };
 
-use crate::toys::{Bug, Ledger, LedgerConfig, MajorityHoldsAcked, new_values};
+use crate::toys::{Bug, Ledger, LedgerConfig, MajorityHoldsAcked, unique_values};
 
 type UnfinishedWork = fn(&Ledger) -> Option<String>;
 
@@ -21,16 +21,23 @@ fn after_random_walk(
     unsettled: UnfinishedWork,
     disagreement: Option<Disagreement<Ledger>>,
 ) -> (Liveness, Option<String>) {
-    let rules = LedgerConfig { nodes: 3, redirects: false, bug };
-    let mut cluster =
-        UntimedCluster::new(3, rules.clone(), (Checker::new(rules), MajorityHoldsAcked::default()));
+    let node_config = LedgerConfig { nodes: 3, redirects: false, bug };
+    let mut cluster = UntimedCluster::new(
+        3,
+        node_config.clone(),
+        (Checker::new(node_config), MajorityHoldsAcked::default()),
+    );
     // Any node may crash, and none is a preferred target.
-    let options =
-        WalkOptions { clients: 3, spared: &BTreeSet::new(), request: &new_values, is_favourite: &|_| false };
+    let options = WalkOptions {
+        clients: 3,
+        spared: &BTreeSet::new(),
+        request: &unique_values,
+        is_favourite: &|_| false,
+    };
     random_walk(&mut cluster, seed, &options);
     assert_eq!(cluster.violation(), None, "seed {seed}");
     let within = Duration::from_secs(20);
-    let check = LivenessCheck { clients: 3, request: &new_values, unsettled, disagreement, within };
+    let check = LivenessCheck { clients: 3, request: &unique_values, unsettled, disagreement, within };
     let (liveness, _) = run_fault_free(&mut cluster, &check);
     (liveness, cluster.violation().map(|violation| violation.property.to_string()))
 }
@@ -47,12 +54,12 @@ fn everybody_is_answered_in_the_end() {
 }
 
 #[test]
-fn what_never_comes_is_missed() {
+fn missing_answers_unfinished_work_and_divergence_are_reported() {
     let (silent, _) = after_random_walk(1, Some(Bug::Silent), |_| None, None);
     assert!(matches!(silent, Liveness::Stuck { succeeded: 0, wanted: 3, .. }), "{silent:?}");
-    let (owing, _) =
+    let (unfinished, _) =
         after_random_walk(1, None, |ledger| Some(format!("{} owes something", ledger.id())), None);
-    assert!(matches!(owing, Liveness::Unsettled { .. }), "{owing:?}");
+    assert!(matches!(unfinished, Liveness::Unsettled { .. }), "{unfinished:?}");
     let (_, violated) = after_random_walk(1, None, |_| None, Some(|_| Some("they differ".into())));
     assert_eq!(violated.as_deref(), Some(CONVERGENCE));
 }

@@ -1,16 +1,16 @@
 //! Links: cuts in one direction and in both, losses, copies, and packets that overtake others.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
-//! without faults. `steps` returns a run's trace, and makes n1 the favourite: the preferred target of faults. `heard` lists the handled
-//! messages as `(time, sender, receiver, message)`. `Strikes` is a fault's schedule: the pause between injections, and how long each
-//! lasts.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
+//! 20 s, without faults. `trace_of` returns a run's trace, and makes n1 the favourite: the preferred target of faults. `handled_messages`
+//! lists the handled messages as `(time, sender, receiver, message)`. `Strikes` is a fault's schedule: the pause between injections, and
+//! how long each lasts.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use synod_protocol::{Loss, NodeId, Place, Step, StepKind, Time};
 use synod_simulator::{Config, Delay, Fault, LivenessGoal, Partitions, Strikes};
 
-use crate::toys::{Ledger, announced, heard, run, short, steps};
+use crate::toys::{Ledger, fault_text, handled_messages, run, short_config, trace_of};
 
 /// Returns each announced cut (`cut a | b` or `one-way cut a -> b`), with its beginning and end.
 fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
@@ -20,7 +20,7 @@ fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
         if what.starts_with("cut") || what.starts_with("one-way") || what.starts_with("ring") {
             let healed = format!("healed: {what}");
             let is_end = |what: &str| what == healed || what.starts_with("liveness");
-            let end = steps[index..].iter().find(|later| announced(later).is_some_and(is_end));
+            let end = steps[index..].iter().find(|later| fault_text(later).is_some_and(is_end));
             cuts.push((step.at, end.map_or(Time(u64::MAX), |step| step.at), what.to_string()));
         }
     }
@@ -32,9 +32,9 @@ fn parse_nodes(names: &str) -> Vec<NodeId> {
 }
 
 /// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the others.
-fn long(seed: u64) -> Config {
+fn full_length_config(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
-    Config { operations: u64::MAX, liveness, ..short(seed) }
+    Config { operations: u64::MAX, liveness, ..short_config(seed) }
 }
 
 #[test]
@@ -42,8 +42,8 @@ fn a_partition_blocks_both_ways_and_heals() {
     let mut seen = 0;
     let mut healed = 0;
     for seed in 0..8 {
-        let steps = steps(long(seed).with_faults(&[Fault::Partition]));
-        let arrivals = heard(&steps);
+        let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
+        let arrivals = handled_messages(&steps);
         for (from, until, message) in cuts(&steps) {
             let Some((some, others)) =
                 message.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
@@ -74,12 +74,13 @@ fn a_partition_blocks_both_ways_and_heals() {
 fn a_ring_leaves_each_node_a_majority() {
     let mut rings = 0;
     for seed in 0..10 {
-        let steps = steps(long(seed).with_faults(&[Fault::Partition]));
+        let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
         for (from, until, message) in cuts(&steps) {
             let Some(circle) = message.strip_prefix("ring of majorities ") else { continue };
             let circle = parse_nodes(&circle.replace(" - ", " "));
             let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
-            for (_, a, b, _) in heard(&steps).iter().filter(|(at, ..)| (from..until).contains(at)) {
+            for (_, a, b, _) in handled_messages(&steps).iter().filter(|(at, ..)| (from..until).contains(at))
+            {
                 let apart = index(a).abs_diff(index(b));
                 assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {message}");
             }
@@ -94,8 +95,8 @@ fn a_one_way_cut_is_one_way() {
     let mut blocked = 0;
     let mut open = 0;
     for seed in 0..8 {
-        let steps = steps(long(seed).with_faults(&[Fault::OneWay]));
-        let arrivals = heard(&steps);
+        let steps = trace_of(full_length_config(seed).with_faults(&[Fault::OneWay]));
+        let arrivals = handled_messages(&steps);
         for (from, until, message) in cuts(&steps) {
             let (senders, receivers) = message
                 .strip_prefix("one-way cut ")
@@ -118,7 +119,7 @@ fn a_one_way_cut_is_one_way() {
 
 #[test]
 fn packets_are_lost_and_doubled_as_often_as_the_knobs_say() {
-    let mut config = Config { safety: Duration::from_secs(200), ..long(1) };
+    let mut config = Config { safety: Duration::from_secs(200), ..full_length_config(1) };
     config.network.loss = 0.1;
     config.network.duplication = 0.2;
     let counts = run(config, ()).counts;
@@ -133,7 +134,7 @@ fn later_packets_overtake_those_with_long_delays() {
         let mut sent = BTreeMap::new();
         let mut newest = BTreeMap::new();
         let mut overtaken = 0;
-        for step in &steps(config) {
+        for step in &trace_of(config) {
             match (&step.what, step.place) {
                 (StepKind::Sent { packet, .. }, Place::Node(from)) => {
                     sent.insert(*packet, from);
@@ -148,8 +149,8 @@ fn later_packets_overtake_those_with_long_delays() {
         }
         overtaken
     };
-    let few = overtaken(long(1));
-    let many = overtaken(long(1).with_faults(&[Fault::Delay]));
+    let few = overtaken(full_length_config(1));
+    let many = overtaken(full_length_config(1).with_faults(&[Fault::Delay]));
     assert!(many > 2 * few, "{few} without, {many} with tails");
 }
 
@@ -157,11 +158,11 @@ fn later_packets_overtake_those_with_long_delays() {
 fn delays_keep_to_their_distribution() {
     let ms = Duration::from_millis;
     let delays = |delay| {
-        let mut config = Config { safety: Duration::from_secs(60), ..long(1) };
+        let mut config = Config { safety: Duration::from_secs(60), ..full_length_config(1) };
         config.network.delay = delay;
         let mut sent = BTreeMap::new();
         let mut delays = Vec::new();
-        for step in &steps(config) {
+        for step in &trace_of(config) {
             match &step.what {
                 StepKind::Sent { packet, to: Place::Node(to), .. } if step.place != Place::Node(*to) => {
                     sent.insert(*packet, step.at);
@@ -189,8 +190,8 @@ fn delays_keep_to_their_distribution() {
 
 #[test]
 fn a_message_to_a_node_that_is_down_is_lost() {
-    let config = long(1).with_faults(&[Fault::Crash]);
-    let steps = steps(config);
+    let config = full_length_config(1).with_faults(&[Fault::Crash]);
+    let steps = trace_of(config);
     let down =
         steps.iter().filter(|step| matches!(step.what, StepKind::Dropped { why: Loss::Down, .. })).count();
     assert!(down > 10);
@@ -198,14 +199,14 @@ fn a_message_to_a_node_that_is_down_is_lost() {
 
 #[test]
 fn half_of_the_strikes_are_aimed_at_the_favourite() {
-    let mut config = Config { operations: u64::MAX, safety: Duration::from_secs(300), ..short(1) };
+    let mut config = Config { operations: u64::MAX, safety: Duration::from_secs(300), ..short_config(1) };
     let ms = Duration::from_millis;
     let strikes = Strikes { pause: ms(100)..ms(200), lasts: ms(100)..ms(200) };
     config.nemesis.strikes.insert(Fault::Disk, strikes);
-    let steps = steps(config);
-    let struck = |text| steps.iter().filter(|step| announced(step) == Some(text)).count();
-    let favourite = struck("slow disk n1");
-    let other = struck("slow disk n2");
+    let steps = trace_of(config);
+    let times_announced = |text| steps.iter().filter(|step| fault_text(step) == Some(text)).count();
+    let favourite = times_announced("slow disk n1");
+    let other = times_announced("slow disk n2");
     assert!(favourite > 3 * other && other > 50, "n1 {favourite}, n2 {other}");
 }
 
@@ -214,19 +215,19 @@ fn half_of_the_strikes_are_aimed_at_the_favourite() {
 fn partitions_are_known_while_they_last() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping] {
         let mut cut_off = 0;
-        let mut alone = 0;
+        let mut steps_without_partition = 0;
         for seed in 0..8 {
             let mut partitions = Partitions::default();
             let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
-            for step in steps(Config { liveness, ..short(seed) }.with_faults(&[fault])) {
+            for step in trace_of(Config { liveness, ..short_config(seed) }.with_faults(&[fault])) {
                 partitions.watch(&step);
-                alone += u64::from(!partitions.is_any());
+                steps_without_partition += u64::from(!partitions.is_any());
                 if matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. }) {
                     cut_off += 1;
                     assert!(partitions.is_any(), "step {}", step.number);
                 }
             }
         }
-        assert!(cut_off > 0 && alone > 0, "{fault}: {cut_off} {alone}");
+        assert!(cut_off > 0 && steps_without_partition > 0, "{fault}: {cut_off} {steps_without_partition}");
     }
 }

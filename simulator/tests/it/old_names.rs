@@ -10,7 +10,7 @@ use synod_simulator::{
     Config, DynObserver, Eyes, Fault, Machine, Override, Simulation, Steppable, Tolerance, Turned, keyed,
 };
 
-use crate::toys::{Ledger, LedgerConfig, new_values, short};
+use crate::toys::{Ledger, LedgerConfig, short_config, unique_values};
 
 fn steps<M: Machine>(mut machine: M) -> usize {
     fn advance(machine: &mut impl Steppable) -> bool {
@@ -26,13 +26,13 @@ fn watched<'a>(observer: DynObserver<'a, Ledger>) -> Eyes<'a, Ledger> {
 #[test]
 fn earlier_names_mean_the_same() {
     let (name, value): Turned = Override::from(("operations".to_owned(), "5".to_owned()));
-    let mut config: Config = short(1);
+    let mut config: Config = short_config(1);
     config.turn(&name, &value).expect("a knob");
     assert!(config.operations == 5 && !config.does(Fault::Crash));
 
-    let rules = LedgerConfig::sound(&config);
+    let node_config = LedgerConfig::correct(&config);
     let observer = RefCell::new(());
-    let simulation = Simulation::<Ledger, _, _>::new(config, rules, new_values, watched(&observer));
+    let simulation = Simulation::<Ledger, _, _>::new(config, node_config, unique_values, watched(&observer));
     assert!(steps(simulation.expect("valid config")) > 5);
 
     let keyed::Verdict { fails, steps } = keyed::TrialResult { fails: true, steps: 1 };
@@ -46,8 +46,8 @@ fn earlier_names_mean_the_same() {
 fn an_untimed_run_works_under_its_earlier_names() {
     let observer = RefCell::new(());
     let mut world =
-        World::with_chance(5, LedgerConfig::sound(&short(1)), watched(&observer), Chance::seeded(1));
-    let request = &new_values;
+        World::with_chance(5, LedgerConfig::correct(&short_config(1)), watched(&observer), Chance::seeded(1));
+    let request = &unique_values;
     let moves = Moves { clients: 1, spared: &BTreeSet::new(), request, is_favourite: &|_| false };
     assert!(!in_moves(&mut world, 1, &moves).is_empty());
     let within = Duration::from_secs(20);

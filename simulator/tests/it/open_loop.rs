@@ -9,9 +9,9 @@ use insta::assert_snapshot;
 use synod_protocol::{Place, StepKind, contract::Checker};
 use synod_simulator::{Config, Fault, Liveness, Outages, Outcome};
 
-use crate::toys::{Bug, Ledger, LedgerConfig, run, run_with, steps};
+use crate::toys::{Bug, Ledger, LedgerConfig, run, run_with, trace_of};
 
-fn open(rate: &str, seconds: u64) -> Config {
+fn open_loop_config(rate: &str, seconds: u64) -> Config {
     let mut config =
         Config { nodes: 3, operations: 1, safety: Duration::from_secs(seconds), ..Config::new(1) };
     config.set_knob("client.rate", rate).expect("it is a rate");
@@ -24,12 +24,12 @@ fn calls_in(outcome: &Outcome<Ledger>, seconds: Range<u64>) -> usize {
 
 #[test]
 fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
-    let mut config = open("300", 10);
+    let mut config = open_loop_config("300", 10);
     config.liveness.operations = 0;
     config.client.try_for = Duration::from_secs(8);
     config.client.give_up_after = Duration::from_secs(8);
     let served = run(config.clone(), ());
-    let ignored = run_with(config.clone(), LedgerConfig::with(&config, Bug::Silent), ());
+    let ignored = run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), ());
     let times =
         |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.called.0).collect::<Vec<_>>();
     assert_eq!(times(&served), times(&ignored));
@@ -44,7 +44,7 @@ fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
 
 #[test]
 fn the_rate_changes_at_its_stages() {
-    let outcome = run(open("20 then 400 at 2s then 20 at 3s", 5), ());
+    let outcome = run(open_loop_config("20 then 400 at 2s then 20 at 3s", 5), ());
     let counts = [0..2, 2..3, 3..5].map(|seconds| calls_in(&outcome, seconds));
     assert!((25..60).contains(&counts[0]) && (340..460).contains(&counts[1]), "{counts:?}");
     assert!((25..60).contains(&counts[2]), "{counts:?}");
@@ -52,8 +52,8 @@ fn the_rate_changes_at_its_stages() {
 
 #[test]
 fn under_faults_the_contract_holds_and_arrivals_end_with_the_safety_phase() {
-    let config = open("50", 12).with_faults(&[Fault::Crash, Fault::Loss, Fault::Pause]);
-    let outcome = run(config.clone(), Checker::<Ledger>::new(LedgerConfig::sound(&config)));
+    let config = open_loop_config("50", 12).with_faults(&[Fault::Crash, Fault::Loss, Fault::Pause]);
+    let outcome = run(config.clone(), Checker::<Ledger>::new(LedgerConfig::correct(&config)));
     assert_eq!(outcome.violation, None);
     assert!(matches!(outcome.liveness, Liveness::Live { .. }), "{:?}", outcome.liveness);
     let later = outcome.calls.iter().filter(|call| call.called.0 >= 12_000_000_000).count() as u64;
@@ -68,10 +68,10 @@ fn bad_rates_and_too_many_calls_are_refused() {
         let error = Config::new(1).set_knob("client.rate", rate).expect_err(rate).to_string();
         assert!(error.contains("from 1 to 100000"), "{error}");
     }
-    assert_eq!(open("1000", 1_000).check(), Ok(()));
-    let error = open("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
+    assert_eq!(open_loop_config("1000", 1_000).check(), Ok(()));
+    let error = open_loop_config("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
     assert_snapshot!(error, @"the number of calls, client.rate times the length of the run (safety), is 1001000; it may be at most 1000000");
-    let mut config = open("5", 1);
+    let mut config = open_loop_config("5", 1);
     assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
     config.set_knob("client.rate", "none").expect("it ends the open loop");
     assert!(!config.is_open_loop());
@@ -82,12 +82,12 @@ fn bad_rates_and_too_many_calls_are_refused() {
 fn every_lasting_fault_begins_and_ends_an_outage() {
     use Fault::{ClockStrobe, Clog, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode};
     for fault in [Clog, ClockStrobe, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode] {
-        let mut config = open("10", 5);
+        let mut config = open_loop_config("10", 5);
         config.set_knob(&format!("nemesis.{fault}"), "every 1s for 500ms").expect("it is a schedule");
         config.liveness.operations = 0;
         let mut outages = Outages::default();
         let mut changes = 0;
-        for step in steps(config) {
+        for step in trace_of(config) {
             let before = outages.is_any();
             match (&step.what, step.place) {
                 (StepKind::Fault { what }, _) => outages.announce(what),

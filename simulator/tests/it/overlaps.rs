@@ -1,14 +1,17 @@
 //! Overlapping faults. Each takes effect when it is announced, also on nodes that are down, and ends with the last one of its class.
 //!
-//! A strike is one injection of a fault. The nodes run `Ledger`, a toy set that stores each value on a majority. `busy(seed, think_ms)`
-//! keeps its clients calling, and `steps` returns a run's trace. `heard` lists the handled messages as `(time, sender, receiver,
-//! message)`. `ahead` lists the time of each step of a node, with its clock's error in nanoseconds. Ranges of time are in milliseconds.
+//! A strike is one injection of a fault. The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed,
+//! think_ms)` keeps its clients calling, and `trace_of` returns a run's trace. `handled_messages` lists the handled messages as `(time,
+//! sender, receiver, message)`. `clock_errors` lists the time of each step of a node, with its clock's error in nanoseconds. Ranges of time
+//! are in milliseconds.
 use std::ops::Range;
 
 use synod_protocol::{NodeId, Place, Step, StepKind, Time};
 use synod_simulator::{Action, Config, Fault, Moment, Scenario, Strikes, Who};
 
-use crate::toys::{Ledger, MS, ahead, announced, busy, heard, short, steps};
+use crate::toys::{
+    Ledger, MS, busy_config, clock_errors, fault_text, handled_messages, short_config, trace_of,
+};
 
 const N1: NodeId = NodeId(1);
 
@@ -21,14 +24,14 @@ fn with_faults(faults: &[TimedFault]) -> Config {
         let lasts = MS(when.end - when.start);
         scenario.at(Moment::After(MS(when.start)), [Action::new(*fault, lasts..lasts).who(Who::Node(*who))])
     });
-    let mut config = Config { safety: MS(10_000), ..busy(1, 10) };
+    let mut config = Config { safety: MS(10_000), ..busy_config(1, 10) };
     config.liveness.operations = 0;
     config.process.may_wipe = true;
     config.with_scenario(scenario)
 }
 
 /// Returns whether the time is in the range, away from its ends, at which both states are possible.
-fn within(at: Time, window: &Range<u64>) -> bool {
+fn is_within(at: Time, window: &Range<u64>) -> bool {
     Time::ZERO.after(MS(window.start)) < at && at < Time::ZERO.after(MS(window.end))
 }
 
@@ -36,7 +39,7 @@ fn within(at: Time, window: &Range<u64>) -> bool {
 fn active_times(steps: &[Step<'static, Ledger>], window: Range<u64>) -> Vec<Time> {
     let is_active =
         |what: &StepKind<'_, Ledger>| matches!(what, StepKind::Handled { .. } | StepKind::Booted { .. });
-    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
+    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && is_within(step.at, &window);
     steps.iter().filter(is_at_node).filter(|step| is_active(&step.what)).map(|step| step.at).collect()
 }
 
@@ -44,26 +47,26 @@ fn active_times(steps: &[Step<'static, Ledger>], window: Range<u64>) -> Vec<Time
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     /// The node is down, or paused.
-    Still,
+    Stopped,
     /// Each step takes 2 ms or more.
-    Slowly,
-    Well,
+    Slow,
+    Healthy,
 }
 
-use State::{Slowly, Still, Well};
+use State::{Healthy, Slow, Stopped};
 
-/// Faults of n1, and its state in some ranges of time.
+/// Injects these faults at n1, and asserts its state in each range of time.
 #[track_caller]
 fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
     let faults: Vec<TimedFault> = faults.iter().map(|(fault, when)| (*fault, N1, when.clone())).collect();
-    let steps = steps(with_faults(&faults));
+    let steps = trace_of(with_faults(&faults));
     for (window, expected_state) in expected {
         let times = active_times(&steps, window.clone());
         let shortest = times.windows(2).map(|pair| pair[1] - pair[0]).min();
         let seen = match shortest {
-            None => Still,
-            Some(pause) if pause >= MS(2) => Slowly,
-            Some(_) => Well,
+            None => Stopped,
+            Some(pause) if pause >= MS(2) => Slow,
+            Some(_) => Healthy,
         };
         assert_eq!(seen, *expected_state, "{faults:?}: {} steps in {window:?}", times.len());
     }
@@ -73,17 +76,17 @@ fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
 fn a_node_that_is_down_when_a_pause_strikes_stays_away_until_it_is_over() {
     check(
         &[(Fault::Crash, 1_000..2_000), (Fault::Pause, 1_500..6_000)],
-        &[(0..1_000, Well), (1_000..6_000, Still), (6_000..9_000, Well)],
+        &[(0..1_000, Healthy), (1_000..6_000, Stopped), (6_000..9_000, Healthy)],
     );
     // The crash lasts longer than the pause.
     check(
         &[(Fault::Crash, 1_000..5_000), (Fault::Pause, 1_500..2_000)],
-        &[(1_000..5_000, Still), (5_000..9_000, Well)],
+        &[(1_000..5_000, Stopped), (5_000..9_000, Healthy)],
     );
     // The node crashes while it is paused.
     check(
         &[(Fault::Pause, 1_000..5_000), (Fault::Crash, 2_000..3_000)],
-        &[(1_000..5_000, Still), (5_000..9_000, Well)],
+        &[(1_000..5_000, Stopped), (5_000..9_000, Healthy)],
     );
 }
 
@@ -91,11 +94,11 @@ fn a_node_that_is_down_when_a_pause_strikes_stays_away_until_it_is_over() {
 fn a_slow_node_is_slow_after_a_restart() {
     check(
         &[(Fault::Crash, 1_000..2_000), (Fault::SlowNode, 1_500..6_000)],
-        &[(1_000..2_000, Still), (2_001..6_000, Slowly), (6_100..9_000, Well)],
+        &[(1_000..2_000, Stopped), (2_001..6_000, Slow), (6_100..9_000, Healthy)],
     );
     check(
         &[(Fault::SlowNode, 1_000..6_000), (Fault::Crash, 2_000..3_000)],
-        &[(1_000..2_000, Slowly), (2_000..3_000, Still), (3_001..6_000, Slowly), (6_100..9_000, Well)],
+        &[(1_000..2_000, Slow), (2_000..3_000, Stopped), (3_001..6_000, Slow), (6_100..9_000, Healthy)],
     );
 }
 
@@ -103,26 +106,27 @@ fn a_slow_node_is_slow_after_a_restart() {
 fn a_slow_node_may_be_paused_and_a_paused_one_slow() {
     check(
         &[(Fault::SlowNode, 1_000..6_000), (Fault::Pause, 2_000..3_000)],
-        &[(1_000..2_000, Slowly), (2_000..3_000, Still), (3_000..6_000, Slowly), (6_100..9_000, Well)],
+        &[(1_000..2_000, Slow), (2_000..3_000, Stopped), (3_000..6_000, Slow), (6_100..9_000, Healthy)],
     );
     check(
         &[(Fault::Pause, 1_000..6_000), (Fault::SlowNode, 2_000..3_000)],
-        &[(1_000..6_000, Still), (6_100..9_000, Well)],
+        &[(1_000..6_000, Stopped), (6_100..9_000, Healthy)],
     );
     check(
         &[(Fault::Pause, 1_000..3_000), (Fault::SlowNode, 2_000..6_000)],
-        &[(1_000..3_000, Still), (3_000..6_000, Slowly), (6_100..9_000, Well)],
+        &[(1_000..3_000, Stopped), (3_000..6_000, Slow), (6_100..9_000, Healthy)],
     );
 }
 
 #[test]
 fn the_end_of_a_strike_does_not_end_a_longer_one_of_its_kind() {
-    for (fault, expected_state) in [(Fault::Pause, Still), (Fault::SlowNode, Slowly), (Fault::Crash, Still)] {
+    for (fault, expected_state) in [(Fault::Pause, Stopped), (Fault::SlowNode, Slow), (Fault::Crash, Stopped)]
+    {
         for inner in [2_000..3_000, 3_000..7_000] {
             let end = inner.end.max(5_000);
             check(
                 &[(fault, 1_000..5_000), (fault, inner)],
-                &[(1_001..end, expected_state), (end + 100..9_000, Well)],
+                &[(1_001..end, expected_state), (end + 100..9_000, Healthy)],
             );
         }
     }
@@ -131,26 +135,33 @@ fn the_end_of_a_strike_does_not_end_a_longer_one_of_its_kind() {
 #[test]
 fn a_node_boots_when_its_last_crash_is_over() {
     // A node in a crash loop boots soon after each crash, but not while a longer crash keeps it down.
-    check(&[(Fault::CrashLoop, 1_000..8_000), (Fault::Crash, 2_000..6_000)], &[(2_000..6_000, Still)]);
-    check(&[(Fault::Crash, 2_000..6_000), (Fault::CrashLoop, 3_000..4_000)], &[(2_000..6_000, Still)]);
+    check(&[(Fault::CrashLoop, 1_000..8_000), (Fault::Crash, 2_000..6_000)], &[(2_000..6_000, Stopped)]);
+    check(&[(Fault::Crash, 2_000..6_000), (Fault::CrashLoop, 3_000..4_000)], &[(2_000..6_000, Stopped)]);
     // Damage to the disk restarts the node, which also has to wait for the longer crash.
-    check(&[(Fault::Crash, 2_000..6_000), (Fault::BitRot, 3_000..4_000)], &[(2_000..6_000, Still)]);
+    check(&[(Fault::Crash, 2_000..6_000), (Fault::BitRot, 3_000..4_000)], &[(2_000..6_000, Stopped)]);
 }
 
 /// Returns how many fsyncs of n1 ended.
 fn syncs(steps: &[Step<'static, Ledger>], window: Range<u64>) -> usize {
-    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
+    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && is_within(step.at, &window);
     steps.iter().filter(is_at_node).filter(|step| matches!(step.what, StepKind::Synced { .. })).count()
 }
 
 #[test]
 fn a_slow_disk_stays_slow_until_its_last_strike_is_over() {
-    for also in [(Fault::Disk, 2_000..3_000), (Fault::Crash, 2_000..3_000), (Fault::Wipe, 2_000..3_000)] {
-        let steps = steps(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (also.0, N1, also.1)]));
+    for second_fault in
+        [(Fault::Disk, 2_000..3_000), (Fault::Crash, 2_000..3_000), (Fault::Wipe, 2_000..3_000)]
+    {
+        let steps =
+            trace_of(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (second_fault.0, N1, second_fault.1)]));
         let slow = syncs(&steps, 3_100..7_000);
         let fast = syncs(&steps, 7_500..9_500);
         // A slow fsync takes at least 50 ms, so at most 78 fit into 3.9 s.
-        assert!((5..=78).contains(&slow) && fast > 200, "{}: {slow} slow syncs, {fast} fast ones", also.0);
+        assert!(
+            (5..=78).contains(&slow) && fast > 200,
+            "{}: {slow} slow syncs, {fast} fast ones",
+            second_fault.0
+        );
     }
 }
 
@@ -158,7 +169,8 @@ fn a_slow_disk_stays_slow_until_its_last_strike_is_over() {
 fn a_full_disk_stays_full_until_its_last_strike_is_over() {
     for inner in [2_000..3_000, 3_000..7_000] {
         let end = inner.end.max(6_000);
-        let steps = steps(with_faults(&[(Fault::FullDisk, N1, 1_000..6_000), (Fault::FullDisk, N1, inner)]));
+        let steps =
+            trace_of(with_faults(&[(Fault::FullDisk, N1, 1_000..6_000), (Fault::FullDisk, N1, inner)]));
         assert_eq!(syncs(&steps, 1_050..end), 0, "nothing can be written until {end} ms");
         assert!(syncs(&steps, end..9_500) > 100);
     }
@@ -167,20 +179,20 @@ fn a_full_disk_stays_full_until_its_last_strike_is_over() {
 #[test]
 fn a_crash_loop_goes_on_until_its_last_strike_is_over() {
     let steps =
-        steps(with_faults(&[(Fault::CrashLoop, N1, 1_000..8_000), (Fault::CrashLoop, N1, 2_000..3_000)]));
+        trace_of(with_faults(&[(Fault::CrashLoop, N1, 1_000..8_000), (Fault::CrashLoop, N1, 2_000..3_000)]));
     let is_crash = |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Crashed { .. });
     let crashes =
-        |window: Range<u64>| steps.iter().filter(is_crash).filter(|s| within(s.at, &window)).count();
+        |window: Range<u64>| steps.iter().filter(is_crash).filter(|s| is_within(s.at, &window)).count();
     assert!(crashes(3_000..8_000) > 4 && crashes(8_000..10_000) == 0);
 }
 
 #[test]
 fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
     let n2 = NodeId(2);
-    let steps = steps(with_faults(&[(Fault::Clog, N1, 1_000..6_000), (Fault::Clog, n2, 2_000..3_000)]));
-    let mut heard = heard(&steps);
+    let steps = trace_of(with_faults(&[(Fault::Clog, N1, 1_000..6_000), (Fault::Clog, n2, 2_000..3_000)]));
+    let mut heard = handled_messages(&steps);
     heard.retain(|&(_, from, to, _)| [(N1, n2), (n2, N1)].contains(&(from, to)));
-    let count = |window| heard.iter().filter(|(at, ..)| within(*at, &window)).count();
+    let count = |window| heard.iter().filter(|(at, ..)| is_within(*at, &window)).count();
     let early = count(1_010..6_000);
     let late = count(6_000..9_000);
     assert!(early == 0 && late > 100, "{early} arrived on the clogged link, and {late} later");
@@ -190,8 +202,8 @@ fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
 #[test]
 fn what_a_clogged_link_holds_arrives_when_it_is_free() {
     let arrivals = |config: Config, window: Range<u64>| {
-        let heard = heard(&steps(config));
-        heard.iter().filter(|&&(at, from, to, _)| from != N1 && to == N1 && within(at, &window)).count()
+        let heard = handled_messages(&trace_of(config));
+        heard.iter().filter(|&&(at, from, to, _)| from != N1 && to == N1 && is_within(at, &window)).count()
     };
     let twice = || with_faults(&[(Fault::Clog, N1, 1_000..3_000), (Fault::Clog, N1, 2_000..7_000)]);
     assert_eq!(arrivals(twice(), 1_020..7_000), 0);
@@ -205,8 +217,9 @@ fn what_a_clogged_link_holds_arrives_when_it_is_free() {
 #[test]
 fn a_fault_is_announced_as_healed_only_when_it_is_over() {
     for fault in [Fault::Pause, Fault::Clog, Fault::SlowNode, Fault::Disk, Fault::FullDisk] {
-        let steps = steps(with_faults(&[(fault, N1, 1_000..3_000), (fault, N1, 2_000..7_000)]));
-        let is_healed = |step: &&Step<'_, Ledger>| announced(step).is_some_and(|it| it.starts_with("healed"));
+        let steps = trace_of(with_faults(&[(fault, N1, 1_000..3_000), (fault, N1, 2_000..7_000)]));
+        let is_healed =
+            |step: &&Step<'_, Ledger>| fault_text(step).is_some_and(|it| it.starts_with("healed"));
         let healed: Vec<Time> = steps.iter().filter(is_healed).map(|step| step.at).collect();
         assert_eq!(healed, [Time::ZERO.after(MS(7_000))], "{fault}");
     }
@@ -214,34 +227,44 @@ fn a_fault_is_announced_as_healed_only_when_it_is_over() {
 
 #[test]
 fn a_clock_that_jumps_while_its_node_is_down_is_ahead_when_it_is_back() {
-    let steps = steps(with_faults(&[(Fault::Crash, N1, 1_000..3_000), (Fault::ClockJump, N1, 2_000..2_100)]));
-    let ahead = ahead(&steps, Place::Node(N1));
-    assert!(ahead.iter().all(|&(at, ahead)| (ahead > 0) == within(at, &(2_999..20_000))), "{ahead:?}");
+    let steps =
+        trace_of(with_faults(&[(Fault::Crash, N1, 1_000..3_000), (Fault::ClockJump, N1, 2_000..2_100)]));
+    let ahead = clock_errors(&steps, Place::Node(N1));
+    assert!(ahead.iter().all(|&(at, ahead)| (ahead > 0) == is_within(at, &(2_999..20_000))), "{ahead:?}");
 }
 
 #[test]
 fn a_clock_that_was_set_forward_is_so_after_a_restart() {
-    let steps = steps(with_faults(&[(Fault::ClockJump, N1, 1_000..1_100), (Fault::Crash, N1, 2_000..3_000)]));
-    let ahead = ahead(&steps, Place::Node(N1));
+    let steps =
+        trace_of(with_faults(&[(Fault::ClockJump, N1, 1_000..1_100), (Fault::Crash, N1, 2_000..3_000)]));
+    let ahead = clock_errors(&steps, Place::Node(N1));
     let after: Vec<i64> =
-        ahead.iter().filter(|(at, _)| within(*at, &(1_000..20_000))).map(|(_, ahead)| *ahead).collect();
+        ahead.iter().filter(|(at, _)| is_within(*at, &(1_000..20_000))).map(|(_, ahead)| *ahead).collect();
     assert!(after.len() > 100 && after[0] > 0 && after.iter().all(|ahead| *ahead == after[0]), "{after:?}");
 }
 
 #[test]
 fn a_clock_is_strobed_until_its_last_strike_is_over_and_after_a_restart() {
-    for also in [(Fault::ClockStrobe, 2_000..3_000), (Fault::Crash, 2_000..3_000)] {
-        let mut config = with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (also.0, N1, also.1)]);
+    for second_fault in [(Fault::ClockStrobe, 2_000..3_000), (Fault::Crash, 2_000..3_000)] {
+        let mut config =
+            with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (second_fault.0, N1, second_fault.1)]);
         config.clock.strobe = MS(4_500)..MS(4_500);
-        let ahead = ahead(&steps(config), Place::Node(N1));
+        let ahead = clock_errors(&trace_of(config), Place::Node(N1));
         // A strobed clock runs too fast or too slow, so its error changes between any two steps.
         let is_wrong = |pair: &&[(Time, i64)]| pair[0].1 != pair[1].1;
         let pairs = |window: Range<u64>| {
-            ahead.windows(2).filter(move |pair| within(pair[0].0, &window) && within(pair[1].0, &window))
+            ahead
+                .windows(2)
+                .filter(move |pair| is_within(pair[0].0, &window) && is_within(pair[1].0, &window))
         };
-        let moves = |window| pairs(window).filter(|pair| pair[0].0 != pair[1].0).all(|pair| is_wrong(&pair));
-        assert!(moves(3_001..8_000) && pairs(3_001..8_000).count() > 100, "{}", also.0);
-        assert!(!moves(8_001..10_000), "{}", also.0);
+        let error_always_changes =
+            |window| pairs(window).filter(|pair| pair[0].0 != pair[1].0).all(|pair| is_wrong(&pair));
+        assert!(
+            error_always_changes(3_001..8_000) && pairs(3_001..8_000).count() > 100,
+            "{}",
+            second_fault.0
+        );
+        assert!(!error_always_changes(8_001..10_000), "{}", second_fault.0);
     }
 }
 
@@ -251,7 +274,7 @@ fn fault_intervals(steps: &[Step<'static, Ledger>], what: &str) -> Vec<Range<usi
     let mut intervals = Vec::new();
     let healed = format!("healed: {what}");
     for (step, at) in steps.iter().zip(0..) {
-        match announced(step) {
+        match fault_text(step) {
             Some(text) if text == what => begins = Some(at),
             Some(text) if text == healed => intervals.extend(begins.take().map(|from| from..at)),
             _ => {}
@@ -267,12 +290,12 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
     let mut slow = 0;
     let mut down = 0;
     for seed in 0..30 {
-        let mut config = Config { operations: u64::MAX, ..short(seed) }.with_faults(&Fault::DEFAULT);
+        let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         for fault in [Fault::Pause, Fault::SlowNode] {
             let often = Strikes { pause: MS(500)..MS(3_000), lasts: MS(500)..MS(3_000) };
             config.nemesis.strikes.insert(fault, often);
         }
-        let steps = steps(config);
+        let steps = trace_of(config);
         for id in (1..=5).map(NodeId) {
             let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(id);
             let handled = |during: Range<usize>| -> Vec<Time> {

@@ -44,14 +44,14 @@ impl Node for Relay {
     }
 
     fn on_message(&mut self, _: NodeId, message: &Rumour, out: &mut Effects<Self>) {
-        let (what, by_others) = match *message {
-            Rumour::Directly(what) => (what, false),
-            Rumour::ByOthers(what) => (what, true),
+        let (round, by_others) = match *message {
+            Rumour::Directly(round) => (round, false),
+            Rumour::ByOthers(round) => (round, true),
         };
         if self.id.0 < NODES {
             out.send(NodeId(self.id.0 + 1), message.clone());
-        } else if self.detour_won.iter().all(|(known, _)| *known != what) {
-            self.detour_won.push((what, by_others));
+        } else if self.detour_won.iter().all(|(known, _)| *known != round) {
+            self.detour_won.push((round, by_others));
         }
     }
 
@@ -59,10 +59,10 @@ impl Node for Relay {
         match timer {}
     }
 
-    fn on_request(&mut self, from: Caller, what: &u64, out: &mut Effects<Self>) {
+    fn on_request(&mut self, from: Caller, round: &u64, out: &mut Effects<Self>) {
         if self.id.0 == 1 {
-            out.send(NodeId(NODES), Rumour::Directly(*what));
-            out.send(NodeId(2), Rumour::ByOthers(*what));
+            out.send(NodeId(NODES), Rumour::Directly(*round));
+            out.send(NodeId(2), Rumour::ByOthers(*round));
         }
         out.reply(from, ());
     }
@@ -73,9 +73,9 @@ impl Node for Relay {
 }
 
 /// Reports a violation when the order in which the two routes arrive has changed this many times.
-struct Changes(usize);
+struct OrderChanges(usize);
 
-impl Observer<Relay> for Changes {
+impl Observer<Relay> for OrderChanges {
     fn observe(&mut self, _: &Step<'_, Relay>, nodes: Nodes<'_, Relay>) -> Result<(), Violation> {
         let Some(last) = nodes.get(NodeId(NODES)) else { return Ok(()) };
         let detour_won = last.detour_won.iter().map(|(_, won)| *won);
@@ -87,9 +87,9 @@ impl Observer<Relay> for Changes {
 }
 
 fn simulate(config: Config, changes: usize) -> Outcome<Relay> {
-    let observer = (Checker::new(()), Changes(changes));
-    let ask = |client: ClientId, nth: u64, _: &mut Draws| u64::from(client.0) * 1_000 + nth;
-    Simulation::<Relay, _, _>::new(config, (), ask, observer).expect("valid config").run()
+    let observer = (Checker::new(()), OrderChanges(changes));
+    let workload = |client: ClientId, nth: u64, _: &mut Draws| u64::from(client.0) * 1_000 + nth;
+    Simulation::<Relay, _, _>::new(config, (), workload, observer).expect("valid config").run()
 }
 
 fn config(seed: u64, change_points: Option<u32>) -> Config {
@@ -106,7 +106,7 @@ fn config(seed: u64, change_points: Option<u32>) -> Config {
 }
 
 /// Counts the seeds, of 40, in which the order of arrival changes this often. With `None`, the run uses delays instead of priorities.
-fn found(change_points: Option<u32>, changes: usize) -> usize {
+fn seeds_with_reordering(change_points: Option<u32>, changes: usize) -> usize {
     (0..40)
         .filter(|&seed| {
             let violation = simulate(config(seed, change_points), changes).violation;
@@ -120,15 +120,15 @@ fn found(change_points: Option<u32>, changes: usize) -> usize {
 
 #[test]
 fn a_message_is_overtaken_by_a_chain_of_seven() {
-    assert_eq!(found(None, 1), 0, "seven times a millisecond is more than five");
-    let by_priority = found(Some(0), 1);
+    assert_eq!(seeds_with_reordering(None, 1), 0, "seven times a millisecond is more than five");
+    let by_priority = seeds_with_reordering(Some(0), 1);
     assert!(by_priority > 2, "{by_priority} of 40");
 }
 
 #[test]
 fn change_points_find_orders_that_change() {
-    let without = found(Some(0), 2);
-    let with = found(Some(6), 2);
+    let without = seeds_with_reordering(Some(0), 2);
+    let with = seeds_with_reordering(Some(6), 2);
     assert!(with > without + 2, "{without} of 40 without, {with} with change points");
 }
 

@@ -1,24 +1,25 @@
 //! Nodes that pause, are slow, and crash in loops; clocks that jump and are strobed.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy(seed, think_ms)` keeps its clients calling, and `steps`
-//! returns a run's trace. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. `ahead` lists the time
-//! of each step of a node, with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its normal rate.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed, think_ms)` keeps its clients calling, and
+//! `trace_of` returns a run's trace. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. `clock_errors`
+//! lists the time of each step of a node, with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its
+//! normal rate.
 use std::time::Duration;
 
 use synod_protocol::{Caller, Effects, Never, Node, NodeId, Place, Step, StepKind, Time};
 use synod_simulator::{Config, Fault, Simulation, Strikes};
 
-use crate::toys::{Count, Ledger, MS, ahead, busy, fault_spans, last_node, steps};
+use crate::toys::{Count, Ledger, MS, busy_config, clock_errors, fault_spans, last_node, trace_of};
 
 /// Twenty seconds with much traffic, and only this class of faults, which is injected often.
-fn with(seed: u64, fault: Fault) -> Config {
-    let mut config = busy(seed, 40);
+fn with_frequent(seed: u64, fault: Fault) -> Config {
+    let mut config = busy_config(seed, 40);
     config.nemesis.strikes.insert(fault, Strikes { pause: MS(500)..MS(1_500), lasts: MS(300)..MS(1_200) });
     config
 }
 
 /// Returns the beginning, the end and the victim of each fault whose announcement starts with this text.
-fn strikes(steps: &[Step<'static, Ledger>], what: &str) -> Vec<(Time, Time, Place)> {
+fn victim_spans(steps: &[Step<'static, Ledger>], what: &str) -> Vec<(Time, Time, Place)> {
     let spans = fault_spans(steps, what).into_iter();
     spans.map(|(from, until, text)| (from, until, Place::Node(last_node(&text)))).collect()
 }
@@ -35,8 +36,8 @@ fn a_paused_node_handles_nothing_and_then_all_that_has_arrived() {
     let mut pauses = 0;
     let mut burst = 0;
     for seed in 0..4 {
-        let steps = steps(with(seed, Fault::Pause));
-        for (from, until, place) in strikes(&steps, "paused") {
+        let steps = trace_of(with_frequent(seed, Fault::Pause));
+        for (from, until, place) in victim_spans(&steps, "paused") {
             let during = handled(&steps, place).filter(|step| from < step.at && step.at < until).count();
             assert_eq!(during, 0, "seed {seed}: {place:?} from {from} to {until}");
             burst = burst.max(handled(&steps, place).filter(|step| step.at == until).count());
@@ -50,8 +51,8 @@ fn a_paused_node_handles_nothing_and_then_all_that_has_arrived() {
 fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
     let mut max = 0;
     for seed in 0..4 {
-        let steps = steps(with(seed, Fault::CrashLoop));
-        for (from, until, place) in strikes(&steps, "crash loop") {
+        let steps = trace_of(with_frequent(seed, Fault::CrashLoop));
+        for (from, until, place) in victim_spans(&steps, "crash loop") {
             let crashes = steps.iter().filter(|step| {
                 step.place == place
                     && matches!(step.what, StepKind::Crashed { .. })
@@ -75,12 +76,12 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
 
 #[test]
 fn a_clock_that_jumps_goes_forward() {
-    let config = with(1, Fault::ClockJump);
+    let config = with_frequent(1, Fault::ClockJump);
     let max = config.clock.jump.as_nanos() as i64;
-    let steps = steps(config);
+    let steps = trace_of(config);
     let mut jumps = 0;
     for node in (1..=5).map(|id| Place::Node(NodeId(id))) {
-        let ahead: Vec<i64> = ahead(&steps, node).into_iter().map(|(_, ahead)| ahead).collect();
+        let ahead: Vec<i64> = clock_errors(&steps, node).into_iter().map(|(_, ahead)| ahead).collect();
         assert!(ahead[0] >= 0 && ahead.is_sorted(), "{node:?}: it never goes back");
         let by = ahead.windows(2).map(|pair| pair[1] - pair[0]).filter(|&by| by > 0);
         jumps += by.inspect(|&by| assert!(by <= 3 * max)).count();
@@ -90,11 +91,11 @@ fn a_clock_that_jumps_goes_forward() {
 
 #[test]
 fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
-    let steps = steps(with(1, Fault::ClockStrobe));
+    let steps = trace_of(with_frequent(1, Fault::ClockStrobe));
     let mut fast = 0;
     let mut slow = 0;
-    for (from, until, node) in strikes(&steps, "strobed clock") {
-        let mut during = ahead(&steps, node);
+    for (from, until, node) in victim_spans(&steps, "strobed clock") {
+        let mut during = clock_errors(&steps, node);
         during.retain(|(at, _)| (from..until).contains(at));
         for pair in during.windows(2).filter(|pair| pair[1].0 > pair[0].0) {
             let rate = 1.0 + (pair[1].1 - pair[0].1) as f64 / (pair[1].0 - pair[0].0).as_nanos() as f64;
@@ -108,11 +109,11 @@ fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
 
 /// Sets one long timer at its first boot.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Patient {
-    has_lived: bool,
+struct FirstBootTimer {
+    has_restarted: bool,
 }
 
-impl Node for Patient {
+impl Node for FirstBootTimer {
     type Config = ();
     type Message = Never;
     type Timer = ();
@@ -128,11 +129,11 @@ impl Node for Patient {
             out.persist(1);
             out.set_timer((), Duration::from_secs(2)..Duration::from_secs(8));
         }
-        Patient { has_lived: incarnations > 0 }
+        FirstBootTimer { has_restarted: incarnations > 0 }
     }
     fn on_message(&mut self, _: NodeId, _: &Never, _: &mut Effects<Self>) {}
     fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {
-        assert!(!self.has_lived, "this life has armed no timer");
+        assert!(!self.has_restarted, "this life has armed no timer");
     }
     fn on_request(&mut self, from: Caller, (): &(), out: &mut Effects<Self>) {
         out.reply(from, ());
@@ -145,9 +146,10 @@ fn timers_end_with_the_incarnation_that_armed_them() {
     let mut crashes = 0;
     let mut fired = 0;
     for seed in 0..20 {
-        let config = with(seed, Fault::Crash);
+        let config = with_frequent(seed, Fault::Crash);
         let workload = |_, _, _: &mut synod_simulator::Draws| ();
-        let outcome = Simulation::<Patient, _, _>::new(config, (), workload, ()).expect("valid config").run();
+        let outcome =
+            Simulation::<FirstBootTimer, _, _>::new(config, (), workload, ()).expect("valid config").run();
         assert_eq!(outcome.violation, None, "seed {seed}");
         crashes += outcome.counts.crashes;
         fired += outcome.counts.timers;

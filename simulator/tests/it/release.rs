@@ -93,9 +93,10 @@ fn only_a_crash_between_two_outputs_finds_the_bug() {
     for seed in 0..40 {
         let mut recording = Recording::default();
         let observer = (&mut recording, (Checker::new(()), NothingVanishes::default()));
-        let ask = |_: ClientId, _: u64, _: &mut Draws| ();
-        let outcome =
-            Simulation::<Teller, _, _>::new(config(seed), (), ask, observer).expect("valid config").run();
+        let workload = |_: ClientId, _: u64, _: &mut Draws| ();
+        let outcome = Simulation::<Teller, _, _>::new(config(seed), (), workload, observer)
+            .expect("valid config")
+            .run();
         let Some(violation) = outcome.violation else { continue };
         assert_eq!(violation.property, "Nothing vanishes", "seed {seed}: {violation}");
         found += 1;

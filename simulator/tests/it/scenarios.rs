@@ -11,12 +11,13 @@ use synod_simulator::{Action, Config, Delay, Fault, Moment, Predicates, Scenario
 use synod_tests_child::labelled;
 
 use crate::toys::{
-    Ledger, LedgerConfig, MS, announced, announcements, erased, heard, run, short, simulation,
+    Ledger, LedgerConfig, MS, announcements, as_dyn_observer, fault_text, handled_messages, run,
+    short_config, simulation,
 };
 
 /// Returns a run of twenty seconds that does not end early.
 fn config(seed: u64, scenario: Scenario) -> Config {
-    Config { operations: u64::MAX, ..short(seed) }.with_scenario(scenario)
+    Config { operations: u64::MAX, ..short_config(seed) }.with_scenario(scenario)
 }
 
 /// Returns a predicate that selects the first node with three values or more.
@@ -26,10 +27,10 @@ fn predicates() -> Predicates<Ledger> {
     })
 }
 
-fn steps(config: Config) -> Vec<Step<'static, Ledger>> {
+fn trace_of(config: Config) -> Vec<Step<'static, Ledger>> {
     let mut recording = Recording::default();
-    let mut observer = (&mut recording, Checker::new(LedgerConfig::sound(&config)));
-    let outcome = simulation(config, erased(&mut observer))
+    let mut observer = (&mut recording, Checker::new(LedgerConfig::correct(&config)));
+    let outcome = simulation(config, as_dyn_observer(&mut observer))
         .fault_targets(|node: &Ledger| node.id() == NodeId(1))
         .predicates(predicates())
         .run();
@@ -46,7 +47,7 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
             Action::new(Fault::Pause, MS(200)..MS(300)).who(Who::Node(NodeId(4))),
         ],
     );
-    let announced = announcements(&steps(config(1, scenario)));
+    let announced = announcements(&trace_of(config(1, scenario)));
     let rings = announced.iter().filter(|(_, what)| what.starts_with("ring")).count();
     let pauses = announced.iter().filter(|(_, what)| what == "paused n4").count();
     assert_eq!(announced.iter().filter(|(_, what)| !what.starts_with("healed")).count(), rings + pauses);
@@ -70,7 +71,7 @@ fn actions_hit_the_nodes_that_they_name() {
     ] {
         let scenario = Scenario::new("")
             .every(MS(1_000)..MS(2_000), [Action::new(Fault::Crash, MS(100)..MS(900)).who(who)]);
-        let announced = announcements(&steps(config(2, scenario)));
+        let announced = announcements(&trace_of(config(2, scenario)));
         assert!(announced.len() > 5, "{who:?}: {announced:?}");
         for (_, what) in announced {
             let struck: Vec<&str> = what.strip_prefix("crash ").expect("a crash").split(' ').collect();
@@ -85,7 +86,7 @@ fn several_nodes_are_cut_off_together() {
     for (who, side) in [(Who::Minority, 2), (Who::Majority, 3)] {
         let scenario = Scenario::new("")
             .every(MS(1_000)..MS(2_000), [Action::new(Fault::Partition, MS(100)..MS(900)).who(who)]);
-        let announced = announcements(&steps(config(2, scenario)));
+        let announced = announcements(&trace_of(config(2, scenario)));
         let sides = announced.iter().filter_map(|(_, what)| what.strip_prefix("cut ")?.split_once(" | "));
         let sides: Vec<usize> = sides.map(|(some, _)| some.split(' ').count()).collect();
         assert!(sides.len() > 5 && sides.iter().all(|count| *count == side), "{who:?}: {sides:?}");
@@ -114,7 +115,7 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
         MS(2_000)..MS(2_000),
         [Action::new(Fault::Crash, MS(500)..MS(500)).who(Who::It)],
     );
-    let steps = steps(config(3, scenario));
+    let steps = trace_of(config(3, scenario));
     let announced = announcements(&steps);
     let (first, what) = announced.first().expect("it holds soon");
     let victim = what.strip_prefix("crash ").expect("a crash");
@@ -139,19 +140,19 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
     for seed in 0..5 {
         let s = Duration::from_secs;
         // These are all classes of the list but the last, `Wipe`, which a ledger does not survive.
-        let hard =
+        let all_faults =
             Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, s(1)..s(4)).who(Who::Minority));
         let scenario = Scenario::new("")
             .faults(&[Fault::Loss, Fault::Crash, Fault::Partition, Fault::Pause, Fault::Bandwidth])
-            .every(MS(300)..MS(900), hard.clone())
-            .every(MS(300)..MS(900), hard)
+            .every(MS(300)..MS(900), all_faults.clone())
+            .every(MS(300)..MS(900), all_faults)
             .heal_at(Moment::Share(0.8));
-        let steps = steps(config(seed, scenario));
-        let healed = steps.iter().position(|step| announced(step) == Some("healed: everything"));
+        let steps = trace_of(config(seed, scenario));
+        let healed = steps.iter().position(|step| fault_text(step) == Some("healed: everything"));
         let after = &steps[healed.expect("it heals")..];
         assert_eq!(after[0].at, Time::ZERO.after(s(16)), "80 % of 20 s");
         let safety =
-            after.iter().take_while(|step| !announced(step).is_some_and(|it| it.starts_with("liveness")));
+            after.iter().take_while(|step| !fault_text(step).is_some_and(|it| it.starts_with("liveness")));
         let settled = Time::ZERO.after(s(17));
         for step in safety.filter(|step| step.at > settled) {
             let is_fault = matches!(
@@ -180,7 +181,7 @@ fn each_fault_strikes_by_rule() {
             "[[rule]]\nevery = \"400ms..800ms\"\npick = [{{ do = \"{fault}\", lasts = \"200ms..600ms\" }}]\n"
         );
         let scenario = Scenario::read(&text, Vocabulary::default()).expect("a scenario");
-        let by_rule = announcements(&steps(config(4, scenario)));
+        let by_rule = announcements(&trace_of(config(4, scenario)));
         assert!(
             by_rule.len() > 10 || Fault::DAMAGE.contains(&fault) && by_rule.len() > 1,
             "{fault}: {by_rule:?}"
@@ -192,16 +193,16 @@ fn each_fault_strikes_by_rule() {
 fn a_rule_that_is_taken_away_leaves_the_others_as_they_were() {
     let first = || [Action::new(Fault::Partition, MS(200)..MS(900))];
     let second = || [Action::new(Fault::Disk, MS(200)..MS(900))];
-    let of = |expected: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
+    let containing = |expected: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
         expected.iter().filter(|(_, text)| text.contains(what)).cloned().collect()
     };
     let every = || MS(300)..MS(2_000);
     let both = Scenario::new("").every(every(), first()).every(every(), second());
     let one = Scenario::new("").every(every(), first());
-    let both = announcements(&steps(config(5, both)));
-    let one = announcements(&steps(config(5, one)));
-    assert_eq!(of(&both, "cut"), of(&one, "cut"));
-    assert!(!of(&both, "slow disk").is_empty() && of(&one, "slow disk").is_empty());
+    let both = announcements(&trace_of(config(5, both)));
+    let one = announcements(&trace_of(config(5, one)));
+    assert_eq!(containing(&both, "cut"), containing(&one, "cut"));
+    assert!(!containing(&both, "slow disk").is_empty() && containing(&one, "slow disk").is_empty());
 }
 
 #[test]
@@ -211,7 +212,7 @@ fn only_the_kind_that_is_named_is_lost() {
         Moment::After(Duration::from_secs(1)),
         [Action::new(Fault::Filter, MS(60_000)..MS(60_000)).who(Who::All).kind("Stored")],
     );
-    let mut heard = heard(&steps(config(6, scenario)));
+    let mut heard = handled_messages(&trace_of(config(6, scenario)));
     heard.retain(|(at, ..)| Time::ZERO.after(MS(1_010)) < *at && *at < Time::ZERO.after(MS(20_000)));
     let arrived = |kind| heard.iter().filter(|(.., message)| message.kind() == kind).count();
     assert_eq!(arrived("Stored"), 0);
@@ -256,8 +257,8 @@ fn errors_name_the_line_and_what_would_be_right() {
     crash has no shape; partition, flapping has
     there is no kind of message "Stor"; valid names: Store
     "#);
-    let mad = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");
-    assert_snapshot!(refused(&mad, 10), @r#"there is no predicate "is_mad"; valid names: holds_three, is_sad"#);
+    let unknown_predicate = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");
+    assert_snapshot!(refused(&unknown_predicate, 10), @r#"there is no predicate "is_mad"; valid names: holds_three, is_sad"#);
     assert_snapshot!(refused(&format!("{rule}]\n\n[[rule]]\nwhen = \"is_sad\"\npick = []\n"), 9), @r#""when" needs "pause" beside it: how long until it may fire again, "5s..10s""#);
     assert_snapshot!(refused(&format!("{rule}]\nat = \"1s\"\n"), 3), @r#"a rule needs one of "every", "at", or "when" with "pause""#);
     assert_snapshot!(refused(&(rule.replace("lasts", "who = \"it\", lasts") + "]\n"), 3), @r#""it" is the node for which a predicate holds; this rule has no "when""#);

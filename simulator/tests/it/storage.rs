@@ -1,25 +1,27 @@
 //! Disks that hold bytes: torn records are cut off, damage is found, and damaged nodes have failed permanently.
 //!
-//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `recorded` returns a run's steps and outcome. A node has
-//! ended when it has stopped for good because of its disk, and a strike is one injection of a fault.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `trace_and_outcome` returns a run's steps and outcome. A node
+//! has ended when it has stopped for good because of its disk, and a strike is one injection of a fault.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_protocol::{Place, Step, StepKind, contract::Checker};
 use synod_simulator::{Config, Counts, Fault, Liveness, Outcome};
 
-use crate::toys::{Ledger, LedgerConfig, MajorityHoldsAcked, announced, recorded, run, short};
+use crate::toys::{
+    Ledger, LedgerConfig, MajorityHoldsAcked, fault_text, run, short_config, trace_and_outcome,
+};
 
 /// Returns a run of a minute, which is long enough for disks to fail.
-fn minute(seed: u64) -> Config {
-    Config { operations: 500, safety: Duration::from_secs(60), clients: 6, ..short(seed) }
+fn one_minute_config(seed: u64) -> Config {
+    Config { operations: 500, safety: Duration::from_secs(60), clients: 6, ..short_config(seed) }
 }
 
-fn often(config: &mut Config, fault: Fault) {
+fn inject_often(config: &mut Config, fault: Fault) {
     let strikes = config.nemesis.strikes.get_mut(&fault).expect("it is on");
     strikes.pause = Duration::from_millis(500)..Duration::from_secs(4);
 }
 
-fn ended(steps: &[Step<'static, Ledger>]) -> Vec<(Place, String)> {
+fn permanent_failures(steps: &[Step<'static, Ledger>]) -> Vec<(Place, String)> {
     steps
         .iter()
         .filter_map(|step| match &step.what {
@@ -35,9 +37,9 @@ fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
     let mut torn = 0;
     let mut lost = 0;
     for seed in 0..15 {
-        let mut config = minute(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Torn]);
+        let mut config = one_minute_config(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Torn]);
         config.disk.torn = 1.0;
-        let checker = (Checker::new(LedgerConfig::sound(&config)), MajorityHoldsAcked::default());
+        let checker = (Checker::new(LedgerConfig::correct(&config)), MajorityHoldsAcked::default());
         let outcome = run(config, checker);
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert_eq!(outcome.counts.ended, 0, "seed {seed}: torn is not damaged");
@@ -49,11 +51,11 @@ fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
 
 #[test]
 fn disks_that_hold_bytes_do_not_change_a_run_without_damage() {
-    let plain = |seed| short(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Loss]);
+    let without_bytes = |seed| short_config(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Loss]);
     for seed in 0..10 {
         // With `Torn`, records are encoded to bytes. A torn record was lost anyway, so the steps stay the same.
-        let with_bytes = plain(seed).with_faults(&[Fault::Torn]);
-        assert_eq!(run(plain(seed), ()).trace_hash, run(with_bytes, ()).trace_hash, "seed {seed}");
+        let with_bytes = without_bytes(seed).with_faults(&[Fault::Torn]);
+        assert_eq!(run(without_bytes(seed), ()).trace_hash, run(with_bytes, ()).trace_hash, "seed {seed}");
     }
 }
 
@@ -67,57 +69,62 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
         (Fault::Misdirection, |c| c.misdirected_writes, &["is damaged", "cannot be read"]),
     ];
     for (fault, injections, why) in kinds {
-        let mut gone = 0;
+        let mut failed_nodes = 0;
         let mut strikes = 0;
         for seed in 0..12 {
-            let mut config = minute(seed).with_faults(&[fault, Fault::Crash]);
-            often(&mut config, fault);
-            let (steps, Outcome { counts, .. }) = recorded(config);
-            let ended = ended(&steps);
+            let mut config = one_minute_config(seed).with_faults(&[fault, Fault::Crash]);
+            inject_often(&mut config, fault);
+            let (steps, Outcome { counts, .. }) = trace_and_outcome(config);
+            let ended = permanent_failures(&steps);
             let places: BTreeSet<Place> = ended.iter().map(|(place, _)| *place).collect();
             assert!(places.len() <= 2 && places.len() == ended.len(), "{fault}, seed {seed}: {ended:?}");
-            for (place, expected) in &ended {
-                assert!(why.iter().any(|why| expected.contains(why)), "{fault}: {expected}");
+            for (place, reason) in &ended {
+                assert!(why.iter().any(|why| reason.contains(why)), "{fault}: {reason}");
                 let end = steps
                     .iter()
                     .position(|step| step.place == *place && matches!(step.what, StepKind::Ended { .. }));
                 let after = &steps[end.expect("it ended") + 1..];
                 assert!(after.iter().all(|step| step.place != *place), "{fault}, seed {seed}: it lives on");
             }
-            gone += counts.ended;
+            failed_nodes += counts.ended;
             strikes += injections(&counts);
         }
-        assert!(gone > 5 && strikes >= gone, "{fault}: {gone} ended of {strikes} strikes");
+        assert!(
+            failed_nodes > 5 && strikes >= failed_nodes,
+            "{fault}: {failed_nodes} ended of {strikes} strikes"
+        );
     }
 }
 
 #[test]
 fn a_full_disk_stops_a_node_until_there_is_space() {
     let mut stopped = 0;
-    let mut back = 0;
+    let mut restarted = 0;
     for seed in 0..15 {
-        let (steps, Outcome { counts, .. }) = recorded(minute(seed).with_faults(&[Fault::FullDisk]));
+        let (steps, Outcome { counts, .. }) =
+            trace_and_outcome(one_minute_config(seed).with_faults(&[Fault::FullDisk]));
         assert_eq!(counts.ended, 0);
         stopped += counts.crashes;
-        back += counts.restarts;
+        restarted += counts.restarts;
         // A node crashes only while its disk is full.
         for step in steps.iter().filter(|step| matches!(step.what, StepKind::Crashed { .. })) {
             let announcement = |what: &str| format!("{what}full disk {}", step.place.name());
             let before = &steps[..step.number as usize];
-            let last_index_of = |text: String| before.iter().rposition(|step| announced(step) == Some(&text));
+            let last_index_of =
+                |text: String| before.iter().rposition(|step| fault_text(step) == Some(&text));
             let full = last_index_of(announcement(""));
             let healed = last_index_of(announcement("healed: "));
             assert!(full.is_some() && full > healed, "seed {seed}: {step:?}");
         }
     }
-    assert!(stopped > 10 && back > stopped / 2, "{stopped} stopped, {back} back");
+    assert!(stopped > 10 && restarted > stopped / 2, "{stopped} stopped, {restarted} back");
 }
 
 #[test]
 fn without_checksums_a_sweep_finds_that_something_was_lost() {
     let config = |seed| {
         let mut config =
-            short(seed).with_faults(&[Fault::BitRot, Fault::Crash, Fault::Loss, Fault::Partition]);
+            short_config(seed).with_faults(&[Fault::BitRot, Fault::Crash, Fault::Loss, Fault::Partition]);
         config.network.loss = 0.2;
         config
     };
@@ -136,9 +143,9 @@ fn without_checksums_a_sweep_finds_that_something_was_lost() {
 fn more_than_a_minority_is_damaged_if_the_run_asks_for_it() {
     let mut max = 0;
     for seed in 0..20 {
-        let mut config = short(seed).with_faults(&[Fault::LatentError, Fault::Crash]);
+        let mut config = short_config(seed).with_faults(&[Fault::LatentError, Fault::Crash]);
         config.disk.damaged_at_most = Some(4);
-        often(&mut config, Fault::LatentError);
+        inject_often(&mut config, Fault::LatentError);
         let outcome = run(config, MajorityHoldsAcked::default());
         assert_eq!(outcome.violation, None, "seed {seed}: who is gone has forgotten nothing");
         max = max.max(outcome.counts.ended);

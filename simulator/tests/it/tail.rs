@@ -4,14 +4,14 @@
 use synod_protocol::Recording;
 use synod_simulator::{Fault, Tail};
 
-use crate::toys::{run, short};
+use crate::toys::{run, short_config};
 
 #[test]
 fn it_keeps_the_last_steps_in_order_and_describes_them() {
     let mut recording = Recording::default();
     let mut all = Tail::of(1 << 20);
     let mut few = Tail::of(100);
-    run(short(5).with_faults(&Fault::DEFAULT), (&mut recording, (&mut all, &mut few)));
+    run(short_config(5).with_faults(&Fault::DEFAULT), (&mut recording, (&mut all, &mut few)));
     let steps = recording.steps();
     assert!(steps.len() > 1_000, "{} steps", steps.len());
     assert_eq!(all.lines().count(), steps.len());

@@ -1,4 +1,4 @@
-//! Stopping, looking, and stepping back.
+//! Tests of the deprecated `TimeTravel`, which steps forwards and backwards through a run.
 //!
 //! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first, and drops every other one
 //! when it has more than 64. It wraps a `Simulation`, or a `Replay` of the actions that `Extract` recorded. The nodes run `Ledger`, a toy
@@ -8,13 +8,13 @@ use synod_protocol::NodeId;
 use synod_simulator::untimed::{Extract, UntimedCluster};
 use synod_simulator::{Config, Fault, Replay, Simulation, Steppable, TimeTravel};
 
-use crate::toys::{Ledger, LedgerConfig, run, short, simulation};
+use crate::toys::{Ledger, LedgerConfig, run, short_config, simulation};
 
 /// Returns the states after each step, going forward once and never back.
-fn states<M: Steppable>(mut machine: M, of: impl Fn(&M) -> String) -> Vec<String> {
-    let mut states = vec![of(&machine)];
+fn states<M: Steppable>(mut machine: M, describe: impl Fn(&M) -> String) -> Vec<String> {
+    let mut states = vec![describe(&machine)];
     while machine.advance() {
-        states.push(of(&machine));
+        states.push(describe(&machine));
     }
     states
 }
@@ -45,42 +45,42 @@ fn check_positions<M: Steppable>(machine: M, positions: &[u64]) {
 
 #[test]
 fn going_back_through_a_run_shows_the_same_states() {
-    let config = Config { operations: 200, ..short(4) }.with_faults(&Fault::DEFAULT);
+    let config = Config { operations: 200, ..short_config(4) }.with_faults(&Fault::DEFAULT);
     check_positions(simulation(config, ()), &[10, 9, 0, 64, 63, 65, 1_200, 1_199, 1, 2_000, 1_990, 2]);
 }
 
 #[test]
 fn going_back_through_a_list_shows_the_same_states() {
     let mut extract = Extract::default();
-    let config = Config { operations: 1_000, ..short(4) }.with_faults(&Fault::DEFAULT);
+    let config = Config { operations: 1_000, ..short_config(4) }.with_faults(&Fault::DEFAULT);
     run(config.clone(), &mut extract);
-    let world = UntimedCluster::<Ledger, ()>::new(5, LedgerConfig::sound(&config), ());
+    let cluster = UntimedCluster::<Ledger, ()>::new(5, LedgerConfig::correct(&config), ());
     let actions: Vec<_> = extract.into_actions().into_iter().cycle().take(6_000).collect();
     // These positions lie around the moments at which every other copy is dropped.
     check_positions(
-        Replay::new(world, actions),
+        Replay::new(cluster, actions),
         &[64, 4_200, 4_199, 1, 5_000, 4_990, 64 * 64, 64 * 64 + 1, 2],
     );
 }
 
 #[test]
 fn a_first_moment_is_found() {
-    let mut travel = TimeTravel::new(simulation(short(4), ()));
-    let knows = |machine: &Simulation<Ledger, _, _>, many| {
-        machine.nodes().get(NodeId(2)).is_some_and(|node| node.values.0.len() >= many)
+    let mut travel = TimeTravel::new(simulation(short_config(4), ()));
+    let n2_has_values = |machine: &Simulation<Ledger, _, _>, count| {
+        machine.nodes().get(NodeId(2)).is_some_and(|node| node.values.0.len() >= count)
     };
-    assert!(travel.forward_until(|machine| knows(machine, 20)));
+    assert!(travel.forward_until(|machine| n2_has_values(machine, 20)));
     let at = travel.position();
     assert_eq!(travel.node(NodeId(2)).map(|node| node.values.0.len()), Some(20));
     travel.back(1);
     assert_eq!(travel.node(NodeId(2)).map(|node| node.values.0.len()), Some(19));
-    assert!(travel.forward_until(|machine| knows(machine, 20)) && travel.position() == at);
-    assert!(!travel.forward_until(|machine| knows(machine, 1_000_000)), "the run ends before");
+    assert!(travel.forward_until(|machine| n2_has_values(machine, 20)) && travel.position() == at);
+    assert!(!travel.forward_until(|machine| n2_has_values(machine, 1_000_000)), "the run ends before");
 }
 
 #[test]
 fn the_first_moment_is_found_from_before_and_from_behind() {
-    let config = Config { operations: 200, ..short(4) }.with_faults(&Fault::DEFAULT);
+    let config = Config { operations: 200, ..short_config(4) }.with_faults(&Fault::DEFAULT);
     let mut travel = TimeTravel::new(simulation(config, ()));
     for (milliseconds, from) in [(900, 0), (900, u64::MAX), (0, 700), (901, 64), (3_000, 2)] {
         travel.go_to(from);

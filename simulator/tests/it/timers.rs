@@ -10,7 +10,7 @@ const TICK: u32 = 0;
 /// Asserts that only armed timers fire.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Alarms {
-    last: u32,
+    next_timer: u32,
     armed: BTreeSet<u32>,
 }
 
@@ -27,7 +27,7 @@ impl Node for Alarms {
 
     fn boot(_: NodeId, ticks: &u32, (): (), out: &mut Effects<Self>) -> Self {
         out.set_timer(TICK, Duration::ZERO..Duration::ZERO);
-        Alarms { last: 3 * ticks, armed: BTreeSet::new() }
+        Alarms { next_timer: 3 * ticks, armed: BTreeSet::new() }
     }
 
     fn on_message(&mut self, _: NodeId, message: &Never, _: &mut Effects<Self>) {
@@ -38,9 +38,9 @@ impl Node for Alarms {
         let after = |ms| Duration::from_millis(ms)..Duration::from_millis(ms);
         if timer != TICK {
             assert!(self.armed.remove(&timer), "timer {timer} fires, and is not armed");
-        } else if self.last > 0 {
-            let [soon, late, cancelled] = [self.last, self.last - 1, self.last - 2];
-            self.last -= 3;
+        } else if self.next_timer > 0 {
+            let [soon, late, cancelled] = [self.next_timer, self.next_timer - 1, self.next_timer - 2];
+            self.next_timer -= 3;
             self.armed.extend([soon, late]);
             for (timer, ms) in [(soon, 3), (late, 900), (cancelled, 50), (TICK, 5)] {
                 out.set_timer(timer, after(ms));

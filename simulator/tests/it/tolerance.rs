@@ -2,7 +2,7 @@
 //!
 //! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those of links. A node that
 //! `comes_back` may crash, but never fails for good (`Ended`). After the faults, the simulator heals the needed nodes, the `core`.
-//! `short(seed)` configures five nodes of a toy algorithm, `Ledger`, and `recorded` returns a run's steps and outcome.
+//! `short_config(seed)` configures five nodes of a toy algorithm, `Ledger`, and `trace_and_outcome` returns a run's steps and outcome.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -12,13 +12,15 @@ use synod_simulator::{
     Action, Config, ConfigError, Fault, Liveness, Moment, Outcome, Scenario, Tolerance, Who,
 };
 
-use crate::toys::{Ledger, announced, announcements, erased, recorded, short, simulation, steps};
+use crate::toys::{
+    Ledger, announcements, as_dyn_observer, fault_text, short_config, simulation, trace_and_outcome, trace_of,
+};
 
 /// The node that these tests protect. It has no special role in the toy algorithm.
-const MASTER: NodeId = NodeId(5);
+const PROTECTED: NodeId = NodeId(5);
 
 /// Returns whether the step is a fault announcement for this node, or its crash.
-fn is_struck(step: &Step<'static, Ledger>, id: NodeId) -> bool {
+fn is_fault_at(step: &Step<'static, Ledger>, id: NodeId) -> bool {
     match &step.what {
         StepKind::Crashed { .. } | StepKind::Ended { .. } => step.place == Place::Node(id),
         StepKind::Fault { what }
@@ -35,16 +37,17 @@ fn nodes_that_never_fail_are_not_hit_and_are_healed() {
     let mut struck = 0;
     let mut spared = 0;
     for seed in 0..60 {
-        let tolerance = Tolerance { needed: None, spared: BTreeSet::from([MASTER]), ..Tolerance::default() };
+        let tolerance =
+            Tolerance { needed: None, spared: BTreeSet::from([PROTECTED]), ..Tolerance::default() };
         let (steps, Outcome { liveness, .. }) =
-            recorded(Config { tolerance, ..short(seed) }.with_faults(&Fault::DEFAULT));
-        spared += steps.iter().filter(|step| is_struck(step, MASTER)).count();
-        struck += steps.iter().filter(|step| is_struck(step, NodeId(4))).count();
+            trace_and_outcome(Config { tolerance, ..short_config(seed) }.with_faults(&Fault::DEFAULT));
+        spared += steps.iter().filter(|step| is_fault_at(step, PROTECTED)).count();
+        struck += steps.iter().filter(|step| is_fault_at(step, NodeId(4))).count();
         if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
-            assert!(healed.contains(&MASTER), "seed {seed}: {healed:?} were healed");
+            assert!(healed.contains(&PROTECTED), "seed {seed}: {healed:?} were healed");
         }
     }
-    assert_eq!(spared, 0, "{MASTER} was struck");
+    assert_eq!(spared, 0, "{PROTECTED} was struck");
     assert!(struck > 60, "another one was struck {struck} times: the test sees little");
 }
 
@@ -55,22 +58,24 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
     let mut others_ended = 0;
     for seed in 0..60 {
         let tolerance = Tolerance { needed: Some(1), ..Tolerance::default() };
-        let config = Config { tolerance, ..short(seed) }.with_faults(&Fault::DEFAULT);
+        let config = Config { tolerance, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         let mut recording = Recording::default();
-        let liveness =
-            simulation(config, erased(&mut recording)).comes_back(|id| id == MASTER).run().liveness;
+        let liveness = simulation(config, as_dyn_observer(&mut recording))
+            .comes_back(|id| id == PROTECTED)
+            .run()
+            .liveness;
         let steps: Vec<Step<'static, Ledger>> = recording.into_steps();
         let ended = |step: &&Step<'static, Ledger>| matches!(step.what, StepKind::Ended { .. });
         assert_eq!(
-            steps.iter().filter(ended).find(|step| step.place == Place::Node(MASTER)),
+            steps.iter().filter(ended).find(|step| step.place == Place::Node(PROTECTED)),
             None,
             "seed {seed}"
         );
         others_ended += steps.iter().filter(ended).count();
         let is_crash = |step: &&Step<'static, Ledger>| matches!(step.what, StepKind::Crashed { .. });
-        crashed += steps.iter().filter(is_crash).filter(|step| step.place == Place::Node(MASTER)).count();
+        crashed += steps.iter().filter(is_crash).filter(|step| step.place == Place::Node(PROTECTED)).count();
         if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
-            assert_eq!(healed, [MASTER], "seed {seed}");
+            assert_eq!(healed, [PROTECTED], "seed {seed}");
         }
     }
     assert!(
@@ -81,7 +86,7 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
 
 #[test]
 fn all_that_come_back_are_healed() {
-    match simulation(short(3).with_faults(&[Fault::Crash]), ()).comes_back(|_| true).run().liveness {
+    match simulation(short_config(3).with_faults(&[Fault::Crash]), ()).comes_back(|_| true).run().liveness {
         Liveness::Live { core: healed, .. } => assert_eq!(healed.len(), 5),
         other => panic!("{other:?}"),
     }
@@ -91,8 +96,8 @@ fn all_that_come_back_are_healed() {
 fn as_many_nodes_are_healed_as_are_needed() {
     for (needed, healed) in [(None, 3), (Some(1), 1), (Some(5), 5)] {
         let tolerance = Tolerance { needed, ..Tolerance::default() };
-        let config = Config { tolerance, ..short(3) }.with_faults(&[Fault::Crash, Fault::BitRot]);
-        match recorded(config).1.liveness {
+        let config = Config { tolerance, ..short_config(3) }.with_faults(&[Fault::Crash, Fault::BitRot]);
+        match trace_and_outcome(config).1.liveness {
             Liveness::Live { core, .. } | Liveness::Stuck { core, .. } => assert_eq!(core.len(), healed),
             Liveness::Unsettled { who, owes, .. } => panic!("{needed:?}: {who} owes {owes}"),
             Liveness::NotJudged | Liveness::TooFewLeft { .. } => {
@@ -106,11 +111,14 @@ fn as_many_nodes_are_healed_as_are_needed() {
 fn a_tolerance_that_makes_no_sense_is_refused() {
     for needed in [0, 6] {
         let tolerance = Tolerance { needed: Some(needed), ..Tolerance::default() };
-        let error = Config { tolerance, ..short(0) }.check();
+        let error = Config { tolerance, ..short_config(0) }.check();
         assert_eq!(error, Err(ConfigError::Needed { needed, nodes: 5 }));
     }
     let tolerance = Tolerance { spared: BTreeSet::from([NodeId(6)]), ..Tolerance::default() };
-    assert_eq!(Config { tolerance, ..short(0) }.check(), Err(ConfigError::NoSpared { node: 6, nodes: 5 }));
+    assert_eq!(
+        Config { tolerance, ..short_config(0) }.check(),
+        Err(ConfigError::NoSpared { node: 6, nodes: 5 })
+    );
 }
 
 /// An algorithm may spare every node, as chain replication with a master and a single server does.
@@ -118,45 +126,52 @@ fn a_tolerance_that_makes_no_sense_is_refused() {
 fn if_no_node_may_fail_none_does() {
     for seed in 0..40 {
         let tolerance = Tolerance { spared: BTreeSet::from([NodeId(1), NodeId(2)]), ..Tolerance::default() };
-        let config = Config { nodes: 2, tolerance, ..short(seed) }.with_faults(&Fault::DEFAULT);
-        let steps = steps(config);
-        assert!(!steps.iter().any(|step| is_struck(step, NodeId(1)) || is_struck(step, NodeId(2))), "{seed}");
+        let config = Config { nodes: 2, tolerance, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
+        let steps = trace_of(config);
+        assert!(
+            !steps.iter().any(|step| is_fault_at(step, NodeId(1)) || is_fault_at(step, NodeId(2))),
+            "{seed}"
+        );
     }
 }
 
 /// Returns a configuration in which a rule injects this fault between the second and the ninth second.
-fn by_rule(fault: Fault, who: Who) -> Config {
+fn config_with_rule(fault: Fault, who: Who) -> Config {
     let s = Duration::from_secs;
     let scenario = Scenario::new("").at(Moment::After(s(2)), [Action::new(fault, s(7)..s(7)).who(who)]);
-    let tolerance = Tolerance { spared: BTreeSet::from([MASTER]), ..Tolerance::default() };
-    Config { operations: u64::MAX, tolerance, ..short(1) }.with_scenario(scenario)
+    let tolerance = Tolerance { spared: BTreeSet::from([PROTECTED]), ..Tolerance::default() };
+    Config { operations: u64::MAX, tolerance, ..short_config(1) }.with_scenario(scenario)
 }
 
 #[test]
 fn a_rule_may_hit_the_links_of_a_node_that_never_fails() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping, Fault::Clog, Fault::Filter] {
-        for who in [Who::Node(MASTER), Who::All] {
-            let text = announcements(&steps(by_rule(fault, who))).into_iter().next().map(|(_, what)| what);
+        for who in [Who::Node(PROTECTED), Who::All] {
+            let text = announcements(&trace_of(config_with_rule(fault, who)))
+                .into_iter()
+                .next()
+                .map(|(_, what)| what);
             assert!(text.is_some_and(|text| text.contains("n5") || who == Who::All), "{fault} of {who:?}");
         }
     }
-    let steps = steps(by_rule(Fault::Clog, Who::All));
-    assert!(steps.iter().any(|step| announced(step) == Some("clogged n5")), "all are all");
+    let steps = trace_of(config_with_rule(Fault::Clog, Who::All));
+    assert!(steps.iter().any(|step| fault_text(step) == Some("clogged n5")), "all are all");
 }
 
 #[test]
 fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
     for fault in Fault::striking() {
-        let mut config = by_rule(fault, Who::Node(MASTER));
+        let mut config = config_with_rule(fault, Who::Node(PROTECTED));
         config.process.may_wipe = true;
         let is_of_links = config.check().is_ok();
         let links =
             [Fault::Partition, Fault::OneWay, Fault::Flapping, Fault::Clog, Fault::Filter, Fault::Disconnect];
         assert_eq!(is_of_links, links.contains(&fault), "{fault}");
     }
-    let error = by_rule(Fault::Crash, Who::Node(MASTER)).check().expect_err("it never fails").to_string();
+    let error =
+        config_with_rule(Fault::Crash, Who::Node(PROTECTED)).check().expect_err("it never fails").to_string();
     assert_snapshot!(error, @"rule 1 of the scenario targets n5 with crash, and n5 never fails in this cluster; name another node, or target its links (partition, one-way, flapping, clog, filter)");
-    assert_eq!(by_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
+    assert_eq!(config_with_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
 }
 
 /// The configuration says which classes of damage can hit no node.

@@ -1,4 +1,5 @@
-//! A toy algorithm to simulate, an observer that checks it, and helpers that run it and read its steps.
+//! The fixtures of these tests: the toy algorithm [`Ledger`], its invariant [`MajorityHoldsAcked`], and helpers that run it and read its
+//! trace.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ pub(crate) const MS: fn(u64) -> Duration = Duration::from_millis;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Ledger {
     id: NodeId,
-    rules: LedgerConfig,
+    node_config: LedgerConfig,
     pub(crate) values: Stable<Values>,
     pending: BTreeMap<u64, Pending>,
 }
@@ -40,7 +41,7 @@ pub(crate) enum Bug {
     /// It never answers a client.
     Silent,
     /// The ledger ignores the third call of each client, and serves all others.
-    Picky,
+    IgnoresThirdCall,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -64,6 +65,7 @@ pub(crate) enum LedgerMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum LedgerTimer {
     Resend,
+    /// The zero-length timer of `Bug::ZeroTimerLoop`.
     Hurry,
 }
 
@@ -85,27 +87,30 @@ impl Ledger {
     }
 
     fn store(&mut self, value: u64, out: &mut Effects<Self>) {
-        assert!(value != 13 || self.rules.bug != Some(Bug::PanicsOn13), "No 13: there is no value {value}");
+        assert!(
+            value != 13 || self.node_config.bug != Some(Bug::PanicsOn13),
+            "No 13: there is no value {value}"
+        );
         if !self.values.0.contains(&value) {
             self.values.write(Added(value), out);
         }
     }
 
-    fn ask(&self, value: u64, out: &mut Effects<Self>) {
+    fn replicate(&self, value: u64, out: &mut Effects<Self>) {
         let Some(pending) = self.pending.get(&value) else { return };
-        for to in (1..=self.rules.nodes).map(NodeId).filter(|to| !pending.stored_by.contains(to)) {
+        for to in (1..=self.node_config.nodes).map(NodeId).filter(|to| !pending.stored_by.contains(to)) {
             out.send(to, LedgerMessage::Store(value));
         }
         out.set_timer(LedgerTimer::Resend, Duration::from_millis(20)..Duration::from_millis(40));
     }
 
     /// Answers the client if a majority has stored the value.
-    fn answer(&mut self, value: u64, out: &mut Effects<Self>) {
-        let enough = majority(self.rules.nodes as usize);
+    fn answer_if_stored(&mut self, value: u64, out: &mut Effects<Self>) {
+        let quorum = majority(self.node_config.nodes as usize);
         let Some(&Pending { caller, ref stored_by }) = self.pending.get(&value) else { return };
-        if stored_by.len() >= enough {
+        if stored_by.len() >= quorum {
             self.pending.remove(&value);
-            if self.rules.bug != Some(Bug::Silent) {
+            if self.node_config.bug != Some(Bug::Silent) {
                 out.reply(caller, self.values.0.len() as u64);
             }
         }
@@ -123,16 +128,21 @@ impl Node for Ledger {
     type Durable = Values;
     type View = u64;
 
-    fn boot(id: NodeId, rules: &LedgerConfig, values: Values, out: &mut Effects<Self>) -> Self {
-        if rules.bug == Some(Bug::ZeroTimerLoop) {
+    fn boot(id: NodeId, node_config: &LedgerConfig, values: Values, out: &mut Effects<Self>) -> Self {
+        if node_config.bug == Some(Bug::ZeroTimerLoop) {
             out.set_timer(LedgerTimer::Hurry, Duration::ZERO..Duration::ZERO);
         }
-        Ledger { id, rules: rules.clone(), values: Stable::recovered(values), pending: BTreeMap::new() }
+        Ledger {
+            id,
+            node_config: node_config.clone(),
+            values: Stable::recovered(values),
+            pending: BTreeMap::new(),
+        }
     }
 
     fn on_message(&mut self, from: NodeId, message: &LedgerMessage, out: &mut Effects<Self>) {
         match *message {
-            LedgerMessage::Store(value) if self.rules.bug == Some(Bug::AcknowledgesFirst) => {
+            LedgerMessage::Store(value) if self.node_config.bug == Some(Bug::AcknowledgesFirst) => {
                 out.send(from, LedgerMessage::Stored(value));
                 self.store(value, out);
             }
@@ -143,7 +153,7 @@ impl Node for Ledger {
             LedgerMessage::Stored(value) => {
                 let Some(pending) = self.pending.get_mut(&value) else { return };
                 pending.stored_by.insert(from);
-                self.answer(value, out);
+                self.answer_if_stored(value, out);
             }
         }
     }
@@ -152,26 +162,26 @@ impl Node for Ledger {
         match timer {
             LedgerTimer::Resend => {
                 let values: Vec<u64> = self.pending.keys().copied().collect();
-                values.into_iter().for_each(|value| self.ask(value, out));
+                values.into_iter().for_each(|value| self.replicate(value, out));
             }
             LedgerTimer::Hurry => out.set_timer(LedgerTimer::Hurry, Duration::ZERO..Duration::ZERO),
         }
     }
 
     fn on_request(&mut self, from: Caller, value: &u64, out: &mut Effects<Self>) {
-        if self.rules.redirects && self.id.0 == self.rules.nodes {
+        if self.node_config.redirects && self.id.0 == self.node_config.nodes {
             return out.redirect(from, Some(NodeId(1)));
         }
-        if self.rules.redirects && self.id.0 == self.rules.nodes - 1 {
+        if self.node_config.redirects && self.id.0 == self.node_config.nodes - 1 {
             return out.redirect(from, None);
         }
-        if self.rules.bug == Some(Bug::Picky) && from.number == 3 {
+        if self.node_config.bug == Some(Bug::IgnoresThirdCall) && from.number == 3 {
             return;
         }
         self.store(*value, out);
         self.pending.insert(*value, Pending { caller: from, stored_by: BTreeSet::from([self.id]) });
-        self.ask(*value, out);
-        self.answer(*value, out);
+        self.replicate(*value, out);
+        self.answer_if_stored(*value, out);
     }
 
     fn view(&self) -> u64 {
@@ -180,12 +190,12 @@ impl Node for Ledger {
 }
 
 impl LedgerConfig {
-    pub(crate) fn sound(config: &Config) -> LedgerConfig {
+    pub(crate) fn correct(config: &Config) -> LedgerConfig {
         LedgerConfig { nodes: config.nodes, redirects: config.nodes > 3, bug: None }
     }
 
-    pub(crate) fn with(config: &Config, bug: Bug) -> LedgerConfig {
-        LedgerConfig { bug: Some(bug), ..LedgerConfig::sound(config) }
+    pub(crate) fn with_bug(config: &Config, bug: Bug) -> LedgerConfig {
+        LedgerConfig { bug: Some(bug), ..LedgerConfig::correct(config) }
     }
 }
 
@@ -201,12 +211,12 @@ impl Durable for Count {
 }
 
 /// Returns a new value for every call.
-pub(crate) fn new_values(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
+pub(crate) fn unique_values(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
     u64::from(client.0) * 1_000_000 + nth
 }
 
 /// Returns the numbers from 1, one after the other.
-pub(crate) fn counting() -> impl FnMut(ClientId, u64, &mut Draws) -> u64 {
+pub(crate) fn consecutive_values() -> impl FnMut(ClientId, u64, &mut Draws) -> u64 {
     let mut last = 0;
     move |_, _, _| {
         last += 1;
@@ -233,7 +243,7 @@ impl Observer<Ledger> for MajorityHoldsAcked {
             StepKind::Booted { .. } => {
                 for value in &self.acknowledged {
                     let without = nodes.iter().filter(|(_, node)| !node.values.0.contains(value)).count();
-                    let all = nodes.iter().next().map_or(0, |(_, node)| node.rules.nodes) as usize;
+                    let all = nodes.iter().next().map_or(0, |(_, node)| node.node_config.nodes) as usize;
                     if all - without < majority(all) {
                         let message =
                             format!("{value} was acknowledged, and {without} of {all} do not know it");
@@ -271,17 +281,17 @@ impl<N: Node, O: Observer<N>, C: Fn(u32) -> N::Config, W: Fn() -> O> Judge<N> fo
     }
 }
 
-/// Returns a run with few calls, for a test in a debug build.
-pub(crate) fn short(seed: u64) -> Config {
+/// Configures five nodes for 100 calls or 20 s, without faults.
+pub(crate) fn short_config(seed: u64) -> Config {
     let config = Config::new(seed);
     let client = Client { think: Duration::ZERO..Duration::from_millis(1_300), ..config.client };
     Config { operations: 100, safety: Duration::from_secs(20), client, ..config }
 }
 
-/// Returns a run of twenty seconds in which clients never stop, and think for at most this many milliseconds.
-pub(crate) fn busy(seed: u64, think_ms: u64) -> Config {
-    let client = Client { think: MS(0)..MS(think_ms), ..short(seed).client };
-    Config { operations: u64::MAX, client, ..short(seed) }
+/// Configures a run of twenty seconds in which clients never stop, and think for at most this many milliseconds.
+pub(crate) fn busy_config(seed: u64, think_ms: u64) -> Config {
+    let client = Client { think: MS(0)..MS(think_ms), ..short_config(seed).client };
+    Config { operations: u64::MAX, client, ..short_config(seed) }
 }
 
 /// Prepares a run of a ledger without bugs, in which faults prefer no node.
@@ -289,45 +299,48 @@ pub(crate) fn simulation<O: Observer<Ledger>>(
     config: Config,
     observer: O,
 ) -> Simulation<Ledger, impl Workload<Ledger> + Clone, O> {
-    let rules = LedgerConfig::sound(&config);
-    Simulation::new(config, rules, new_values, observer).expect("valid config")
+    let node_config = LedgerConfig::correct(&config);
+    Simulation::new(config, node_config, unique_values, observer).expect("valid config")
 }
 
 /// Runs a ledger without bugs, which an observer watches.
 pub(crate) fn run<O: Observer<Ledger>>(config: Config, observer: O) -> Outcome<Ledger> {
-    let rules = LedgerConfig::sound(&config);
-    run_with(config, rules, observer)
+    let node_config = LedgerConfig::correct(&config);
+    run_with(config, node_config, observer)
 }
 
 /// Hides an observer's type. Each further type of observer would compile the whole simulator again.
-pub(crate) fn erased<N: Node>(observer: &mut impl Observer<N>) -> &mut dyn Observer<N> {
+pub(crate) fn as_dyn_observer<N: Node>(observer: &mut impl Observer<N>) -> &mut dyn Observer<N> {
     observer
 }
 
-/// Runs a ledger with these rules. Faults prefer n1 as their target.
+/// Runs a ledger with this configuration. Faults prefer n1 as their target.
 pub(crate) fn run_with<O: Observer<Ledger>>(
     config: Config,
-    rules: LedgerConfig,
+    node_config: LedgerConfig,
     mut observer: O,
 ) -> Outcome<Ledger> {
-    let simulation = Simulation::new(config, rules, new_values, erased(&mut observer)).expect("valid config");
+    let simulation = Simulation::new(config, node_config, unique_values, as_dyn_observer(&mut observer))
+        .expect("valid config");
     simulation.fault_targets(|node: &Ledger| node.id == NodeId(1)).run()
 }
 
 /// Runs a ledger without bugs, asserts that nothing is violated, and returns the steps and the outcome.
-pub(crate) fn recorded(config: Config) -> (Vec<Step<'static, Ledger>>, Outcome<Ledger>) {
+pub(crate) fn trace_and_outcome(config: Config) -> (Vec<Step<'static, Ledger>>, Outcome<Ledger>) {
     let mut recording = Recording::default();
     let outcome = run(config, &mut recording);
     assert_eq!(outcome.violation, None);
     (recording.into_steps(), outcome)
 }
 
-pub(crate) fn steps(config: Config) -> Vec<Step<'static, Ledger>> {
-    recorded(config).0
+pub(crate) fn trace_of(config: Config) -> Vec<Step<'static, Ledger>> {
+    trace_and_outcome(config).0
 }
 
 /// Returns each message that a node handled, after its time, its sender and its receiver.
-pub(crate) fn heard<N: Node>(steps: &[Step<'static, N>]) -> Vec<(Time, NodeId, NodeId, N::Message)> {
+pub(crate) fn handled_messages<N: Node>(
+    steps: &[Step<'static, N>],
+) -> Vec<(Time, NodeId, NodeId, N::Message)> {
     let message = |step: &Step<'static, N>| {
         let (StepKind::Handled { input, .. }, Place::Node(to)) = (&step.what, step.place) else {
             return None;
@@ -339,7 +352,7 @@ pub(crate) fn heard<N: Node>(steps: &[Step<'static, N>]) -> Vec<(Time, NodeId, N
 }
 
 /// Returns the time of each step of a node, and how many nanoseconds its clock was ahead then.
-pub(crate) fn ahead(steps: &[Step<'static, Ledger>], node: Place) -> Vec<(Time, i64)> {
+pub(crate) fn clock_errors(steps: &[Step<'static, Ledger>], node: Place) -> Vec<(Time, i64)> {
     let read = |step: &Step<'static, Ledger>| match step.what {
         StepKind::Handled { clock, .. } | StepKind::Booted { clock, .. } if step.place == node => {
             Some((step.at, clock.0 as i64 - step.at.0 as i64))
@@ -350,13 +363,13 @@ pub(crate) fn ahead(steps: &[Step<'static, Ledger>], node: Place) -> Vec<(Time, 
 }
 
 /// Returns the text of a step that announces a fault or its end.
-pub(crate) fn announced<'a>(step: &'a Step<'_, Ledger>) -> Option<&'a str> {
+pub(crate) fn fault_text<'a>(step: &'a Step<'_, Ledger>) -> Option<&'a str> {
     if let StepKind::Fault { what } = &step.what { Some(what) } else { None }
 }
 
 /// Returns all fault announcements before the liveness phase, with their times.
 pub(crate) fn announcements(steps: &[Step<'static, Ledger>]) -> Vec<(Time, String)> {
-    let fault = |step: &Step<'static, Ledger>| Some((step.at, announced(step)?.to_owned()));
+    let fault = |step: &Step<'static, Ledger>| Some((step.at, fault_text(step)?.to_owned()));
     steps.iter().filter_map(fault).take_while(|(_, what)| !what.starts_with("liveness")).collect()
 }
 

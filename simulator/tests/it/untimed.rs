@@ -1,8 +1,8 @@
 //! Lists of actions: extracted from runs, executed under the contract, and shrunk.
 //!
-//! `act` returns whether an action was enabled. `minimise` shrinks a failing list to its `tale`. The nodes run `Ledger`, a toy set that
-//! stores each value on a majority. It replicates with `Store` and `Stored`. `Checker` verifies the contract: the rules of `Node` for
-//! disks, timers and links.
+//! `act` returns whether an action was enabled. `minimise` shrinks a failing list to the counterexample in its field `tale`. The nodes run
+//! `Ledger`, a toy set that stores each value on a majority. It replicates with `Store` and `Stored`. `Checker` verifies the contract: the
+//! rules of `Node` for disks, timers and links.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
@@ -11,41 +11,41 @@ use synod_simulator::untimed::{
 use synod_simulator::{Config, Fault, Simulation};
 
 use crate::toys::{
-    Bug, Ledger, LedgerConfig, LedgerMessage, LedgerTimer, MajorityHoldsAcked, ObserverJudge, counting,
-    run_with, short,
+    Bug, Ledger, LedgerConfig, LedgerMessage, LedgerTimer, MajorityHoldsAcked, ObserverJudge,
+    consecutive_values, run_with, short_config,
 };
 
 /// How many actions the shrinker may execute in all its trials.
 const SHRINK_BUDGET: u64 = 2_000_000;
 
 /// The classes that lists of actions can express: they have no clocks, and no disks that fail permanently.
-const UNTIMED: &[Fault] = Fault::DEFAULT.split_at(8).0;
+const UNTIMED_FAULTS: &[Fault] = Fault::DEFAULT.split_at(8).0;
 
 /// Checks a ledger that may have a bug.
 fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
     ObserverJudge {
         least_nodes: 1,
-        config: move |nodes| rules(nodes, bug),
+        config: move |nodes| ledger_config(nodes, bug),
         watch: MajorityHoldsAcked::default,
     }
 }
 
-fn rules(nodes: u32, bug: Option<Bug>) -> LedgerConfig {
+fn ledger_config(nodes: u32, bug: Option<Bug>) -> LedgerConfig {
     LedgerConfig { nodes, redirects: false, bug }
 }
 
 /// Returns the actions of a run, and its violation.
 fn extract_actions(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Option<Violation>) {
     let mut extract = Extract::default();
-    let rules = rules(config.nodes, bug);
-    let outcome = run_with(config, rules, (&mut extract, MajorityHoldsAcked::default()));
+    let node_config = ledger_config(config.nodes, bug);
+    let outcome = run_with(config, node_config, (&mut extract, MajorityHoldsAcked::default()));
     (extract.into_actions(), outcome.violation)
 }
 
 /// Returns a failing run among the seeds below this one.
-fn failing(bug: Bug, below: u64) -> Counterexample<Ledger> {
+fn first_counterexample(bug: Bug, below: u64) -> Counterexample<Ledger> {
     let found = (0..below).find_map(|seed| {
-        let (actions, violation) = extract_actions(short(seed).with_faults(UNTIMED), Some(bug));
+        let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), Some(bug));
         violation.map(|violation| Counterexample { nodes: 5, actions, violation })
     });
     found.expect("a seed that fails")
@@ -53,22 +53,22 @@ fn failing(bug: Bug, below: u64) -> Counterexample<Ledger> {
 
 #[test]
 #[ignore = "slow"]
-fn a_world_keeps_the_contract_whatever_the_list_says() {
+fn an_untimed_cluster_keeps_the_contract_whatever_the_list_says() {
     let mut carried_out = 0;
     let mut lost = 0;
     for seed in 0..30 {
-        let (actions, violation) = extract_actions(short(seed).with_faults(UNTIMED), None);
+        let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), None);
         assert_eq!(violation, None);
         // As it was, and with every third action left out.
         let kept = actions.iter().enumerate().filter(|(at, _)| at % 3 != 1);
         let gaps: Vec<_> = kept.map(|(_, action)| action.clone()).collect();
         for list in [&actions, &gaps] {
-            let mut world = world(5, MajorityHoldsAcked::default());
+            let mut cluster = checked_cluster(5, MajorityHoldsAcked::default());
             for action in list {
-                carried_out += u64::from(world.act(action));
+                carried_out += u64::from(cluster.act(action));
                 lost += u64::from(matches!(action, Action::Crash { lose, .. } if *lose > 0));
             }
-            assert_eq!(world.violation(), None, "seed {seed}");
+            assert_eq!(cluster.violation(), None, "seed {seed}");
         }
     }
     assert!(carried_out > 10_000 && lost > 5, "{carried_out} actions, {lost} crashes that lose something");
@@ -78,10 +78,10 @@ fn a_world_keeps_the_contract_whatever_the_list_says() {
 #[test]
 fn a_list_repeats_its_run() {
     for seed in 0..8 {
-        let config = short(seed).with_faults(UNTIMED);
+        let config = short_config(seed).with_faults(UNTIMED_FAULTS);
         let mut timed = Recording::default();
         let mut extract = Extract::default();
-        let outcome = run_with(config.clone(), rules(config.nodes, None), (&mut timed, &mut extract));
+        let outcome = run_with(config.clone(), ledger_config(config.nodes, None), (&mut timed, &mut extract));
         assert_eq!(outcome.violation, None);
         let (violation, untimed) = play(&ledger_judge(None), 5, extract.actions(), Recording::default());
         assert_eq!(violation, None);
@@ -110,7 +110,7 @@ fn a_list_repeats_its_run() {
 
 #[test]
 fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
-    let found = failing(Bug::AcknowledgesFirst, 200);
+    let found = first_counterexample(Bug::AcknowledgesFirst, 200);
     assert!(found.actions.len() > 100, "{}", found.actions.len());
     let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let violation = found.violation.clone();
@@ -140,9 +140,9 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
 fn an_assertion_shrinks_to_one_call() {
     let bug = Bug::PanicsOn13;
     let mut extract = Extract::default();
-    let config = short(1).with_faults(UNTIMED);
-    let simulation =
-        Simulation::new(config, rules(5, Some(bug)), counting(), &mut extract).expect("valid config");
+    let config = short_config(1).with_faults(UNTIMED_FAULTS);
+    let simulation = Simulation::new(config, ledger_config(5, Some(bug)), consecutive_values(), &mut extract)
+        .expect("valid config");
     let violation = simulation.run().violation.expect("the 13th call");
     let found = Counterexample { nodes: 5, actions: extract.into_actions(), violation };
     let minimised =
@@ -152,8 +152,8 @@ fn an_assertion_shrinks_to_one_call() {
 }
 
 #[test]
-fn patience_ends_the_search_with_what_was_found() {
-    let found = failing(Bug::AcknowledgesFirst, 200);
+fn a_spent_budget_ends_shrinking_with_the_best_list_so_far() {
+    let found = first_counterexample(Bug::AcknowledgesFirst, 200);
     let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let length = found.actions.len();
     let minimised = minimise(&judge, found, length as u64).expect("it fails without its times");
@@ -174,42 +174,49 @@ fn deliver(from: u32, to: u32, kind: &'static str) -> Action<Ledger> {
 }
 
 /// Returns an untimed cluster of ledgers without bugs, which the contract's checker watches beside this observer.
-fn world<O: Observer<Ledger>>(nodes: u32, also: O) -> UntimedCluster<Ledger, (Checker<Ledger>, O)> {
-    UntimedCluster::new(nodes, rules(nodes, None), (Checker::new(rules(nodes, None)), also))
+fn checked_cluster<O: Observer<Ledger>>(
+    nodes: u32,
+    observer: O,
+) -> UntimedCluster<Ledger, (Checker<Ledger>, O)> {
+    UntimedCluster::new(
+        nodes,
+        ledger_config(nodes, None),
+        (Checker::new(ledger_config(nodes, None)), observer),
+    )
 }
 
 #[test]
 fn what_cannot_happen_is_skipped() {
-    let mut world = world(3, ());
+    let mut cluster = checked_cluster(3, ());
     let boot = Action::Boot { node: NodeId(1) };
     let fire = Action::Fire { node: NodeId(1), timer: LedgerTimer::Resend };
-    assert!(!world.act(&boot), "it is up");
-    assert!(!world.act(&fire), "it is not armed");
-    assert!(!world.act(&deliver(1, 2, "Store")), "nothing is on its way");
+    assert!(!cluster.act(&boot), "it is up");
+    assert!(!cluster.act(&fire), "it is not armed");
+    assert!(!cluster.act(&deliver(1, 2, "Store")), "nothing is on its way");
     assert!(
-        !world.act(&Action::Retry { client: ClientId(1), via: NodeId(1), arrives: true }),
+        !cluster.act(&Action::Retry { client: ClientId(1), via: NodeId(1), arrives: true }),
         "no call is open"
     );
-    assert!(!world.act(&request(1, 4, 7)), "there is no such node");
-    assert!(world.act(&request(1, 1, 7)));
-    assert!(world.act(&Action::Crash { node: NodeId(2), lose: 0 }));
-    assert!(!world.act(&deliver(1, 2, "Store")), "it is down");
-    assert!(world.act(&boot_of(2)) && world.act(&deliver(1, 2, "Store")));
-    assert!(!world.act(&deliver(1, 2, "Store")), "it was delivered");
-    assert!(world.act(&fire), "it is armed since the call");
-    assert!(world.act(&deliver(1, 2, "Store")), "it was sent once more");
-    assert_eq!(world.violation(), None);
+    assert!(!cluster.act(&request(1, 4, 7)), "there is no such node");
+    assert!(cluster.act(&request(1, 1, 7)));
+    assert!(cluster.act(&Action::Crash { node: NodeId(2), lose: 0 }));
+    assert!(!cluster.act(&deliver(1, 2, "Store")), "it is down");
+    assert!(cluster.act(&boot_of(2)) && cluster.act(&deliver(1, 2, "Store")));
+    assert!(!cluster.act(&deliver(1, 2, "Store")), "it was delivered");
+    assert!(cluster.act(&fire), "it is armed since the call");
+    assert!(cluster.act(&deliver(1, 2, "Store")), "it was sent once more");
+    assert_eq!(cluster.violation(), None);
 }
 
 /// Some algorithms give each client a node by its number, and the new client must get the same node.
 #[test]
 fn a_client_that_gives_up_is_replaced_by_one_of_the_same_node() {
-    let mut world = world(3, ());
+    let mut cluster = checked_cluster(3, ());
     for client in [2, 2, 5, 2, 3] {
-        assert!(world.act(&request(client, 1, 7)));
+        assert!(cluster.act(&request(client, 1, 7)));
     }
     // No call is answered, so calling again replaces the client. An id that is taken grows in steps of 3, the number of nodes.
-    let clients: Vec<u32> = world.calls().iter().map(|call| call.client.0).collect();
+    let clients: Vec<u32> = cluster.calls().iter().map(|call| call.client.0).collect();
     assert_eq!(clients, [2, 5, 8, 11, 3]);
 }
 
@@ -219,84 +226,86 @@ fn boot_of(node: u32) -> Action<Ledger> {
 
 #[test]
 fn a_crash_loses_what_nobody_relied_on_and_no_more() {
-    let mut world = world(3, ());
-    world.act(&request(1, 1, 7));
+    let mut cluster = checked_cluster(3, ());
+    cluster.act(&request(1, 1, 7));
     // Its Store to n2 arrives, so its record is durable, whatever the crash is to lose.
-    world.act(&deliver(1, 2, "Store"));
-    world.act(&request(2, 1, 8));
-    world.act(&Action::Crash { node: NodeId(1), lose: 5 });
-    world.act(&boot_of(1));
-    let values =
-        |world: &UntimedCluster<Ledger, _>| world.nodes().get(NodeId(1)).map(|node| node.values.0.clone());
-    assert_eq!(values(&world), Some([7].into()));
-    assert!(!world.act(&deliver(1, 3, "Store")) || world.violation().is_none());
+    cluster.act(&deliver(1, 2, "Store"));
+    cluster.act(&request(2, 1, 8));
+    cluster.act(&Action::Crash { node: NodeId(1), lose: 5 });
+    cluster.act(&boot_of(1));
+    let values = |cluster: &UntimedCluster<Ledger, _>| {
+        cluster.nodes().get(NodeId(1)).map(|node| node.values.0.clone())
+    };
+    assert_eq!(values(&cluster), Some([7].into()));
+    assert!(!cluster.act(&deliver(1, 3, "Store")) || cluster.violation().is_none());
     // With nothing to lose, the crash keeps all, and sends the pending outputs.
-    world.act(&request(3, 1, 9));
-    world.act(&Action::Crash { node: NodeId(1), lose: 0 });
-    world.act(&boot_of(1));
-    assert_eq!(values(&world), Some([7, 9].into()));
-    assert!(world.act(&deliver(1, 3, "Store")));
-    assert_eq!(world.violation(), None);
+    cluster.act(&request(3, 1, 9));
+    cluster.act(&Action::Crash { node: NodeId(1), lose: 0 });
+    cluster.act(&boot_of(1));
+    assert_eq!(values(&cluster), Some([7, 9].into()));
+    assert!(cluster.act(&deliver(1, 3, "Store")));
+    assert_eq!(cluster.violation(), None);
 }
 
 #[test]
 fn what_is_lost_left_its_node_and_never_arrives() {
-    let mut world = world(3, Recording::default());
-    world.act(&request(1, 1, 7));
+    let mut cluster = checked_cluster(3, Recording::default());
+    cluster.act(&request(1, 1, 7));
     let lose = Action::Drop(Address::new(Place::Node(NodeId(1)), Place::Node(NodeId(2)), "Store"));
     let line = serde_json::to_string(&lose).expect("json");
     assert!(line.starts_with(r#"{"drop":"#), "{line}");
-    assert!(world.act(&lose));
-    assert!(!world.act(&lose) && !world.act(&deliver(1, 2, "Store")), "it is gone");
+    assert!(cluster.act(&lose));
+    assert!(!cluster.act(&lose) && !cluster.act(&deliver(1, 2, "Store")), "it is gone");
     // It had left, so the record that it waited for is durable.
-    world.act(&Action::Crash { node: NodeId(1), lose: 5 });
-    world.act(&boot_of(1));
-    assert_eq!(world.nodes().get(NodeId(1)).map(|node| node.values.0.clone()), Some([7].into()));
-    assert_eq!(world.violation(), None);
-    let (_, recording) = world.into_observer();
+    cluster.act(&Action::Crash { node: NodeId(1), lose: 5 });
+    cluster.act(&boot_of(1));
+    assert_eq!(cluster.nodes().get(NodeId(1)).map(|node| node.values.0.clone()), Some([7].into()));
+    assert_eq!(cluster.violation(), None);
+    let (_, recording) = cluster.into_observer();
     assert!(recording.steps().iter().any(|step| matches!(step.what, StepKind::Dropped { .. })));
 }
 
 #[test]
 fn addresses_go_by_age_and_copies_stay() {
-    let mut world = world(3, ());
-    world.act(&request(1, 1, 7));
-    world.act(&request(2, 1, 8));
+    let mut cluster = checked_cluster(3, ());
+    cluster.act(&request(1, 1, 7));
+    cluster.act(&request(2, 1, 8));
     let older = |older| {
         let at = |id| Place::Node(NodeId(id));
         Action::Deliver(Address { older, again: true, ..Address::new(at(1), at(2), "Store") })
     };
-    assert!(!world.act(&older(2)), "two are on their way");
-    assert!(world.act(&older(1)), "the one before the newest, and a copy of it stays");
-    let values =
-        |world: &UntimedCluster<Ledger, _>| world.nodes().get(NodeId(2)).map(|node| node.values.0.clone());
-    assert_eq!(values(&world), Some([7].into()));
-    assert!(world.act(&deliver(1, 2, "Store")), "its copy is the newest now");
-    assert_eq!(values(&world), Some([7].into()));
-    assert!(world.act(&deliver(1, 2, "Store")));
-    assert_eq!(values(&world), Some([7, 8].into()));
-    assert_eq!(world.violation(), None);
+    assert!(!cluster.act(&older(2)), "two are on their way");
+    assert!(cluster.act(&older(1)), "the one before the newest, and a copy of it stays");
+    let values = |cluster: &UntimedCluster<Ledger, _>| {
+        cluster.nodes().get(NodeId(2)).map(|node| node.values.0.clone())
+    };
+    assert_eq!(values(&cluster), Some([7].into()));
+    assert!(cluster.act(&deliver(1, 2, "Store")), "its copy is the newest now");
+    assert_eq!(values(&cluster), Some([7].into()));
+    assert!(cluster.act(&deliver(1, 2, "Store")));
+    assert_eq!(values(&cluster), Some([7, 8].into()));
+    assert_eq!(cluster.violation(), None);
 }
 
 /// Finds a violation when a client asks for 100 after another has asked for 1, if there were two stores and two answers for each call.
 /// It may also want an odd number of calls.
 #[derive(Default)]
-struct Even {
+struct FailsWhenBalanced {
     after_an_odd_number: bool,
     calls: Vec<u64>,
     stores: usize,
     answers: usize,
 }
 
-impl Observer<Ledger> for Even {
+impl Observer<Ledger> for FailsWhenBalanced {
     fn observe(&mut self, step: &Step<'_, Ledger>, _: Nodes<'_, Ledger>) -> Result<(), Violation> {
-        let Even { after_an_odd_number, calls, stores, answers } = self;
+        let FailsWhenBalanced { after_an_odd_number, calls, stores, answers } = self;
         match &step.what {
             StepKind::Called { request, .. } if **request == 100 => {
-                let is_even = calls.contains(&1) && *stores == 2 * calls.len() && answers == stores;
+                let is_balanced = calls.contains(&1) && *stores == 2 * calls.len() && answers == stores;
                 let is_wanted = !*after_an_odd_number || calls.len() % 2 == 1;
-                return if is_even && is_wanted {
-                    Err(Violation::new("Oddness", "all is even"))
+                return if is_balanced && is_wanted {
+                    Err(Violation::new("Imbalance", "the counts are balanced"))
                 } else {
                     Ok(())
                 };
@@ -326,11 +335,12 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
     let three: Vec<_> = two.iter().cloned().chain(third).collect();
     for (mut actions, after_an_odd_number) in [(two, false), (three, true)] {
         actions.push(request(4, 1, 100));
-        let watch = || Even { after_an_odd_number, ..Even::default() };
-        let evenness = ObserverJudge { least_nodes: 5, config: |nodes| rules(nodes, None), watch };
-        let (violation, ()) = play(&evenness, 5, &actions, ());
-        let found = Counterexample { nodes: 5, actions, violation: violation.expect("all is even") };
-        let minimised = minimise(&evenness, found, SHRINK_BUDGET).expect("it fails");
+        let watch = || FailsWhenBalanced { after_an_odd_number, ..FailsWhenBalanced::default() };
+        let judge = ObserverJudge { least_nodes: 5, config: |nodes| ledger_config(nodes, None), watch };
+        let (violation, ()) = play(&judge, 5, &actions, ());
+        let found =
+            Counterexample { nodes: 5, actions, violation: violation.expect("the counts are balanced") };
+        let minimised = minimise(&judge, found, SHRINK_BUDGET).expect("it fails");
         let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
         // The first call remains, with its two stores and two answers, and so does the call for 100.
         assert_eq!(lines.len(), 6, "{lines:#?}");

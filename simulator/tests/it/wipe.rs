@@ -17,22 +17,22 @@ use synod_simulator::untimed::{
 };
 use synod_simulator::{Action, Config, Draws, Fault, Outcome, Scenario, Simulation, Site, Who};
 
-use crate::toys::{erased, new_values, short};
+use crate::toys::{as_dyn_observer, short_config, unique_values};
 
 /// A set that a majority stores. A node whose disk does not say that it has joined asks all others for their values.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Mirror {
     id: NodeId,
-    rules: LedgerConfig,
+    node_config: MirrorConfig,
     values: Stable<Values>,
     /// The values that each other node has sent in reply to `Join`.
-    heard: BTreeMap<NodeId, BTreeSet<u64>>,
+    join_replies: BTreeMap<NodeId, BTreeSet<u64>>,
     /// For each unanswered value, its caller and the nodes that have stored it.
     pending: BTreeMap<u64, (Caller, BTreeSet<NodeId>)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-struct LedgerConfig {
+struct MirrorConfig {
     nodes: u32,
     joins: bool,
 }
@@ -71,22 +71,22 @@ enum MirrorMessage {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Again;
+struct Resend;
 
 impl Mirror {
     fn has_joined(&self) -> bool {
-        !self.rules.joins || self.values.joined
+        !self.node_config.joins || self.values.joined
     }
 
     fn others(&self) -> impl Iterator<Item = NodeId> {
         let id = self.id;
-        (1..=self.rules.nodes).map(NodeId).filter(move |other| *other != id)
+        (1..=self.node_config.nodes).map(NodeId).filter(move |other| *other != id)
     }
 
-    fn ask(&mut self, out: &mut Effects<Self>) {
+    fn send_requests(&mut self, out: &mut Effects<Self>) {
         if !self.has_joined() {
             self.others()
-                .filter(|id| !self.heard.contains_key(id))
+                .filter(|id| !self.join_replies.contains_key(id))
                 .for_each(|id| out.send(id, MirrorMessage::Join));
         }
         for (value, (_, stored)) in &self.pending {
@@ -95,20 +95,20 @@ impl Mirror {
                 .for_each(|id| out.send(id, MirrorMessage::Store(*value)));
         }
         if !self.has_joined() || !self.pending.is_empty() {
-            out.set_timer(Again, Duration::from_millis(30)..Duration::from_millis(60));
+            out.set_timer(Resend, Duration::from_millis(30)..Duration::from_millis(60));
         }
     }
 
-    fn keep(&mut self, value: u64, out: &mut Effects<Self>) {
+    fn store(&mut self, value: u64, out: &mut Effects<Self>) {
         if !self.values.all.contains(&value) {
             self.values.write(Record::Added(value), out);
         }
     }
 
-    fn stored(&mut self, value: u64, by: NodeId, out: &mut Effects<Self>) {
+    fn count_ack(&mut self, value: u64, by: NodeId, out: &mut Effects<Self>) {
         let Some((caller, stored)) = self.pending.get_mut(&value) else { return };
         stored.insert(by);
-        if stored.len() >= majority(self.rules.nodes as usize) {
+        if stored.len() >= majority(self.node_config.nodes as usize) {
             let caller = *caller;
             self.pending.remove(&value);
             out.reply(caller, value);
@@ -117,9 +117,9 @@ impl Mirror {
 }
 
 impl Node for Mirror {
-    type Config = LedgerConfig;
+    type Config = MirrorConfig;
     type Message = MirrorMessage;
-    type Timer = Again;
+    type Timer = Resend;
     type Request = u64;
     type Response = u64;
     type Event = Never;
@@ -127,44 +127,49 @@ impl Node for Mirror {
     type Durable = Values;
     type View = ();
 
-    fn boot(id: NodeId, rules: &LedgerConfig, values: Values, out: &mut Effects<Self>) -> Self {
+    fn boot(id: NodeId, node_config: &MirrorConfig, values: Values, out: &mut Effects<Self>) -> Self {
         let values = Stable::recovered(values);
-        let mut mirror =
-            Mirror { id, rules: *rules, values, heard: BTreeMap::new(), pending: BTreeMap::new() };
-        mirror.ask(out);
+        let mut mirror = Mirror {
+            id,
+            node_config: *node_config,
+            values,
+            join_replies: BTreeMap::new(),
+            pending: BTreeMap::new(),
+        };
+        mirror.send_requests(out);
         mirror
     }
 
     fn on_message(&mut self, from: NodeId, message: &MirrorMessage, out: &mut Effects<Self>) {
         match message {
             MirrorMessage::Store(value) => {
-                self.keep(*value, out);
+                self.store(*value, out);
                 out.send(from, MirrorMessage::Stored(*value));
             }
-            MirrorMessage::Stored(value) => self.stored(*value, from, out),
+            MirrorMessage::Stored(value) => self.count_ack(*value, from, out),
             MirrorMessage::Join => out.send(from, MirrorMessage::State(self.values.all.clone())),
             MirrorMessage::State(values) => {
-                self.heard.insert(from, values.clone());
-                if !self.has_joined() && self.heard.len() + 1 == self.rules.nodes as usize {
-                    let all = self.heard.values().flatten().copied().collect();
+                self.join_replies.insert(from, values.clone());
+                if !self.has_joined() && self.join_replies.len() + 1 == self.node_config.nodes as usize {
+                    let all = self.join_replies.values().flatten().copied().collect();
                     self.values.write(Record::Joined(all), out);
                 }
             }
         }
     }
 
-    fn on_timer(&mut self, _: Again, out: &mut Effects<Self>) {
-        self.ask(out);
+    fn on_timer(&mut self, _: Resend, out: &mut Effects<Self>) {
+        self.send_requests(out);
     }
 
     fn on_request(&mut self, from: Caller, value: &u64, out: &mut Effects<Self>) {
         if !self.has_joined() {
             return out.redirect(from, None);
         }
-        self.keep(*value, out);
+        self.store(*value, out);
         self.pending.insert(*value, (from, BTreeSet::new()));
-        self.stored(*value, self.id, out);
-        self.ask(out);
+        self.count_ack(*value, self.id, out);
+        self.send_requests(out);
     }
 
     fn view(&self) {}
@@ -172,9 +177,9 @@ impl Node for Mirror {
 
 /// Checks after each wipe that every acknowledged value is at most one copy short of a majority, because only one disk is new at a time.
 #[derive(Debug, Default)]
-struct Kept(BTreeSet<u64>);
+struct AckedValuesSurvive(BTreeSet<u64>);
 
-impl Observer<Mirror> for Kept {
+impl Observer<Mirror> for AckedValuesSurvive {
     fn observe(&mut self, step: &Step<'_, Mirror>, nodes: Nodes<'_, Mirror>) -> Result<(), Violation> {
         match &step.what {
             StepKind::Returned { answer, .. } => {
@@ -183,7 +188,7 @@ impl Observer<Mirror> for Kept {
                 }
             }
             StepKind::Wiped => {
-                let all = nodes.iter().next().map_or(0, |(_, node)| node.rules.nodes) as usize;
+                let all = nodes.iter().next().map_or(0, |(_, node)| node.node_config.nodes) as usize;
                 for value in &self.0 {
                     let known = nodes.iter().filter(|(_, node)| node.values.all.contains(value)).count();
                     if known + 1 < majority(all) {
@@ -200,26 +205,26 @@ impl Observer<Mirror> for Kept {
 const FAULTS: [Fault; 4] = [Fault::Loss, Fault::Delay, Fault::Partition, Fault::Wipe];
 
 fn config(seed: u64) -> Config {
-    let mut config = Config { operations: 150, ..short(seed) }.with_faults(&FAULTS);
+    let mut config = Config { operations: 150, ..short_config(seed) }.with_faults(&FAULTS);
     config.process.may_wipe = true;
     config.client.think = Duration::ZERO..Duration::from_millis(300);
     config.set_knob("nemesis.wipe", "every 100ms..2s for 50ms..500ms").expect("a knob");
     config
 }
 
-/// Runs mirrors that rejoin after a wipe only if `joins` is set. `whole` tells the simulator whether a node has rejoined, and it wipes no
-/// disk while another node has not.
+/// Runs mirrors that rejoin after a wipe only if `joins` is set. `has_rejoined` tells the simulator whether a node has rejoined, and it
+/// wipes no disk while another node has not.
 fn run<O: Observer<Mirror>>(
     config: Config,
     joins: bool,
-    whole: fn(&Mirror) -> bool,
-    also: O,
+    has_rejoined: fn(&Mirror) -> bool,
+    extra_observer: O,
 ) -> Outcome<Mirror> {
-    let rules = LedgerConfig { nodes: config.nodes, joins };
-    let mut observer = (Kept::default(), (Checker::new(rules), also));
-    Simulation::new(config, rules, new_values, erased(&mut observer))
+    let node_config = MirrorConfig { nodes: config.nodes, joins };
+    let mut observer = (AckedValuesSurvive::default(), (Checker::new(node_config), extra_observer));
+    Simulation::new(config, node_config, unique_values, as_dyn_observer(&mut observer))
         .expect("valid config")
-        .has_rejoined(whole)
+        .has_rejoined(has_rejoined)
         .run()
 }
 
@@ -231,15 +236,15 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
         let outcome = run(config(seed), true, Mirror::has_joined, &mut recording);
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert!(!outcome.liveness.is_stuck(), "seed {seed}: {:?}", outcome.liveness);
-        let mut away = BTreeMap::<Place, Time>::new();
+        let mut wiped_at = BTreeMap::<Place, Time>::new();
         for step in recording.steps() {
             match &step.what {
                 StepKind::Wiped => {
-                    assert!(away.insert(step.place, step.at).is_none());
+                    assert!(wiped_at.insert(step.place, step.at).is_none());
                     wiped += 1;
                 }
                 StepKind::Booted { records, .. } => {
-                    let was_away = away.remove(&step.place).map(|since| step.at - since);
+                    let was_away = wiped_at.remove(&step.place).map(|since| step.at - since);
                     assert!(was_away.is_none_or(|_| *records == 0));
                 }
                 _ => {}
@@ -255,8 +260,9 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
 #[test]
 #[ignore = "slow"]
 fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
-    let violated = |seeds: u64, joins, whole: fn(&Mirror) -> bool| {
-        let property = |seed| run(config(seed), joins, whole, ()).violation.map(|found| found.property);
+    let violated = |seeds: u64, joins, has_rejoined: fn(&Mirror) -> bool| {
+        let property =
+            |seed| run(config(seed), joins, has_rejoined, ()).violation.map(|found| found.property);
         (0..seeds).filter_map(property).filter(|property| property == "Kept").count()
     };
     assert!(violated(10, false, Mirror::has_joined) > 4);
@@ -295,15 +301,19 @@ fn wipes(actions: &[untimed::Action<Mirror>]) -> usize {
 
 #[test]
 fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
-    let rules = LedgerConfig { nodes: 5, joins: true };
-    let moves =
-        WalkOptions { clients: 3, spared: &BTreeSet::new(), request: &new_values, is_favourite: &|_| false };
+    let node_config = MirrorConfig { nodes: 5, joins: true };
+    let options = WalkOptions {
+        clients: 3,
+        spared: &BTreeSet::new(),
+        request: &unique_values,
+        is_favourite: &|_| false,
+    };
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
     let mut with_several = 0;
     for seed in 0..80 {
-        let mut world = UntimedCluster::new(5, rules, Checker::new(rules));
-        let actions = with_late_replies(&mut world, seed, &moves, None, Some(&lost_disks));
-        assert_eq!(world.violation(), None, "seed {seed}");
+        let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
+        let actions = with_late_replies(&mut cluster, seed, &options, None, Some(&lost_disks));
+        assert_eq!(cluster.violation(), None, "seed {seed}");
         with_several += u32::from(wipes(&actions) > 1);
     }
     assert!(with_several > 5, "{with_several}");
@@ -311,17 +321,21 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
 
 #[test]
 fn walks_keep_the_contract_and_lose_several_disks() {
-    let rules = LedgerConfig { nodes: 5, joins: true };
-    let moves =
-        WalkOptions { clients: 3, spared: &BTreeSet::new(), request: &new_values, is_favourite: &|_| false };
+    let node_config = MirrorConfig { nodes: 5, joins: true };
+    let options = WalkOptions {
+        clients: 3,
+        spared: &BTreeSet::new(),
+        request: &unique_values,
+        is_favourite: &|_| false,
+    };
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
     let mut with_several = 0;
     for seed in 0..80 {
-        let legs = WalkSegment::blind_walk(&mut Draws::new(seed, Site::Swarm, 0, 0));
+        let segments = WalkSegment::blind_walk(&mut Draws::new(seed, Site::Swarm, 0, 0));
         let walk = |mut walker: Walker| {
-            let mut world = UntimedCluster::new(5, rules, Checker::new(rules));
-            let actions = walker.walk(&mut world, &legs, &moves, None, Some(&lost_disks));
-            assert_eq!(world.violation(), None, "seed {seed}");
+            let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
+            let actions = walker.walk(&mut cluster, &segments, &options, None, Some(&lost_disks));
+            assert_eq!(cluster.violation(), None, "seed {seed}");
             actions
         };
         let actions = walk(Walker::default());
@@ -336,11 +350,11 @@ fn walks_keep_the_contract_and_lose_several_disks() {
 fn the_list_of_actions_of_a_run_has_its_lost_disks() {
     let config = config(0);
     let mut extract = Extract::default();
-    let rules = LedgerConfig { nodes: config.nodes, joins: true };
+    let node_config = MirrorConfig { nodes: config.nodes, joins: true };
     let lost = run(config, true, Mirror::has_joined, &mut extract).counts.wipes;
-    let mut world = UntimedCluster::new(rules.nodes, rules, Checker::new(rules));
+    let mut cluster = UntimedCluster::new(node_config.nodes, node_config, Checker::new(node_config));
     let mut actions = extract.into_actions();
-    actions.retain(|action| world.act(action));
+    actions.retain(|action| cluster.act(action));
     assert!(lost > 0);
-    assert_eq!((wipes(&actions) as u64, world.violation()), (lost, None));
+    assert_eq!((wipes(&actions) as u64, cluster.violation()), (lost, None));
 }
