@@ -26,7 +26,7 @@ pub(crate) const SECTIONS: &[&str] = &[
 ];
 
 /// Returns the text of a file, without a byte order mark and with Unix line ends.
-pub(crate) fn plain(bytes: &[u8]) -> String {
+pub(crate) fn normalised_text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
 }
 
@@ -65,14 +65,14 @@ fn tokens(cfg: &str) -> impl Iterator<Item = (&str, Lexeme)> {
     })
 }
 
-fn is_checked(section: &str) -> bool {
+fn is_property_section(section: &str) -> bool {
     section.starts_with("INVARIANT") || section.starts_with("PROPERT")
 }
 
 /// Returns the invariants and properties that a cfg checks, each with the keyword of its section.
-pub(crate) fn checked(cfg: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(crate) fn checked_properties(cfg: &str) -> impl Iterator<Item = (&str, &str)> {
     tokens(cfg)
-        .filter(|(section, token)| is_checked(section) && token.is_name && token.text != *section)
+        .filter(|(section, token)| is_property_section(section) && token.is_name && token.text != *section)
         .map(|(section, token)| (section, &cfg[token.bytes]))
 }
 
@@ -83,14 +83,14 @@ pub(crate) fn replacements(cfg: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the same model with no invariant and no property.
-pub(crate) fn unchecked(cfg: &str) -> String {
-    let mut kept = tokens(cfg).filter(|(section, _)| !is_checked(section)).peekable();
+pub(crate) fn without_properties(cfg: &str) -> String {
+    let mut kept = tokens(cfg).filter(|(section, _)| !is_property_section(section)).peekable();
     let mut text = String::new();
     while let Some((section, token)) = kept.next() {
         let begins_a_line =
             token.text == section || kept.peek().is_some_and(|(_, next)| ["=", "<-"].contains(&&*next.text));
         // The token was set apart from the previous one in the source, so it needs a separator here too.
-        if token.is_apart {
+        if token.has_space_before {
             text.push(if begins_a_line { '\n' } else { ' ' });
         }
         text += &token.text;
@@ -106,10 +106,10 @@ mod tests {
     fn properties_are_told_from_the_rest() {
         let cfg = "SPECIFICATION Spec \\* PROPERTY Not\nINVARIANTS A\n  B\nCONSTANTS RM = {r1, r2} X <- Y\nPROPERTY C";
         assert_eq!(
-            checked(cfg).collect::<Vec<_>>(),
+            checked_properties(cfg).collect::<Vec<_>>(),
             [("INVARIANTS", "A"), ("INVARIANTS", "B"), ("PROPERTY", "C")]
         );
         assert_eq!(replacements(cfg).collect::<Vec<_>>(), ["Y"]);
-        assert_eq!(unchecked(cfg), "\nSPECIFICATION Spec\nCONSTANTS\nRM = {r1, r2}\nX <- Y\n");
+        assert_eq!(without_properties(cfg), "\nSPECIFICATION Spec\nCONSTANTS\nRM = {r1, r2}\nX <- Y\n");
     }
 }

@@ -57,9 +57,9 @@ impl Check<'_> {
                 let Some(module) = readme.lines().find_map(|line| line.strip_prefix(COMMAND)) else {
                     return Ok(Err(format!("it has no line `{COMMAND}MODULE`")));
                 };
-                holds(specs, &format!("{folder}/{module}.tla"))?
+                check_with_default_cfg(specs, &format!("{folder}/{module}.tla"))?
             }
-            Check::Fixture(_) => holds(specs, &self.name())?,
+            Check::Fixture(_) => check_with_default_cfg(specs, &self.name())?,
             Check::Reach(folder) => {
                 let reach = Reach::measure(specs, folder)?;
                 reach
@@ -71,7 +71,7 @@ impl Check<'_> {
 }
 
 /// Checks a module with the cfg that TLC takes by default.
-fn holds(specs: &SpecDir, file: &str) -> Result<Result<String, String>, TlaError> {
+fn check_with_default_cfg(specs: &SpecDir, file: &str) -> Result<Result<String, String>, TlaError> {
     let tla = specs.folder().join(file);
     let outcome = Module { cfg: tla.with_extension("cfg"), tla }.check(Some(Engine::Tlc))?.outcome;
     Ok(match &outcome.verdict {

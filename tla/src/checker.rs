@@ -9,7 +9,7 @@ use crate::{
     eval::Limits,
     search::{Unfinished, search},
     tlc,
-    translate::{Purpose, Translated, translate, with_a_deep_stack},
+    translate::{Purpose, TranslatedModel, translate, with_a_deep_stack},
 };
 
 /// TLC uses `SYMMETRY` and `VIEW`, and checks liveness during the search, so it may need far fewer states for a model with one of these.
@@ -17,17 +17,21 @@ use crate::{
 const STATES_BEFORE_TLC: usize = 1_000_000;
 
 /// Checks a model from a spec directory.
-pub(crate) fn of_spec_dir(specs: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
+pub(crate) fn check_in_spec_dir(
+    specs: &SpecDir,
+    model: &Model,
+    options: &Options,
+) -> Result<Report, TlaError> {
     let by_tlc = || tlc::run(specs, model);
     if options.engine == Some(Engine::Tlc) {
         return by_tlc();
     }
-    built_in(&specs.module(model), specs.checks_deadlock(model), options)
+    check_with_built_in_engine(&specs.module(model), specs.checks_deadlock(model), options)
         .or_else(|why| fall_back_to_tlc(why, &model.cfg, options, by_tlc))
 }
 
 /// Checks any module.
-pub(crate) fn of_module(
+pub(crate) fn check_module(
     module: &Module,
     checks_deadlock: bool,
     options: &Options,
@@ -36,11 +40,15 @@ pub(crate) fn of_module(
     if options.engine == Some(Engine::Tlc) {
         return by_tlc();
     }
-    built_in(module, checks_deadlock, options)
+    check_with_built_in_engine(module, checks_deadlock, options)
         .or_else(|why| fall_back_to_tlc(why, &module.cfg.display().to_string(), options, by_tlc))
 }
 
-fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result<Report, Unfinished> {
+fn check_with_built_in_engine(
+    module: &Module,
+    checks_deadlock: bool,
+    options: &Options,
+) -> Result<Report, Unfinished> {
     let has_tlc = options.engine.is_none() && tlc::is_installed();
     let progress = options.progress.map(|(after, on_progress)| {
         (after, on_progress, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
@@ -59,7 +67,7 @@ fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result
 }
 
 /// Returns the warnings that the built-in engine finds before it searches.
-pub(crate) fn warnings(model: &Translated) -> Vec<String> {
+pub(crate) fn warnings(model: &TranslatedModel) -> Vec<String> {
     let is_cut =
         !model.spec.liveness.is_empty() && model.constraints.len() + model.action_constraints.len() > 0;
     let cut = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
@@ -76,13 +84,13 @@ fn fall_back_to_tlc(
     let no_tlc = match options.engine.is_none().then(by_tlc) {
         None => None,
         Some(Ok(report)) => {
-            let fault = match why {
-                Unfinished::SpecError(fault) => fault,
+            let spec_error = match why {
+                Unfinished::SpecError(spec_error) => spec_error,
                 Unfinished::Limit(_, states, at) => {
                     at.refuse(format!("a model this large: it stopped after {states} states"))
                 }
             };
-            return Ok(Report { refusal: Some(fault.refusal()), ..report });
+            return Ok(Report { refusal: Some(spec_error.refusal()), ..report });
         }
         Some(Err(TlaError::NoTlc { why })) => Some(why),
         Some(Err(error)) => {
@@ -96,7 +104,7 @@ fn fall_back_to_tlc(
         }
     };
     Err(match why {
-        Unfinished::SpecError(fault) => fault.error(no_tlc),
+        Unfinished::SpecError(spec_error) => spec_error.error(no_tlc),
         Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
             engine: Engine::TlaChecker,
             cfg: cfg.into(),

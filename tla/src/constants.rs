@@ -36,7 +36,7 @@ struct Exceptions {
 fn every_constant_is_at_least_two_in_some_model() {
     let specs = checkout_specs();
     let lacking: Vec<_> =
-        specs.algorithms().into_iter().flat_map(|folder| too_small(&specs, folder)).collect();
+        specs.algorithms().into_iter().flat_map(|folder| undersized_constants(&specs, folder)).collect();
     assert!(lacking.is_empty(), "add a model that holds for each of these:\n{}", lacking.join("\n"));
 }
 
@@ -64,18 +64,18 @@ Rich == [k \in {"x", "y"} |-> 2]
     }
     copy.write("toy/Toy.tla", spec).expect("a temporary folder");
     copy.write("toy/exceptions.toml", "node_names = ['Source']").expect("a temporary folder");
-    let named = |expected: &str| {
+    let reported_constants = |expected: &str| {
         copy.write("toy/expected.toml", expected).expect("a temporary folder");
-        let lacking = too_small(&SpecDir::open(copy.folder()).expect("the toy's models"), "toy");
+        let lacking = undersized_constants(&SpecDir::open(copy.folder()).expect("the toy's models"), "toy");
         lacking.iter().filter_map(|line| line.split(['!', ':']).nth(1)).collect::<Vec<_>>().join(" ")
     };
-    assert_eq!(named(&expected), "Boss Fast Key Mode Most Start");
-    assert_eq!(named(&expected.replace("'asked'", "'ci'")), "Boss Mode");
+    assert_eq!(reported_constants(&expected), "Boss Fast Key Mode Most Start");
+    assert_eq!(reported_constants(&expected.replace("'asked'", "'ci'")), "Boss Mode");
 }
 
 /// Returns a line for each constant that no model of the folder makes large enough.
-fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
-    let modules = Module::all(specs, folder);
+fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
+    let modules = ModuleDeclarations::all(specs, folder);
     let exceptions =
         fs::read_to_string(specs.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
     let Exceptions { node_names } =
@@ -86,7 +86,9 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
     for (name, module) in &modules {
         let owners = if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
         for owner in owners {
-            open.extend(owner.constants.iter().map(|it| ((name, it), (owner.modes(it), BTreeSet::new()))));
+            open.extend(
+                owner.constants.iter().map(|it| ((name, it), (owner.allowed_strings(it), BTreeSet::new()))),
+            );
         }
     }
     let counts =
@@ -95,9 +97,9 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
         let read = specs.modules(model).expect("a spec can be read");
         let wanted = open.keys().filter(|(module, _)| read.contains_key(*module)).map(|(_, it)| it.as_str());
         let values = constants_of(specs, model, &wanted.collect::<Vec<_>>());
-        open.retain(|(module, constant), (modes, seen)| {
+        open.retain(|(module, constant), (allowed_strings, seen)| {
             seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
-            !is_enough(constant, modes, seen, &node_names)
+            !is_enough(constant, allowed_strings, seen, &node_names)
         });
     }
     open.iter()
@@ -105,8 +107,13 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns whether the values that the models give to a constant are enough. `modes` are the strings that it may be.
-fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>, node_names: &[String]) -> bool {
+/// Returns whether the values that the models give to a constant are enough. `allowed_strings` are the strings that it may be.
+fn is_enough(
+    constant: &str,
+    allowed_strings: &[Value],
+    seen: &BTreeSet<Value>,
+    node_names: &[String],
+) -> bool {
     seen.iter().any(|value| match value.view() {
         View::Int(bound) => bound >= 2,
         View::Set(elements) => elements.len() >= 2,
@@ -115,7 +122,7 @@ fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>, node_names
             values.len() >= 2 && values.iter().any(|it| !matches!(it.view(), View::Int(..2)))
         }
         View::Bool(is_set) => seen.contains(&Value::bool(!is_set)),
-        View::Str(_) => modes.len() >= 2 && modes.iter().all(|mode| seen.contains(mode)),
+        View::Str(_) => allowed_strings.len() >= 2 && allowed_strings.iter().all(|mode| seen.contains(mode)),
         View::Model(name) => name == constant || node_names.iter().any(|it| it == constant),
     })
 }
@@ -136,15 +143,15 @@ fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<Str
         .collect()
 }
 
-struct Module {
+struct ModuleDeclarations {
     text: String,
     constants: Vec<String>,
     extends: Vec<String>,
 }
 
-impl Module {
+impl ModuleDeclarations {
     /// Returns the modules of a folder, by name. The trace specs are left out, because a recorded run gives them their constants.
-    fn all(specs: &SpecDir, folder: &str) -> BTreeMap<String, Module> {
+    fn all(specs: &SpecDir, folder: &str) -> BTreeMap<String, ModuleDeclarations> {
         let mut modules = BTreeMap::new();
         for file in fs::read_dir(specs.folder().join(folder)).expect("a folder of specs can be read") {
             let file =
@@ -153,18 +160,21 @@ impl Module {
             let Some(name) = file.strip_suffix(".tla").filter(|name| !is_trace(name)) else { continue };
             let text = specs.read(&format!("{folder}/{file}")).expect("a spec can be read");
             let (constants, extends) = declarations(&text).expect(&file);
-            modules.insert(name.to_owned(), Module { text, constants, extends });
+            modules.insert(name.to_owned(), ModuleDeclarations { text, constants, extends });
         }
         modules
     }
 
-    fn with_extended<'a>(&'a self, modules: &'a BTreeMap<String, Module>) -> Vec<&'a Module> {
+    fn with_extended<'a>(
+        &'a self,
+        modules: &'a BTreeMap<String, ModuleDeclarations>,
+    ) -> Vec<&'a ModuleDeclarations> {
         let extended = self.extends.iter().filter_map(|name| modules.get(name));
         extended.flat_map(|module| module.with_extended(modules)).chain([self]).collect()
     }
 
     /// The comment at the declaration of a mode lists its values: `Marks, \* "markers" or "colours"`.
-    fn modes(&self, constant: &str) -> Vec<Value> {
+    fn allowed_strings(&self, constant: &str) -> Vec<Value> {
         let mut comments = self.text.lines().filter_map(|line| line.split_once("\\*"));
         let declaration = comments.find(|(code, _)| code.trim().trim_end_matches(',') == constant);
         let quoted = declaration.into_iter().flat_map(|(_, comment)| comment.split('"').skip(1).step_by(2));

@@ -41,7 +41,7 @@ impl Edit {
     pub fn all(specs: &SpecDir) -> Result<Vec<Edit>, TlaError> {
         let mut all = Vec::new();
         for folder in specs.algorithms() {
-            all.extend(specs.table::<Edits>(&format!("{folder}/edits.toml"))?.edit);
+            all.extend(specs.read_toml::<Edits>(&format!("{folder}/edits.toml"))?.edit);
         }
         Ok(all)
     }
@@ -79,10 +79,10 @@ impl Edit {
         let whole = specs.read(&cfg_file)?;
         let mut unnoticed = Vec::new();
         for property in self.properties() {
-            let found = cfg::checked(&whole).find(|(_, name)| *name == property);
+            let found = cfg::checked_properties(&whole).find(|(_, name)| *name == property);
             let (section, _) =
                 found.ok_or_else(|| bad(format!("{} does not check {property}", model.cfg)))?;
-            copy.write(&cfg_file, &format!("{}{section} {property}\n", cfg::unchecked(&whole)))?;
+            copy.write(&cfg_file, &format!("{}{section} {property}\n", cfg::without_properties(&whole)))?;
             if engine.run(&copy, model)?.verdict == Verdict::Holds {
                 unnoticed.push(property);
             }

@@ -33,7 +33,7 @@ impl Engine {
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not installed.
     pub fn run(self, specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-        checker::of_spec_dir(specs, model, &Options::default().engine(Some(self)))
+        checker::check_in_spec_dir(specs, model, &Options::default().engine(Some(self)))
             .map(|report| report.outcome)
     }
 }

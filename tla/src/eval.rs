@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::{
     expr::Expr,
-    translate::{Location, SpecError, Translated},
+    translate::{Location, SpecError, TranslatedModel},
     value::Value,
 };
 
@@ -53,13 +53,13 @@ impl Step {
 
 /// A compiler and a machine for one model, in one thread.
 pub(crate) struct Evaluator<'a> {
-    pub(crate) model: &'a Translated,
+    pub(crate) model: &'a TranslatedModel,
     pub(crate) compiler: Compiler,
     pub(crate) machine: Machine,
 }
 
 impl<'a> Evaluator<'a> {
-    pub(crate) fn new(model: &'a Translated, budget: Arc<Budget>) -> Self {
+    pub(crate) fn new(model: &'a TranslatedModel, budget: Arc<Budget>) -> Self {
         let mut evaluator =
             Evaluator { model, compiler: Compiler::new(model), machine: Machine::new(model, budget) };
         evaluator.compile(|_| ());
@@ -122,7 +122,7 @@ impl Stop {
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
         Ok(match self {
             Stop::Limit(limit) => return Err(limit),
-            Stop::Failed(fault) => fault,
+            Stop::Failed(spec_error) => spec_error,
             Stop::Mistake(why) => at.mistake(format!("{within}{why}")),
             Stop::Unassigned(variable) => at.mistake(format!(
                 "{within}{variable} is read before it has a value; an earlier conjunct must have `{variable} = …`"

@@ -19,31 +19,31 @@ pub(crate) fn failing_conjunct(
 ) -> Option<String> {
     evaluator.machine.load(state);
     evaluator.machine.load_next(next.map(Vec::as_slice));
-    let mut walk = Walk { evaluator, within: Vec::new(), quote: None, passed: 0 };
+    let mut walk = ConjunctSearch { evaluator, within: Vec::new(), quote: None, true_conjuncts: 0 };
     walk.first_false(formula).map(|failure| failure.text)
 }
 
-struct Walk<'a, 'm> {
+struct ConjunctSearch<'a, 'm> {
     evaluator: &'a mut Evaluator<'m>,
     /// The names of the definitions around the current expression, the outermost first.
     within: Vec<&'a str>,
     /// The innermost source text around the current expression, and the expression that it quotes.
     quote: Option<(&'a Quote, &'a Expr)>,
     /// How many conjuncts were true until now.
-    passed: usize,
+    true_conjuncts: usize,
 }
 
 /// A false conjunct, with the number of true ones before it.
-struct Failure {
+struct FalseConjunct {
     text: String,
-    passed: usize,
+    true_conjuncts: usize,
 }
 
-impl<'a> Walk<'a, '_> {
-    fn first_false(&mut self, expr: &'a Expr) -> Option<Failure> {
+impl<'a> ConjunctSearch<'a, '_> {
+    fn first_false(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
         match expr {
             Expr::And(left, right) => self.first_false(left).or_else(|| self.first_false(right)),
-            Expr::Opaque(body) | Expr::Action(_, body) | Expr::Scope(_, body) => self.first_false(body),
+            Expr::ValueOnly(body) | Expr::Action(_, body) | Expr::Scope(_, body) => self.first_false(body),
             Expr::Shared(_, body) => self.first_false(body),
             Expr::Quoted(quote, body) => {
                 let outer = self.quote.replace((quote, body));
@@ -87,10 +87,10 @@ impl<'a> Walk<'a, '_> {
     }
 
     /// Searches one alternative, and then restores the counter, so that all alternatives are scored from the same start.
-    fn attempt(&mut self, expr: &'a Expr) -> Option<Failure> {
-        let passed = self.passed;
+    fn attempt(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
+        let true_conjuncts = self.true_conjuncts;
         let failure = self.first_false(expr);
-        self.passed = passed;
+        self.true_conjuncts = true_conjuncts;
         failure
     }
 
@@ -99,23 +99,26 @@ impl<'a> Walk<'a, '_> {
     }
 
     /// Evaluates a conjunct as a whole. If that fails, the conjunct refers to a next state that is not given, and counts as true.
-    fn leaf(&mut self, expr: &Expr) -> Option<Failure> {
+    fn leaf(&mut self, expr: &Expr) -> Option<FalseConjunct> {
         if self.truth(expr) != Some(false) {
-            self.passed += 1;
+            self.true_conjuncts += 1;
             return None;
         }
         let (Quote { text, place, .. }, quoted) = self.quote?;
         let text = shortened(text.clone(), MAX_CONJUNCT);
         let mut value = |side: &Expr| self.evaluator.value(side).ok();
-        let values =
-            sides(quoted).and_then(|(a, sign, b)| Some(format!("{} {sign} {}", value(a)?, value(b)?)));
+        let values = comparison_parts(quoted)
+            .and_then(|(a, sign, b)| Some(format!("{} {sign} {}", value(a)?, value(b)?)));
         // A long value explains nothing, nor does the set of messages, from which validation drops those that it no longer needs.
         let values =
             values.filter(|values| *values != text && values.len() <= 120 && !text.ends_with(" msgs"));
         let values = values.map(|values| format!(", which is {values}")).unwrap_or_default();
         let within =
             if self.within.is_empty() { String::new() } else { format!("in {}: ", self.within.join(", ")) };
-        Some(Failure { text: format!("{within}{text}{values} ({place})"), passed: self.passed })
+        Some(FalseConjunct {
+            text: format!("{within}{text}{values} ({place})"),
+            true_conjuncts: self.true_conjuncts,
+        })
     }
 }
 
@@ -125,9 +128,11 @@ fn is_of_trace_spec(name: &str) -> bool {
 }
 
 /// Picks one of the alternatives if all fail: the one with the most true conjuncts is most likely the one that was meant.
-fn furthest(failures: Vec<Option<Failure>>) -> Option<Failure> {
-    let failures: Option<Vec<Failure>> = failures.into_iter().collect();
-    failures?.into_iter().reduce(|best, next| if next.passed > best.passed { next } else { best })
+fn furthest(failures: Vec<Option<FalseConjunct>>) -> Option<FalseConjunct> {
+    let failures: Option<Vec<FalseConjunct>> = failures.into_iter().collect();
+    failures?
+        .into_iter()
+        .reduce(|best, next| if next.true_conjuncts > best.true_conjuncts { next } else { best })
 }
 
 fn alternatives(expr: &Expr) -> Vec<&Expr> {
@@ -138,9 +143,9 @@ fn alternatives(expr: &Expr) -> Vec<&Expr> {
 }
 
 /// Returns the operands and the sign of a comparison.
-pub(crate) fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
+pub(crate) fn comparison_parts(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
     Some(match expr {
-        Expr::Opaque(inner) => return sides(inner),
+        Expr::ValueOnly(inner) => return comparison_parts(inner),
         Expr::Eq(left, right) => (left, "=", right),
         Expr::Neq(left, right) => (left, "#", right),
         Expr::Lt(left, right) => (left, "<", right),
@@ -148,7 +153,7 @@ pub(crate) fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
         Expr::Gt(left, right) => (left, ">", right),
         Expr::Ge(left, right) => (left, ">=", right),
         Expr::In(left, right) => (left, "\\in", right),
-        Expr::Pick(parts) => (&parts[0], "\\in", &parts[1]),
+        Expr::AssignFromSet(parts) => (&parts[0], "\\in", &parts[1]),
         Expr::Subset(left, right) => (left, "\\subseteq", right),
         Expr::Not(inner) if let Expr::In(left, right) = &**inner => (left, "\\notin", right),
         _ => return None,

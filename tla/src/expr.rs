@@ -28,13 +28,13 @@ pub(crate) enum Expr {
     And(Box<Expr>, Box<Expr>),
     Or(Box<Expr>, Box<Expr>),
     /// A disjunction in a guard. TLC evaluates all its parts while a variable has no next value.
-    Branches(Vec<Expr>),
+    StrictOr(Vec<Expr>),
     Implies(Box<Expr>, Box<Expr>),
     Equiv(Box<Expr>, Box<Expr>),
     Exists(Name, Box<Expr>, Box<Expr>),
     Forall(Name, Box<Expr>, Box<Expr>),
     /// A quantifier that may have to look past the deciding element, because TLC may fail at another one.
-    Thorough(Visits, Box<Expr>),
+    StrictQuantifier(Visits, Box<Expr>),
     If(Box<Expr>, Box<Expr>, Box<Expr>),
     /// Guards with their values. The last guard is true.
     Case(Vec<(Expr, Expr)>),
@@ -54,7 +54,7 @@ pub(crate) enum Expr {
 
     In(Box<Expr>, Box<Expr>),
     /// An `x' \in S` that may assign `x'`, with `x'`, `S`, and the test of membership for the case that it does not.
-    Pick(Box<[Expr; 3]>),
+    AssignFromSet(Box<[Expr; 3]>),
     HasShape(Box<Expr>, Shape),
     Subset(Box<Expr>, Box<Expr>),
     SetEnum(Vec<Expr>),
@@ -75,7 +75,9 @@ pub(crate) enum Expr {
     Domain(Box<Expr>),
     Except(Box<Expr>, Vec<Update>),
     RecordLit(Vec<(Name, Expr)>),
+    /// `key :> value`
     SingleFn(Box<Expr>, Box<Expr>),
+    /// `f @@ g`
     FnMerge(Box<Expr>, Box<Expr>),
 
     TupleLit(Vec<Expr>),
@@ -99,7 +101,7 @@ pub(crate) enum Expr {
     Call(Name, Vec<Expr>),
 
     /// The value of the inner expression, which is never taken for an assignment, and never taken apart.
-    Opaque(Box<Expr>),
+    ValueOnly(Box<Expr>),
     /// True if all these can be evaluated.
     Defined(Vec<Expr>),
     /// Ends the check with this error.
@@ -108,10 +110,12 @@ pub(crate) enum Expr {
     Assert(Location, Box<Expr>, Box<Expr>),
     Print(Box<Expr>, Box<Expr>),
     ToString(Box<Expr>),
+    /// A part of the next-state relation, with the label by which reports name its steps.
     Action(Label, Box<Expr>),
+    /// A condition with its source text, which explains a rejected trace.
     Quoted(Arc<Quote>, Box<Expr>),
-    /// The answer of the evaluator's host to the question of this number, with its operands. No translation has one.
-    Host(usize, Vec<Expr>),
+    /// The answer of the evaluator's host to the query of this number, with its operands. Only log validation inserts one.
+    HostQuery(usize, Vec<Expr>),
 
     Enabled(Box<Expr>),
     Always(Box<Expr>),
@@ -130,7 +134,7 @@ pub(crate) enum Expr {
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Visits {
     /// The elements up to the deciding one, in TLC's own order.
-    InItsOrder,
+    InTlcOrder,
     /// All elements while a variable has no next value, as for an `\E` in a guard.
     AllBranches,
 }

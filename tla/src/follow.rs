@@ -15,11 +15,11 @@ use crate::{
     eval::{EvalResult, State},
     explain::shortened,
     store::{Codec, Store},
-    translate::{Translated, with_a_deep_stack},
+    translate::{TranslatedModel, with_a_deep_stack},
 };
-use details::{MAX_EVENT, details};
-use stepper::{Stepped, Stepper};
-use trace_spec::{TraceSpec, refused};
+use details::{MAX_EVENT_CHARS, details};
+use stepper::{StepOutcome, Stepper};
+use trace_spec::{TraceSpec, to_tla_error};
 
 mod trace_spec;
 mod stepper;
@@ -101,17 +101,17 @@ pub fn follow_with_details(
     let (progress, reports) = channel();
     thread::scope(|scope| {
         let report = move |matched| progress.send(matched).unwrap_or(());
-        let validation = scope.spawn(move || evaluating(spec, || validate(spec, events, &report)));
+        let validation = scope.spawn(move || on_evaluator_thread(spec, || validate(spec, events, &report)));
         reports.into_iter().for_each(on_progress);
         validation.join().expect("a panic of the evaluator becomes an error")
     })
 }
 
-fn evaluating<T: Send>(
+fn on_evaluator_thread<T: Send>(
     spec: &TraceSpec<'_>,
     work: impl FnOnce() -> Result<T, TlaError> + Send,
 ) -> Result<T, TlaError> {
-    with_a_deep_stack(&spec.tla, || Ok(work())).map_err(refused)?
+    with_a_deep_stack(&spec.tla, || Ok(work())).map_err(to_tla_error)?
 }
 
 fn validate(
@@ -122,14 +122,14 @@ fn validate(
     let model = spec.translate(false)?;
     let mut stepper = Stepper::new(spec, &model, events)?;
     let first = stepper.initial_states()?;
-    let mut passed = |matched: usize, _: &[State]| {
+    let mut on_states = |matched: usize, _: &[State]| {
         if matched.is_multiple_of(PROGRESS_EVERY) {
             on_progress(matched);
         }
     };
-    Ok(match stepper.run(first, 0, &mut passed)? {
-        End::Reached { states } => (Followed::Accepted { states }, Vec::new()),
-        End::Stuck { matched, before } => {
+    Ok(match stepper.run(first, 0, &mut on_states)? {
+        ValidationEnd::Reached { states } => (Followed::Accepted { states }, Vec::new()),
+        ValidationEnd::Stuck { matched, before } => {
             let event = &events[matched];
             let rejected = diagnose(&mut stepper, &before, matched, event)?;
             let state = before.first().map_or(&[][..], Vec::as_slice);
@@ -151,7 +151,7 @@ const PROGRESS_EVERY: usize = 250;
 /// Anything that the trace spec derives from the whole trace at the start must therefore be equal in both.
 pub struct Original<'a> {
     spec: TraceSpec<'a>,
-    model: Translated,
+    model: TranslatedModel,
     events: &'a [Json],
     store: Store,
     /// The rows of the states before each event, and after the last one.
@@ -174,7 +174,7 @@ impl<'a> Original<'a> {
         let spec = TraceSpec::new(specs, spec, constants);
         let model = spec.translate(false)?;
         let store = Store::new();
-        let accepted = evaluating(&spec, || {
+        let accepted = on_evaluator_thread(&spec, || {
             let mut stepper = Stepper::new(&spec, &model, events)?;
             let mut codec = Codec::new(&store, &stepper.evaluator.compiler.literals, usize::MAX);
             let first = stepper.initial_states()?;
@@ -186,9 +186,9 @@ impl<'a> Original<'a> {
                 stepper.last_handled.iter().map(|(message, last)| Ok((codec.encode(message)?, *last)));
             match (states.into_iter().collect(), handled.collect::<EvalResult<_>>()) {
                 (Ok(states), Ok(handled)) => {
-                    Ok(matches!(end, End::Reached { .. }).then_some((states, handled)))
+                    Ok(matches!(end, ValidationEnd::Reached { .. }).then_some((states, handled)))
                 }
-                _ => Err(spec.bad("the trace has too many values to keep")),
+                _ => Err(spec.spec_error("the trace has too many values to keep")),
             }
         })?;
         Ok(accepted.map(|(states, last_handled)| Self { spec, model, events, store, states, last_handled }))
@@ -200,7 +200,7 @@ impl<'a> Original<'a> {
     /// There is no verdict.
     pub fn accepts_copy(&self, copy: &[Json]) -> Result<bool, TlaError> {
         let same = self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
-        evaluating(&self.spec, || {
+        on_evaluator_thread(&self.spec, || {
             let mut stepper = Stepper::new(&self.spec, &self.model, copy)?;
             let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, usize::MAX);
             // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message
@@ -210,13 +210,13 @@ impl<'a> Original<'a> {
                 needed.map(|(message, _)| self.last_handled.get(&codec.encode(message).ok()?).copied());
             let from = last_uses.map(|last| last.unwrap_or(0)).fold(same, usize::min);
             let states = self.states[from].iter().map(|row| codec.decode_row(row)).collect();
-            Ok(matches!(stepper.run(states, from, &mut |_, _| ())?, End::Reached { .. }))
+            Ok(matches!(stepper.run(states, from, &mut |_, _| ())?, ValidationEnd::Reached { .. }))
         })
     }
 }
 
 /// How the validation ended.
-enum End {
+enum ValidationEnd {
     Reached {
         states: u64,
     },
@@ -237,7 +237,7 @@ fn diagnose(
     let action = event["action"].as_str().unwrap_or("?");
     let (why, conjunct) = if let Some(breach) = event["breach"].as_str() {
         (breach.to_owned(), None)
-    } else if let Stepped::Breaks { property, state } = stepper.step(before, matched)? {
+    } else if let StepOutcome::Breaks { property, state } = stepper.step(before, matched)? {
         let conjunct = stepper.failing_in_property(&property, &state);
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
     } else {
@@ -250,7 +250,7 @@ fn diagnose(
         let receive = json!({"action": "Receive", "node": event["node"], "m": event["m"]});
         let next = stepper.try_instead(before, matched, &without_post)?;
         let why = if next.is_some() {
-            let post = shortened(event["post"].to_string(), MAX_EVENT);
+            let post = shortened(event["post"].to_string(), MAX_EVENT_CHARS);
             format!("{action} is enabled, but does not lead to the node's recorded state: {post}")
         } else if !event["m"].is_null() && stepper.try_instead(before, matched, &receive)?.is_none() {
             format!("{action} handles a message that was never sent")

@@ -3,8 +3,8 @@ use serde_json::{Value as Json, json};
 
 use crate::value::{Value, View};
 
-mod typed;
-pub(crate) use typed::to_typed;
+mod deserialize;
+pub(crate) use deserialize::from_value;
 pub(crate) mod read;
 pub(crate) use read::stands_for;
 

@@ -1,7 +1,7 @@
 //! Validates any program's log against an ordinary spec, without a trace spec.
 //!
 //! `input` streams the log as JSON objects, and `line` checks their names and values. `narrow` cuts the next-state relation down to the steps
-//! of one action, which read the current line through `questions`. `stepper` keeps the states that fit the lines so far. When none is
+//! of one action, which read the current line through `queries`. `stepper` keeps the states that fit the lines so far. When none is
 //! left, `blame` finds the reason, and `verdict` decides whether that reason is certain. A `CHOOSE` puts it in doubt, unless
 //! `folds` shows that the choice has no effect.
 use std::io::{self, Read};
@@ -16,10 +16,10 @@ use crate::{
 mod input;
 mod line;
 mod narrow;
-mod questions;
-pub(crate) use questions::Questions;
+mod queries;
+pub(crate) use queries::LogQueries;
 mod folds;
-mod outline;
+mod member_type;
 mod stepper;
 mod blame;
 mod verdict;
@@ -61,7 +61,7 @@ fn validate(
     with_a_deep_stack(&module.tla, || {
         let warnings = pluscal::warnings(&module.tla)?;
         let model = translate(&module.tla, &module.cfg, Purpose::Log { has_quotes: false })?;
-        let mut report = verdict::of_log(module, &model, input::Objects::new(log)?, options)?;
+        let mut report = verdict::validate_lines(module, &model, input::Objects::new(log)?, options)?;
         report.warnings.extend(warnings);
         Ok(report)
     })
@@ -184,13 +184,15 @@ impl LogError {
 
 /// TLC cannot take over a log, so a refusal must not recommend it.
 impl From<SpecError> for LogError {
-    fn from(fault: SpecError) -> Self {
-        let what = format!("log validation does not support {}", fault.what);
-        LogError::Spec(if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None))
+    fn from(spec_error: SpecError) -> Self {
+        let what = format!("log validation does not support {}", spec_error.what);
+        LogError::Spec(
+            if spec_error.is_mistake { spec_error } else { spec_error.at.mistake(what) }.error(None),
+        )
     }
 }
 
 /// Writes a value so that it fits into a message.
-fn brief(value: &impl ToString) -> String {
+fn abbreviated(value: &impl ToString) -> String {
     crate::explain::shortened(value.to_string(), 200)
 }

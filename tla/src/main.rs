@@ -21,12 +21,12 @@ mod check;
 mod generated;
 
 /// The exit codes for an unexpected result, a usage error, and a missing tool or file.
-const DIFFERS: u8 = 1;
-const USAGE: u8 = 2;
-const MISSING: u8 = 10;
+const EXIT_DIFFERS: u8 = 1;
+const EXIT_USAGE: u8 = 2;
+const EXIT_MISSING: u8 = 10;
 
 /// A run without options also compares the engines on this number of generated specs.
-const GENERATED: u64 = 20;
+const GENERATED_SPECS: u64 = 20;
 
 /// `--small` takes no model with more states than this.
 const SMALL_STATES: u64 = 10_000;
@@ -37,7 +37,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<u8, TlaError> {
     let arguments: Vec<_> = env::args().skip(1).collect();
-    let compare = |seeds| generated::compare(seeds).map(|is_same| if is_same { 0 } else { DIFFERS });
+    let compare = |seeds| generated::compare(seeds).map(|is_same| if is_same { 0 } else { EXIT_DIFFERS });
     if let [option, seeds] = &arguments[..]
         && option == "--generated"
         && let Ok(seeds @ 1..) = seeds.parse()
@@ -54,19 +54,19 @@ fn run() -> Result<u8, TlaError> {
         all.push(Check::Edit(specs.model(&edit.model)?, edit));
     }
     match select(&all, arguments.iter().cloned()) {
-        Ok(checks) if arguments.is_empty() => Ok(check_all(&specs, &checks).max(compare(GENERATED)?)),
+        Ok(checks) if arguments.is_empty() => Ok(check_all(&specs, &checks).max(compare(GENERATED_SPECS)?)),
         Ok(checks) => Ok(check_all(&specs, &checks)),
         Err(why) => {
             eprintln!("error: {why}");
-            Ok(USAGE)
+            Ok(EXIT_USAGE)
         }
     }
 }
 
 /// Prints the error, and returns its exit code.
-fn report_error(about: &str, error: &TlaError) -> u8 {
-    eprintln!("error: {about}{error}");
-    if matches!(error, TlaError::NoTlc { .. } | TlaError::Files { .. }) { MISSING } else { DIFFERS }
+fn report_error(prefix: &str, error: &TlaError) -> u8 {
+    eprintln!("error: {prefix}{error}");
+    if matches!(error, TlaError::NoTlc { .. } | TlaError::Files { .. }) { EXIT_MISSING } else { EXIT_DIFFERS }
 }
 
 /// Returns the checks that the command line names. There is at least one.
@@ -133,7 +133,7 @@ fn check_all(specs: &SpecDir, checks: &[Check<'_>]) -> u8 {
         while let Some(check) = checks.get(next.fetch_add(1, Ordering::Relaxed)) {
             let code = run_check(specs, check);
             worst = worst.max(code);
-            if code == MISSING {
+            if code == EXIT_MISSING {
                 // Without TLC, no other check can be made either.
                 next.store(checks.len(), Ordering::Relaxed);
             }
@@ -158,7 +158,7 @@ fn run_check(specs: &SpecDir, check: &Check<'_>) -> u8 {
         }
         Ok(Err(difference)) => {
             println!("{name}: NOT AS EXPECTED: {difference}");
-            DIFFERS
+            EXIT_DIFFERS
         }
         Err(error) => report_error(&format!("{name}: "), &error),
     }

@@ -135,22 +135,31 @@ impl Module {
     /// The same as for `check`.
     pub fn check_with(&self, options: &Options) -> Result<Report, TlaError> {
         let checks_deadlock = cfg::checks_deadlock(&self.cfg_text()?).unwrap_or(true);
-        self.complete(checks_deadlock, || checker::of_module(self, checks_deadlock, options))
+        self.run_and_complete_report(checks_deadlock, || {
+            checker::check_module(self, checks_deadlock, options)
+        })
     }
 
     /// Returns the partial results after [`check`](Self::check) ended with this error.
     pub fn known_after(&self, error: &TlaError) -> Partial {
-        self.partial(self.cfg_text().ok().and_then(|it| cfg::checks_deadlock(&it)).unwrap_or(true), error)
+        self.partial_results(
+            self.cfg_text().ok().and_then(|it| cfg::checks_deadlock(&it)).unwrap_or(true),
+            error,
+        )
     }
 
     /// An error has no room for what the translation found, so the module is translated again.
-    pub(crate) fn partial(&self, checks_deadlock: bool, error: &TlaError) -> Partial {
+    pub(crate) fn partial_results(&self, checks_deadlock: bool, error: &TlaError) -> Partial {
         let cfg = self.cfg_text().unwrap_or_default();
-        let open = |reason: &str| report::not_checked(report::properties(&cfg), reason);
+        let all_unchecked = |reason: &str| report::not_checked(report::properties(&cfg), reason);
         let TlaError::LimitReached { limit, distinct, .. } = error else {
-            return Partial { verdicts: open("the check ended with an error"), ..Partial::default() };
+            return Partial {
+                verdicts: all_unchecked("the check ended with an error"),
+                ..Partial::default()
+            };
         };
-        let mut verdicts = open(&format!("the search reached its {limit} limit after {distinct} states"));
+        let mut verdicts =
+            all_unchecked(&format!("the search reached its {limit} limit after {distinct} states"));
         let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model) else {
             return Partial { verdicts, ..Partial::default() };
         };
@@ -171,7 +180,7 @@ impl Module {
     }
 
     /// Runs an engine, and adds to its report what does not depend on the engine.
-    pub(crate) fn complete(
+    pub(crate) fn run_and_complete_report(
         &self,
         checks_deadlock: bool,
         run: impl FnOnce() -> Result<Report, TlaError>,
@@ -182,7 +191,7 @@ impl Module {
         // TLC passes a model without states. The built-in engine has already refused it.
         if report.outcome.distinct == 0
             && report.outcome.verdict == Verdict::Holds
-            && cfg::checked(&cfg).next().is_some()
+            && cfg::checked_properties(&cfg).next().is_some()
         {
             let why =
                 "no state satisfies the initial predicate and the constraints, so no property can be checked"
@@ -204,7 +213,7 @@ impl Module {
             path: self.cfg.clone(),
             why: format!("it cannot be read: {error}"),
         };
-        fs::read(&self.cfg).map(|bytes| cfg::plain(&bytes)).map_err(bad)
+        fs::read(&self.cfg).map(|bytes| cfg::normalised_text(&bytes)).map_err(bad)
     }
 }
 

@@ -16,11 +16,11 @@ use crate::{
     eval::{Limit, Limits},
     module::folder_of,
     search::{Unfinished, search},
-    translate::{Parsed, SpecError, Translated, with_a_deep_stack},
+    translate::{ParsedModules, SpecError, TranslatedModel, with_a_deep_stack},
 };
 
 /// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
-const FIRST_ROUND: u64 = 4;
+const FIRST_ROUND_WORK_FACTOR: u64 = 4;
 
 /// The result of checking a mutant. Each variant has a sentence with the details.
 #[derive(Clone, Debug)]
@@ -43,33 +43,33 @@ pub struct Mutation {
     pub mutants: Vec<Mutant>,
     /// The reasons in the files `….harmless.toml`, by the file of the module and the name of the mutant.
     pub harmless: BTreeMap<(Arc<str>, String), String>,
-    parsed: Parsed,
+    parsed: ParsedModules,
     /// The cheapest comes first, and the witnesses last.
-    models: Vec<Original>,
+    models: Vec<Baseline>,
     memory: usize,
 }
 
 /// A model, with its translation and result before any mutation.
-struct Original {
+struct Baseline {
     module: Module,
     checks_deadlock: bool,
     /// A model `wit_…` shows that a state is reachable by violating an invariant. It catches a mutant under which that invariant holds.
     is_witness: bool,
-    translated: Translated,
+    translated: TranslatedModel,
     report: Report,
 }
 
-impl Original {
+impl Baseline {
     /// Takes the steps and their fairness from the mutant, and keeps the properties, since an edit of a shared definition must not weaken them.
     /// A property that uses an action follows the mutant. Otherwise `[][Next]_vars` would catch every new step.
-    fn with_steps_of(&self, mut mutant: Translated) -> Translated {
+    fn with_steps_of(&self, mut mutant: TranslatedModel) -> TranslatedModel {
         let spec = &mut mutant.spec;
         let original = &self.translated;
-        let stays = |(name, _): &(Arc<str>, _)| !original.about_actions.contains(name);
+        let stays = |(name, _): &(Arc<str>, _)| !original.properties_using_actions.contains(name);
         spec.init.clone_from(&original.spec.init);
         restore(&mut spec.invariants, &original.spec.invariants, stays);
-        restore(&mut spec.of_initial_states, &original.spec.of_initial_states, stays);
-        restore(&mut spec.of_steps, &original.spec.of_steps, stays);
+        restore(&mut spec.initial_properties, &original.spec.initial_properties, stays);
+        restore(&mut spec.action_properties, &original.spec.action_properties, stays);
         restore(&mut spec.liveness, &original.spec.liveness, stays);
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
@@ -106,14 +106,14 @@ impl Mutation {
     /// # Errors
     /// A model has no property, or does not hold, or the built-in engine has no verdict on it. Or a list of harmless mutants is wrong.
     pub fn of(modules: &[Module], deadlocks: bool, options: &Options) -> Result<Mutation, TlaError> {
-        let mut parsed = Parsed::default();
+        let mut parsed = ParsedModules::default();
         let mut models = Vec::new();
         let memory = options.memory;
         for module in modules {
             let text = module.cfg_text()?;
             let name = module.cfg.display().to_string();
             let refuse = |why: String| TlaError::BadModule { path: module.cfg.clone(), why };
-            if cfg::checked(&text).next().is_none() {
+            if cfg::checked_properties(&text).next().is_none() {
                 return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
             }
             let checks_deadlock = cfg::checks_deadlock(&text).unwrap_or(deadlocks);
@@ -140,15 +140,15 @@ impl Mutation {
                 (Verdict::Holds, true) => return Err(refuse("a witness must have a counterexample".into())),
                 _ => {}
             }
-            models.push(Original { module: module.clone(), checks_deadlock, is_witness, translated, report });
+            models.push(Baseline { module: module.clone(), checks_deadlock, is_witness, translated, report });
         }
         models.sort_by_key(|model| (model.is_witness, model.report.work));
         let mut mutants = Vec::new();
         let mut harmless = BTreeMap::new();
-        for (file, found) in parsed.mutants().map_err(|fault| fault.error(None))? {
+        for (file, found) in parsed.mutants().map_err(|spec_error| spec_error.error(None))? {
             let path = Path::new(&*file).with_extension("harmless.toml");
-            let list =
-                SpecDir::at(folder_of(&path)).table(&path.file_name().unwrap_or_default().to_string_lossy());
+            let list = SpecDir::at(folder_of(&path))
+                .read_toml(&path.file_name().unwrap_or_default().to_string_lossy());
             let bad = |why| TlaError::BadModule { path: path.clone(), why };
             let list: HarmlessFile = list.map_err(|error| match error {
                 TlaError::BadExpectations { why, .. } => bad(why),
@@ -177,14 +177,14 @@ impl Mutation {
     /// Checks a mutant until a property breaks. Returns `None` if no model's actions use the mutated definition.
     pub fn check(&self, mutant: &Mutant, time: Duration) -> Option<Fate> {
         let fate = with_a_deep_stack(Path::new(&*mutant.file), || self.fate(mutant, time));
-        fate.unwrap_or_else(|fault| Some(Fate::Error(fault.what)))
+        fate.unwrap_or_else(|spec_error| Some(Fate::Error(spec_error.what)))
     }
 
     fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, SpecError> {
         let began = Instant::now();
         let parsed = self.parsed.with(mutant)?;
         let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
-        let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND * it.report.work)).collect();
+        let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND_WORK_FACTOR * it.report.work)).collect();
         let mut error = None;
         let mut limit = None;
         let mut changes = Vec::new();
@@ -201,7 +201,7 @@ impl Mutation {
                 // The edit does not change this model's next-state relation.
                 Ok(it) if it.spec.next == model.translated.spec.next => continue,
                 Ok(it) => search(&model.with_steps_of(it), model.checks_deadlock, limits),
-                Err(fault) => Err(fault.into()),
+                Err(spec_error) => Err(spec_error.into()),
             };
             match report {
                 Ok(Report { outcome, steps, .. }) => match outcome.verdict {

@@ -11,7 +11,7 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
     let mut warnings = Vec::new();
     while let Some(file) = files.get(read).cloned() {
         read += 1;
-        let text = fs::read(&file).map(|bytes| cfg::plain(&bytes)).unwrap_or_default();
+        let text = fs::read(&file).map(|bytes| cfg::normalised_text(&bytes)).unwrap_or_default();
         for other in imports(&text).iter().map(|name| root.with_file_name(format!("{name}.tla"))) {
             if !files.contains(&other) {
                 files.push(other);

@@ -30,6 +30,7 @@ pub struct Reach {
     pub excused: BTreeSet<String>,
 }
 
+/// The contents of `unreached.toml`.
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Table {
@@ -71,7 +72,7 @@ impl Reach {
         }
         let copy = specs.copy(folder)?;
         let mut probes = Probes::default();
-        for (name, chosen) in to_probe(&modules, &cfgs) {
+        for (name, chosen) in definitions_to_probe(&modules, &cfgs) {
             copy.write(&format!("{folder}/{name}.tla"), &probes.put_into(name, &modules[name], &chosen))?;
         }
         copy.write(&format!("{folder}/{}.tla", probes::MODULE), &probes.module())?;
@@ -84,7 +85,7 @@ impl Reach {
                 continue;
             }
             let cfg_file = format!("{}.cfg", model.cfg);
-            copy.write(&cfg_file, &cfg::unchecked(&specs.read(&cfg_file)?))?;
+            copy.write(&cfg_file, &cfg::without_properties(&specs.read(&cfg_file)?))?;
             let (crate::Report { outcome, .. }, printed) = tlc::run_with_output(&copy, model)?;
             // The same number of states shows that the probes have left the spec as it was.
             model.compare(&outcome).map_err(|difference| TlaError::BadSpec {
@@ -114,7 +115,7 @@ impl Reach {
 
 fn excused(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> {
     let file = format!("{folder}/unreached.toml");
-    let rows = specs.table::<Table>(&file)?.unreached;
+    let rows = specs.read_toml::<Table>(&file)?.unreached;
     if let Some(row) = rows.iter().find(|row| row.why.trim().is_empty()) {
         let why = format!("`why` must explain why no model takes {}", row.part);
         return Err(TlaError::BadExpectations { path: specs.folder().join(file), why });
@@ -125,7 +126,7 @@ fn excused(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> 
 /// Returns the definitions that get probes, by module, each with whether it is an action. `cfgs` has the module and the cfg of each model.
 ///
 /// The specs are the modules that a model extends, except the `MC…` modules. One that is only refined takes no steps of its own.
-fn to_probe<'a>(
+fn definitions_to_probe<'a>(
     modules: &'a BTreeMap<String, Module>,
     cfgs: &'a [(&str, String)],
 ) -> BTreeMap<&'a str, BTreeMap<&'a str, bool>> {
@@ -134,7 +135,7 @@ fn to_probe<'a>(
         let specs = module::extended(modules, top).into_iter().filter(|name| !name.starts_with("MC"));
         let definitions = specs.flat_map(|name| modules[name].definitions.iter().map(move |it| (name, it)));
         let scope: BTreeMap<&str, _> = definitions.map(|(name, it)| (&*it.name, (name, it))).collect();
-        let uses = |name: &str| scope[name].1.words().filter(|word| scope.contains_key(word));
+        let uses = |name: &str| scope[name].1.token_texts().filter(|word| scope.contains_key(word));
 
         // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or uses an action.
         let mut steps = BTreeSet::new();
@@ -143,7 +144,7 @@ fn to_probe<'a>(
                 let definition = scope[name].1;
                 !definition.is_temporal()
                     && (definition.has_primes()
-                        || definition.words_outside_enabled().any(|it| steps.contains(it)))
+                        || definition.token_texts_outside_enabled().any(|it| steps.contains(it)))
             };
             let found: BTreeSet<_> = scope.keys().copied().filter(is_step).collect();
             if found == steps {
@@ -177,7 +178,10 @@ mod tests {
         let text = "---- MODULE M ----\nVARIABLE x\nGet == x' = x\nRead == Get\nInv == ENABLED Get\n====\n";
         let modules = BTreeMap::from([("M".into(), Module::read(text.into()))]);
         let cfgs = [("M", String::new())];
-        assert_eq!(to_probe(&modules, &cfgs)["M"], BTreeMap::from([("Get", true), ("Read", true)]));
+        assert_eq!(
+            definitions_to_probe(&modules, &cfgs)["M"],
+            BTreeMap::from([("Get", true), ("Read", true)])
+        );
     }
 
     #[test]
@@ -190,7 +194,7 @@ mod tests {
         let modules = modules.into();
         let cfgs = [("MCA", "CONSTANT IsLow <- Other".to_owned())];
         let expected = [("IsLow", false), ("Other", false), ("Set", true), ("Up", true)];
-        assert_eq!(to_probe(&modules, &cfgs), [("A", expected.into())].into());
+        assert_eq!(definitions_to_probe(&modules, &cfgs), [("A", expected.into())].into());
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The verdict of a check for each property.
+//! The `Report` of a model check: a verdict for each property, the counterexample with its JSON form, and any warnings.
 use serde_json::{Value as Json, json};
 
 use crate::{
@@ -6,7 +6,7 @@ use crate::{
     eval::{Call, Step},
     json::to_plain,
     tlc::parse_value,
-    translate::Translated,
+    translate::TranslatedModel,
     value::Value,
 };
 
@@ -58,14 +58,14 @@ pub struct Called {
 }
 
 impl Called {
-    pub(crate) fn new(model: &Translated, call: &Call) -> Called {
+    pub(crate) fn new(model: &TranslatedModel, call: &Call) -> Called {
         Called {
             name: model.actions[call.action].name.clone().unwrap_or_default(),
             arguments: call.arguments.as_ref().map(|all| all.iter().map(Value::to_string).collect()),
         }
     }
 
-    pub(crate) fn all(model: &Translated, step: &Step) -> Vec<Called> {
+    pub(crate) fn all(model: &TranslatedModel, step: &Step) -> Vec<Called> {
         step.calls.iter().map(|it| Called::new(model, it)).collect()
     }
 }
@@ -107,7 +107,7 @@ pub enum Status {
 /// Returns the distinct invariants and properties of a cfg, followed by deadlock freedom.
 pub(crate) fn properties(cfg: &str) -> Vec<&str> {
     let mut names = Vec::new();
-    for name in cfg::checked(cfg).map(|(_, name)| name).chain([Violation::DEADLOCK]) {
+    for name in cfg::checked_properties(cfg).map(|(_, name)| name).chain([Violation::DEADLOCK]) {
         if !names.contains(&name) {
             names.push(name);
         }
@@ -197,17 +197,20 @@ impl Report {
             self.warnings.push(format!("the cfg names no INVARIANT and no PROPERTY, so {what}"));
         }
         names.extend(violated.iter().map(String::as_str).filter(|name| !properties(cfg).contains(name)));
-        let open = std::mem::take(&mut self.verdicts);
+        let engine_verdicts = std::mem::take(&mut self.verdicts);
         let status = |name: &str| match &undecided {
             _ if violated.iter().any(|it| it == name) => Status::Violated,
             _ if name == Violation::DEADLOCK && !self.checks_deadlock => {
                 Status::NotChecked(DEADLOCK_IS_OFF.into())
             }
-            _ if open.iter().any(|it| it.property == name && it.status == Status::Violated) => {
+            _ if engine_verdicts.iter().any(|it| it.property == name && it.status == Status::Violated) => {
                 Status::Violated
             }
             Some(reason) => Status::NotChecked(reason.clone()),
-            None => open.iter().find(|it| it.property == name).map_or(Status::Holds, |it| it.status.clone()),
+            None => engine_verdicts
+                .iter()
+                .find(|it| it.property == name)
+                .map_or(Status::Holds, |it| it.status.clone()),
         };
         self.verdicts = names
             .iter()

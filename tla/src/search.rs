@@ -24,7 +24,7 @@ use crate::{
     liveness::Graph,
     report::{Called, not_checked},
     store::{Rows, Store, row_bytes},
-    translate::{Location, SpecError, Translated},
+    translate::{Location, SpecError, TranslatedModel},
 };
 use pool::Pool;
 use worker::{Cause, ChunkResult, Failure, Target, Worker};
@@ -48,14 +48,14 @@ pub(crate) enum Unfinished {
 }
 
 impl From<SpecError> for Unfinished {
-    fn from(fault: SpecError) -> Self {
-        Unfinished::SpecError(fault)
+    fn from(spec_error: SpecError) -> Self {
+        Unfinished::SpecError(spec_error)
     }
 }
 
 /// The data of a search that all its threads use.
-struct Shared<'a> {
-    model: &'a Translated,
+struct SharedSearch<'a> {
+    model: &'a TranslatedModel,
     checks_deadlock: bool,
     budget: Arc<Budget>,
     store: Store,
@@ -64,7 +64,7 @@ struct Shared<'a> {
     has_fired: OnceLock<Vec<AtomicBool>>,
 }
 
-impl Shared<'_> {
+impl SharedSearch<'_> {
     fn states(&self) -> RwLockReadGuard<'_, Rows> {
         self.states.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -75,13 +75,13 @@ impl Shared<'_> {
     }
 
     fn take_memory(&self, bytes: usize) -> EvalResult<()> {
-        self.budget.taken.fetch_add(bytes, Relaxed);
+        self.budget.used_bytes.fetch_add(bytes, Relaxed);
         self.budget.fits(0)
     }
 }
 
 struct Search<'s, 'a> {
-    shared: &'a Shared<'a>,
+    shared: &'a SharedSearch<'a>,
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
@@ -94,11 +94,11 @@ struct Search<'s, 'a> {
 }
 
 pub(crate) fn search(
-    model: &Translated,
+    model: &TranslatedModel,
     checks_deadlock: bool,
     limits: Limits,
 ) -> Result<Report, Unfinished> {
-    let shared = &Shared {
+    let shared = &SharedSearch {
         model,
         checks_deadlock,
         budget: Budget::new(limits),
@@ -148,14 +148,14 @@ impl Search<'_, '_> {
     }
 
     fn explore(&mut self) -> Result<(), Failure> {
-        let Shared { model, budget, .. } = self.shared;
+        let SharedSearch { model, budget, .. } = self.shared;
         let initial = self.pool.own.expand(iter::once(None));
         self.admit(vec![initial])?;
         self.graph.initial = self.parents.len();
         // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
         if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
         {
-            let why = self.exclusion().unwrap_or("no state satisfies the initial predicate".into());
+            let why = self.why_all_excluded().unwrap_or("no state satisfies the initial predicate".into());
             return Ok(mistake(format!("{why}, so no property can be checked"))?);
         }
         let mut next = 0;
@@ -210,9 +210,12 @@ impl Search<'_, '_> {
         };
         let numbers: Vec<_> = chunk.origins.into_iter().enumerate().map(number).collect();
         // The worker has counted the memory of all its new states, also of those that an earlier chunk had too.
-        self.shared.budget.taken.fetch_sub((expected - states.len()) * self.shared.state_bytes(), Relaxed);
+        self.shared
+            .budget
+            .used_bytes
+            .fetch_sub((expected - states.len()) * self.shared.state_bytes(), Relaxed);
         for targets in chunk.edges {
-            self.shared.budget.taken.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
+            self.shared.budget.used_bytes.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
             // Every state may stutter.
             self.graph.targets.push(self.graph.starts.len() as u32 - 1);
             self.graph.targets.extend(targets.into_iter().map(|target| match target {
@@ -227,7 +230,7 @@ impl Search<'_, '_> {
     }
 
     /// Says why a model has no state, if `Init` is not the cause.
-    fn exclusion(&self) -> Option<String> {
+    fn why_all_excluded(&self) -> Option<String> {
         let is_cause = self.parents.is_empty() && !self.excluding_constraints.is_empty();
         is_cause.then(|| {
             format!("the CONSTRAINT {} excludes every initial state", self.excluding_constraints.join(" or "))
@@ -262,7 +265,7 @@ impl Search<'_, '_> {
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
         report.verdicts = open;
-        report.warnings.extend(self.exclusion());
+        report.warnings.extend(self.why_all_excluded());
         let has_fired: Vec<_> =
             self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
         let sites = &self.pool.own.evaluator.compiler.sites;
@@ -281,7 +284,7 @@ impl Search<'_, '_> {
                 (stop, Some(name.to_string()), model.places.get(&name).unwrap_or(at))
             }
             Cause::Stopped(Some(action), stop) => {
-                (stop, model.actions[action].title(), &model.actions[action].at)
+                (stop, model.actions[action].qualified_name(), &model.actions[action].at)
             }
             Cause::Stopped(None, stop) => (stop, None, at),
         };
@@ -289,7 +292,7 @@ impl Search<'_, '_> {
             return Ok(self.violation(&format!("the Assert {message}"), &path, failure.successor));
         }
         Err(match stop.in_definition(name.as_deref(), at) {
-            Ok(fault) => fault.into(),
+            Ok(spec_error) => spec_error.into(),
             Err(limit) => Unfinished::Limit(limit, self.parents.len() as u64, model.at.clone()),
         })
     }
@@ -322,17 +325,17 @@ impl Search<'_, '_> {
         };
         let steps: Vec<_> = (0..states.len()).map(step).collect();
         let named = || steps.iter().map(|it| Some(Called::new(model, it.as_ref()?.call()?)));
-        let moment = |(state, call): (&State, Option<Called>)| Moment {
+        let trace_state = |(state, call): (&State, Option<Called>)| Moment {
             action: call.map(|it| it.name),
             state: iter::zip(&model.spec.vars, state)
                 .map(|(name, it)| (name.to_string(), it.to_string()))
                 .collect(),
         };
-        let story = iter::zip(&states, named()).map(moment).collect();
+        let trace = iter::zip(&states, named()).map(trace_state).collect();
         let arguments = named().map(|it| it?.arguments).collect();
         let calls =
             steps.iter().map(|it| it.iter().flat_map(|it| Called::all(model, it)).collect()).collect();
-        let verdict = Verdict::Violated(Violation { property: Some(property.into()), story });
+        let verdict = Verdict::Violated(Violation { property: Some(property.into()), story: trace });
         Report { arguments, calls, ..self.report(verdict, states.len()) }
     }
 }

@@ -114,7 +114,7 @@ impl SpecDir {
     }
 
     /// Reads a TOML file. A missing file counts as empty.
-    pub(crate) fn table<T: DeserializeOwned + Default>(&self, name: &str) -> Result<T, TlaError> {
+    pub(crate) fn read_toml<T: DeserializeOwned + Default>(&self, name: &str) -> Result<T, TlaError> {
         match self.read(name) {
             Err(TlaError::Files { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
                 Ok(T::default())
@@ -158,7 +158,7 @@ impl SpecDir {
     /// Its cfg cannot be read.
     pub fn properties(&self, model: &Model) -> Result<Vec<String>, TlaError> {
         let text = self.read(&format!("{}.cfg", model.cfg))?;
-        Ok(cfg::checked(&text).map(|(_, name)| name.to_owned()).collect())
+        Ok(cfg::checked_properties(&text).map(|(_, name)| name.to_owned()).collect())
     }
 
     /// # Errors
@@ -181,13 +181,14 @@ impl SpecDir {
     /// # Errors
     /// There is no verdict.
     pub fn check(&self, model: &Model, options: &Options) -> Result<Report, TlaError> {
-        self.module(model)
-            .complete(self.checks_deadlock(model), || checker::of_spec_dir(self, model, options))
+        self.module(model).run_and_complete_report(self.checks_deadlock(model), || {
+            checker::check_in_spec_dir(self, model, options)
+        })
     }
 
     /// Returns the partial results after [`check`](Self::check) ended with this error.
     pub fn known_after(&self, model: &Model, error: &TlaError) -> crate::Partial {
-        self.module(model).partial(self.checks_deadlock(model), error)
+        self.module(model).partial_results(self.checks_deadlock(model), error)
     }
 
     /// Returns whether the check of this model looks for deadlocks.
@@ -239,7 +240,7 @@ impl SpecDir {
 }
 
 /// Returns for each line of a file whether it also occurs in the bundled spec of the same folder and name.
-pub(crate) fn packed_lines(file: &Path) -> Vec<bool> {
+pub(crate) fn bundled_line_flags(file: &Path) -> Vec<bool> {
     let whole = std::path::absolute(file).unwrap_or_default();
     let is_it = |name: &str| name.ends_with(".tla") && whole.ends_with(name);
     let Some((_, packed)) = PACKED.iter().find(|(name, _)| is_it(name)) else { return Vec::new() };

@@ -1,7 +1,7 @@
 //! Model-based testing: takes each transition of a model on the user's code, and compares the states.
 //!
 //! `graph` has the transitions of the model. `walk` takes them on a subject, which is a `driver` or the writer of `traces`. `cover`
-//! chooses the paths, and `shorten` minimises one that fails.
+//! chooses the paths, and `shrink` minimises one that fails.
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -12,9 +12,9 @@ use crate::{
     store::Store,
     translate::{Purpose, translate, with_a_deep_stack},
 };
-use driver::Driven;
+use driver::DriverSubject;
 use graph::Graph;
-use traces::Traces;
+use traces::TraceWriter;
 use walk::{Halt, Walk};
 
 mod driver;
@@ -27,7 +27,7 @@ mod naming;
 mod graph;
 mod walk;
 mod cover;
-mod shorten;
+mod shrink;
 mod traces;
 
 /// Tests code against a TLA+ spec, by taking every transition of the model.
@@ -152,12 +152,12 @@ impl SpecTest {
         new: impl FnMut(&Step) -> Result<D, DriverError> + Send,
     ) -> Result<Coverage, TestError> {
         self.with_graph(|graph| {
-            let mut driven = Driven::new(new, &graph.model.spec.vars);
-            let mut walk = Walk::new(graph, &mut driven, self);
+            let mut subject = DriverSubject::new(new, &graph.model.spec.vars);
+            let mut walk = Walk::new(graph, &mut subject, self);
             match walk.run() {
-                Ok(coverage) => Ok(driven.with_gaps(coverage)),
+                Ok(coverage) => Ok(subject.with_unobserved_variables(coverage)),
                 Err(Halt::Error(error)) => Err(error),
-                Err(Halt::Fault(fault)) => Err(TestError::Mismatch(walk.mismatch(fault)?.into())),
+                Err(Halt::Deviation(deviation)) => Err(TestError::Mismatch(walk.mismatch(deviation)?.into())),
             }
         })
     }
@@ -171,10 +171,10 @@ impl SpecTest {
     pub fn write_traces(&self, folder: impl AsRef<Path>) -> Result<Coverage, TestError> {
         let folder = folder.as_ref();
         self.with_graph(|graph| {
-            let mut traces = Traces::new(folder, &graph, self)?;
+            let mut traces = TraceWriter::new(folder, &graph, self)?;
             let coverage = Walk::new(graph, &mut traces, self).run().map_err(|halt| match halt {
                 Halt::Error(error) => error,
-                Halt::Fault(_) => unreachable!("a trace takes each step that it is given"),
+                Halt::Deviation(_) => unreachable!("a trace takes each step that it is given"),
             })?;
             traces.publish().map(|()| coverage)
         })
@@ -191,7 +191,7 @@ impl SpecTest {
         })
     }
 
-    fn unusable(&self, why: impl Into<String>) -> TestError {
+    fn model_error(&self, why: impl Into<String>) -> TestError {
         TlaError::BadModule { path: self.tla.clone(), why: why.into() }.into()
     }
 }

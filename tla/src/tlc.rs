@@ -38,7 +38,7 @@ pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
 /// mistake fails the second time, too.
 pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report, String), TlaError> {
     let attempt =
-        || once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
+        || run_once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
     let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
     let (mut report, printed) = match attempt()? {
         Ok(found) => found,
@@ -69,7 +69,7 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
         TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
     };
     // The size of a user's model is unknown, so it gets the JVM options for a large one.
-    Ok(with_calls(module, once(module, checks_deadlock, true)?.map_err(bad)?.0))
+    Ok(with_calls(module, run_once(module, checks_deadlock, true)?.map_err(bad)?.0))
 }
 
 /// Returns whether the environment names an existing jar, and has a Java to run it.
@@ -80,7 +80,7 @@ pub(crate) fn is_installed() -> bool {
 }
 
 /// Returns the report with all that TLC printed, or TLC's error message.
-fn once(
+fn run_once(
     module: &Module,
     checks_deadlock: bool,
     is_large: bool,
@@ -94,10 +94,10 @@ fn once(
     fs::write(&plain_cfg, cfg::without_deadlock_setting(&cfg))
         .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
     let output = Command::new("java")
-        .args(java_for(is_large))
+        .args(jvm_options(is_large))
         // TLC unpacks the standard modules into its temporary folder, and deletes them at its end. In a shared folder,
         // another TLC may still be reading them.
-        .arg(temp_folder(scratch))
+        .arg(temp_folder_option(scratch))
         .arg("-cp")
         .arg(class_path)
         // One worker searches strictly breadth first, so that counterexamples are shortest. With `-tool`, TLC writes no `_TTrace` files
@@ -134,7 +134,7 @@ fn class_path() -> Result<OsString, TlaError> {
         .map_err(|error| TlaError::NoTlc { why: format!("{JAR}: {error}") })
 }
 
-fn temp_folder(folder: &Path) -> OsString {
+fn temp_folder_option(folder: &Path) -> OsString {
     let mut option = OsString::from("-Djava.io.tmpdir=");
     option.push(folder);
     option
@@ -142,7 +142,7 @@ fn temp_folder(folder: &Path) -> OsString {
 
 /// Returns the JVM options. Most models spend much of their time in JIT compilation, and the quick compiler saves up to half. Large models
 /// run long enough for the optimising one. Several JVMs may run at once, so each keeps to one core.
-fn java_for(is_large: bool) -> &'static [&'static str] {
+fn jvm_options(is_large: bool) -> &'static [&'static str] {
     if is_large {
         &["-XX:+UseParallelGC", "-XX:ParallelGCThreads=1"]
     } else {

@@ -10,9 +10,9 @@ use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 use crate::expr::{Expr, Name};
 use syntax::{Module, Parser, UnitKind};
 
-mod fault;
-pub use fault::Refusal;
-pub(crate) use fault::{Location, SpecError, did_you_mean};
+mod error;
+pub use error::Refusal;
+pub(crate) use error::{Location, SpecError, did_you_mean};
 mod tokens;
 pub(crate) use tokens::{Lexeme, imports, lexemes};
 mod syntax;
@@ -31,22 +31,23 @@ mod lower;
 mod sharing;
 mod recursion;
 mod actions;
-pub(crate) use actions::{Action, is_group};
+pub(crate) use actions::{Action, has_only_named_alternatives};
 mod quotes;
-mod sets;
+mod binders;
 mod bounds;
 pub(crate) use bounds::Bound;
 mod membership;
 mod operators;
 mod enabled;
-mod behaviour;
-pub(crate) use behaviour::is_temporal;
+mod model;
+pub(crate) use model::is_temporal;
 mod mutants;
 pub use mutants::Mutant;
-pub(crate) use mutants::Parsed;
+pub(crate) use mutants::ParsedModules;
 
 type Modules = BTreeMap<String, Arc<Module>>;
 
+/// What a translation is for.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose<'a> {
     /// Model checking, which must fail wherever TLC fails.
@@ -65,7 +66,7 @@ pub(crate) enum Purpose<'a> {
 }
 
 impl Purpose<'_> {
-    fn is_model(self) -> bool {
+    fn is_model_check(self) -> bool {
         matches!(self, Purpose::Model)
     }
 
@@ -79,7 +80,7 @@ impl Purpose<'_> {
 }
 
 /// Formulas with the names under which the cfg lists them.
-pub(crate) type Named = Vec<(Name, Expr)>;
+pub(crate) type NamedFormulas = Vec<(Name, Expr)>;
 
 /// The behaviours of a model, and its properties.
 #[derive(Default)]
@@ -89,28 +90,29 @@ pub(crate) struct Spec {
     pub(crate) next: Option<Expr>,
     /// `WF` and `SF` conditions, which `\A` and `/\` may combine.
     pub(crate) fairness: Vec<Expr>,
-    pub(crate) invariants: Named,
-    pub(crate) of_initial_states: Named,
-    pub(crate) of_steps: Named,
-    pub(crate) liveness: Named,
+    pub(crate) invariants: NamedFormulas,
+    pub(crate) initial_properties: NamedFormulas,
+    pub(crate) action_properties: NamedFormulas,
+    pub(crate) liveness: NamedFormulas,
 }
 
 impl Spec {
     pub(crate) fn has_only_invariants(&self) -> bool {
-        self.of_initial_states.is_empty() && self.of_steps.is_empty() && self.liveness.is_empty()
+        self.initial_properties.is_empty() && self.action_properties.is_empty() && self.liveness.is_empty()
     }
 }
 
-pub(crate) struct Translated {
+/// A module with its cfg, in the form that the evaluator compiles.
+pub(crate) struct TranslatedModel {
     pub(crate) spec: Spec,
-    pub(crate) is_model: bool,
+    pub(crate) is_model_check: bool,
     /// The definitions that [`Purpose::Trace`] asked for.
     pub(crate) wanted: BTreeMap<Name, Expr>,
     /// Whether the cfg has a `SYMMETRY` or a `VIEW`, with which TLC explores fewer states.
     pub(crate) has_reduction: bool,
     pub(crate) assumptions: Vec<(Location, Expr)>,
-    pub(crate) constraints: Named,
-    pub(crate) action_constraints: Named,
+    pub(crate) constraints: NamedFormulas,
+    pub(crate) action_constraints: NamedFormulas,
     /// Notes on what the translation ignored.
     pub(crate) notes: Vec<String>,
     /// Problems with the cfg, which apply to both engines.
@@ -121,7 +123,7 @@ pub(crate) struct Translated {
     /// The names of the definitions that the actions of the specification use.
     pub(crate) used: Vec<String>,
     /// The invariants and properties that use an action of the specification, as `ENABLED Send` does.
-    pub(crate) about_actions: Vec<Arc<str>>,
+    pub(crate) properties_using_actions: Vec<Arc<str>>,
     /// The places of the definitions that the cfg names.
     pub(crate) places: BTreeMap<Arc<str>, Location>,
     /// TLC's order of strings and model values, which decides a `CHOOSE`.
@@ -132,11 +134,11 @@ pub(crate) struct Translated {
     pub(crate) at: Location,
 }
 
-impl Translated {
-    fn empty(vars: Vec<Name>, purpose: Purpose<'_>, at: &Location) -> Translated {
-        Translated {
+impl TranslatedModel {
+    fn empty(vars: Vec<Name>, purpose: Purpose<'_>, at: &Location) -> TranslatedModel {
+        TranslatedModel {
             spec: Spec { vars, ..Spec::default() },
-            is_model: purpose.is_model(),
+            is_model_check: purpose.is_model_check(),
             wanted: BTreeMap::new(),
             has_reduction: false,
             assumptions: Vec::new(),
@@ -147,7 +149,7 @@ impl Translated {
             actions: Vec::new(),
             bounds: BTreeMap::new(),
             used: Vec::new(),
-            about_actions: Vec::new(),
+            properties_using_actions: Vec::new(),
             places: BTreeMap::new(),
             ranks: Ranks::default(),
             mixes_kinds: false,
@@ -157,14 +159,18 @@ impl Translated {
 }
 
 /// Translates a module, with the modules beside it that it extends or instantiates.
-pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Result<Translated, SpecError> {
+pub(crate) fn translate(
+    module: &Path,
+    cfg: &Path,
+    purpose: Purpose<'_>,
+) -> Result<TranslatedModel, SpecError> {
     with_a_deep_stack(module, || {
         let mut modules = BTreeMap::new();
         let root = read_module(module, read(module)?, &mut modules, &mut Vec::new())?;
         let (file, text) = read(cfg)?;
         let mut config = config::Config::parse(&file, &text)?;
         let notes = if purpose.is_log() { config.drop_search_settings() } else { Vec::new() };
-        let mut model = behaviour::translate(&modules, &modules[&root], &config, purpose)?;
+        let mut model = model::translate(&modules, &modules[&root], &config, purpose)?;
         model.notes.extend(notes);
         Ok(model)
     })
@@ -194,7 +200,7 @@ fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
         return Err(at.mistake("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
     }
-    Ok((at.file, crate::cfg::plain(&bytes)))
+    Ok((at.file, crate::cfg::normalised_text(&bytes)))
 }
 
 /// Reads a module and those that it needs, and returns its name. `within` has the modules that need this one.

@@ -1,7 +1,7 @@
-//! Names the action of a step, and the actions that have no step.
+//! Finds the name of the action that produced a step, for counterexamples, and lists the actions that never fired.
 //!
-//! `entered` lists the sites that the evaluation of a step passed through, the outermost first. An `Action` has the name and location of
-//! a definition or disjunct, and may occur at several sites.
+//! An `Action` is a definition or disjunct in the next-state relation, and an `ActionSite` one use of it. While the evaluator generates a
+//! step, `Machine::entered` lists the sites that it has passed through, the outermost first.
 use super::{
     Machine,
     compile::{Code, run_all},
@@ -9,7 +9,7 @@ use super::{
 use crate::{translate::Action, value::Value};
 
 /// One use of a definition or an unnamed disjunct in the next-state relation.
-pub(crate) struct Site {
+pub(crate) struct ActionSite {
     /// Its index in the list of the translation's actions.
     pub(crate) action: usize,
     pub(super) parent: Option<usize>,
@@ -35,9 +35,9 @@ pub(crate) struct Call {
 }
 
 /// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
-pub(super) fn calls(sites: &[Site], m: &mut Machine) -> Vec<Call> {
+pub(super) fn calls(sites: &[ActionSite], m: &mut Machine) -> Vec<Call> {
     let named = m.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
-    let call = |site: &Site| {
+    let call = |site: &ActionSite| {
         let arguments = site.arguments.as_ref().and_then(|all| run_all(all, m).ok());
         Call { action: site.action, arguments, is_top: site.is_top }
     };
@@ -45,16 +45,17 @@ pub(super) fn calls(sites: &[Site], m: &mut Machine) -> Vec<Call> {
 }
 
 /// Returns the action after which TLC would name a step through these sites.
-pub(super) fn innermost(entered: &[usize], sites: &[Site]) -> Option<usize> {
+pub(super) fn innermost(entered: &[usize], sites: &[ActionSite]) -> Option<usize> {
     let named = || entered.iter().map(|it| &sites[*it]).filter(|it| it.is_named);
     named().rfind(|it| it.is_top).or_else(|| named().next()).map(|it| it.action)
 }
 
 /// Returns the names of the alternatives that produced no step at any of their sites.
-pub(crate) fn never_fired(sites: &[Site], has_fired: &[bool], actions: &[Action]) -> Vec<String> {
-    let is_dead =
-        |site: &Site| !sites.iter().zip(has_fired).any(|(it, fired)| it.action == site.action && *fired);
-    let title = |site: &Site| actions[site.action].title();
+pub(crate) fn never_fired(sites: &[ActionSite], has_fired: &[bool], actions: &[Action]) -> Vec<String> {
+    let is_dead = |site: &ActionSite| {
+        !sites.iter().zip(has_fired).any(|(it, fired)| it.action == site.action && *fired)
+    };
+    let title = |site: &ActionSite| actions[site.action].qualified_name();
     let mut all = Vec::new();
     for (number, site) in sites.iter().enumerate() {
         let mut outer = std::iter::successors(site.parent, |it| sites[*it].parent).map(|it| &sites[it]);

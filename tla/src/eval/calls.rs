@@ -1,4 +1,7 @@
 //! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive operators.
+//!
+//! Each use of an argument or a `LET` definition is an `Expr::Shared`. Its value is cached in a slot, one of the `Machine`'s numbered
+//! registers, until the enclosing `Expr::Scope` ends.
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -9,7 +12,7 @@ use std::{
 use super::{
     compile::{Code, Compiler, Input, Mode},
     machine::{EvalResult, Machine, Stop, fail},
-    relation::{Position, Relation, Then},
+    relation::{Continuation, Position, Relation},
     values::check_depth,
 };
 use crate::{
@@ -26,7 +29,7 @@ const MAX_CALLS: usize = 1_000;
 pub(super) struct Definitions {
     shared: BTreeMap<usize, Shared>,
     /// The compiler owns the operators. Calls hold them weakly, since an operator calls itself.
-    operators: Vec<(Name, Rc<OnceCell<Compiled>>)>,
+    operators: Vec<(Name, Rc<OnceCell<CompiledOperator>>)>,
     /// The numbers of `ENABLED` formulas so far, and of recursive calls with a prime in an argument.
     pub(super) enabled_formulas: usize,
     primed_calls: usize,
@@ -38,7 +41,7 @@ struct Shared {
     code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
 }
 
-struct Compiled {
+struct CompiledOperator {
     at: Location,
     /// The slots of the parameters, followed by those of all names that the body binds.
     frame: Range<usize>,
@@ -53,7 +56,7 @@ enum Body {
 }
 
 pub(crate) struct RecursiveCall {
-    operator: Weak<OnceCell<Compiled>>,
+    operator: Weak<OnceCell<CompiledOperator>>,
     arguments: Vec<Code>,
     is_outermost: bool,
     /// Arguments are passed as values, so an `ENABLED` in the body could not rebind their primes.
@@ -118,7 +121,8 @@ impl Compiler {
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
         let is_outermost = matches!(expr, Expr::Recursive(..));
         let has_enabled = self.definitions.enabled_formulas > enabled_formulas;
-        let (arguments, inputs) = self.with_inputs(|it| it.inexact(|it| it.each(arguments)));
+        let (arguments, inputs) =
+            self.with_inputs(|it| it.in_uncertain_order(|it| it.compile_all(arguments)));
         self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));
         self.inputs.extend(inputs);
         let may_rebind_argument = has_enabled && self.definitions.primed_calls > primed_calls;
@@ -133,14 +137,14 @@ impl Compiler {
         let mut own: Vec<_> = operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
         own.push(Input::Operator(index));
         let (body, inputs) = self.with_inputs(|it| {
-            it.inexact(|it| match at {
+            it.in_uncertain_order(|it| match at {
                 Some(at) => Body::Action(it.relation(&operator.body, at)),
                 None if operator.is_function => Body::Function(it.value(&operator.body), RefCell::default()),
                 None => Body::Value(it.value(&operator.body)),
             })
         });
         self.inputs.extend(inputs.into_iter().filter(|it| !own.contains(it)));
-        cell.get_or_init(|| Compiled { at: operator.at.clone(), frame: first..self.slots, body });
+        cell.get_or_init(|| CompiledOperator { at: operator.at.clone(), frame: first..self.slots, body });
         index
     }
 }
@@ -151,7 +155,7 @@ impl RecursiveCall {
             Body::Value(code) => code.run(m),
             Body::Function(code, known) if self.is_outermost => {
                 let outer = known.take();
-                let result = m.building(|m| code.run(m));
+                let result = m.with_memory_scope(|m| code.run(m));
                 known.replace(outer);
                 result
             }
@@ -161,7 +165,7 @@ impl RecursiveCall {
                     return Ok(value.clone());
                 }
                 let value = code.run(m)?;
-                m.hold(4 * size_of::<Value>() + value.own_bytes())?;
+                m.charge_memory(4 * size_of::<Value>() + value.own_bytes())?;
                 known.borrow_mut().insert(key, value.clone());
                 Ok(value)
             }
@@ -170,9 +174,9 @@ impl RecursiveCall {
         check_depth(&value).map(|()| value)
     }
 
-    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+    pub(super) fn run(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
         let cell = self.cell();
-        let Some(Compiled { frame, body: Body::Action(body), .. }) = cell.get() else {
+        let Some(CompiledOperator { frame, body: Body::Action(body), .. }) = cell.get() else {
             unreachable!("an action calls only actions in this position")
         };
         // The conjuncts after the call run before it returns, and must see the caller's names.
@@ -187,7 +191,7 @@ impl RecursiveCall {
         })
     }
 
-    fn cell(&self) -> Rc<OnceCell<Compiled>> {
+    fn cell(&self) -> Rc<OnceCell<CompiledOperator>> {
         self.operator.upgrade().expect("the compiler outlives its code")
     }
 
@@ -195,7 +199,7 @@ impl RecursiveCall {
     fn enter<T>(
         &self,
         m: &mut Machine,
-        body: impl FnOnce(&Compiled, &mut Machine) -> EvalResult<T>,
+        body: impl FnOnce(&CompiledOperator, &mut Machine) -> EvalResult<T>,
     ) -> EvalResult<T> {
         let cell = self.cell();
         let operator = cell.get().expect("the operator is compiled");
@@ -213,7 +217,7 @@ impl RecursiveCall {
             values.push(match argument.run(m) {
                 Ok(value) => Some(value),
                 Err(stop) => {
-                    mistakes.push((slot, deferrable(*stop)?));
+                    mistakes.push((slot, defer_error(*stop)?));
                     None
                 }
             });
@@ -236,7 +240,11 @@ impl RecursiveCall {
 impl Machine {
     /// Runs `body` with these slots empty. They have values only if a recursion or a `\A` enters the same scope again.
     #[inline]
-    pub(super) fn with_empty<T>(&mut self, slots: Range<usize>, body: impl FnOnce(&mut Self) -> T) -> T {
+    pub(super) fn with_empty_slots<T>(
+        &mut self,
+        slots: Range<usize>,
+        body: impl FnOnce(&mut Self) -> T,
+    ) -> T {
         let is_in_use = self.slots[slots.clone()].iter().any(Option::is_some);
         let outer =
             is_in_use.then(|| self.slots[slots.clone()].iter_mut().map(Option::take).collect::<Vec<_>>());
@@ -257,10 +265,10 @@ impl Machine {
 }
 
 /// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read. Other errors cannot wait.
-fn deferrable(stop: Stop) -> EvalResult<Stop> {
+fn defer_error(stop: Stop) -> EvalResult<Stop> {
     match stop {
         Stop::Mistake(_) | Stop::Undefined(_) => Ok(stop),
-        Stop::Failed(ref fault) if fault.is_mistake => Ok(stop),
-        _ => Err(stop.uncertain().into()),
+        Stop::Failed(ref spec_error) if spec_error.is_mistake => Ok(stop),
+        _ => Err(stop.into_refusal().into()),
     }
 }

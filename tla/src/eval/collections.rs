@@ -1,4 +1,6 @@
-//! Compiles the operators that build or enumerate sets.
+//! Compiles the TLA+ operators that build or enumerate sets into `Code`, the closures that run on the evaluator's `Machine`.
+//!
+//! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the slot of `x` in turn.
 use super::{
     compile::{Code, Compiler, Test, run_all},
     machine::{EvalResult, Machine, fail},
@@ -23,7 +25,7 @@ pub(super) enum Elements {
     /// The first number, and how many there are.
     Range(i64, usize),
     /// The items of a set, or of a tuple if they have another order.
-    Listed(Value),
+    Explicit(Value),
 }
 
 impl Elements {
@@ -31,7 +33,7 @@ impl Elements {
     pub(super) fn len(&self) -> usize {
         match self {
             Elements::Range(_, count) => *count,
-            Elements::Listed(all) => all.items().len(),
+            Elements::Explicit(all) => all.items().len(),
         }
     }
 
@@ -39,7 +41,7 @@ impl Elements {
     pub(super) fn get(&self, index: usize) -> Value {
         match self {
             Elements::Range(first, _) => Value::int(first + index as i64),
-            Elements::Listed(all) => all.items()[index].clone(),
+            Elements::Explicit(all) => all.items()[index].clone(),
         }
     }
 
@@ -48,24 +50,24 @@ impl Elements {
             Elements::Range(first, count) => {
                 value.as_int().is_some_and(|it| it >= *first && it.abs_diff(*first) < *count as u64)
             }
-            Elements::Listed(all) => value.position_in(all.items()).is_some(),
+            Elements::Explicit(all) => value.position_in(all.items()).is_some(),
         }
     }
 
     pub(super) fn into_set(self) -> Value {
         match self {
-            Elements::Listed(set) => set,
+            Elements::Explicit(set) => set,
             Elements::Range(..) => Value::sorted_set((0..self.len()).map(|index| self.get(index)).collect()),
         }
     }
 
     /// Returns the elements for which the test is true.
     pub(super) fn filtered(&self, slot: usize, test: &Test, m: &mut Machine) -> EvalResult<Vec<Value>> {
-        m.building(|m| {
+        m.with_memory_scope(|m| {
             let mut kept = Vec::new();
             for index in 0..self.len() {
-                if m.with(slot, self.get(index), test)? {
-                    m.hold(ELEMENT_BYTES)?;
+                if m.with_binding(slot, self.get(index), test)? {
+                    m.charge_memory(ELEMENT_BYTES)?;
                     kept.push(self.get(index));
                 }
             }
@@ -75,12 +77,12 @@ impl Elements {
 
     /// Returns the value of the body for each element.
     pub(super) fn mapped(&self, slot: usize, body: &Code, m: &mut Machine) -> EvalResult<Vec<Value>> {
-        m.building(|m| {
-            m.hold(self.len().min(usize::MAX >> 8) * ELEMENT_BYTES)?;
+        m.with_memory_scope(|m| {
+            m.charge_memory(self.len().min(usize::MAX >> 8) * ELEMENT_BYTES)?;
             let mut all = Vec::with_capacity(self.len());
             for index in 0..self.len() {
-                let value = m.with(slot, self.get(index), |m| body.run(m))?;
-                m.hold(value.own_bytes())?;
+                let value = m.with_binding(slot, self.get(index), |m| body.run(m))?;
+                m.charge_memory(value.own_bytes())?;
                 all.push(value);
             }
             Ok(all)
@@ -89,68 +91,75 @@ impl Elements {
 }
 
 /// A compiled set of a bound name. A range, and the domain of a sequence, are never built.
-pub(crate) enum Bounds {
+pub(crate) enum BindingSet {
     Range(Code, Code),
     Domain(Code),
     Set(Code),
     /// A subset that has all elements that matter, and the whole set for the case that the subset has an error.
-    Narrowed(Code, Box<Bounds>),
+    Narrowed(Code, Box<BindingSet>),
 }
 
-impl Bounds {
+impl BindingSet {
     pub(super) fn run(&self, m: &mut Machine) -> EvalResult<Elements> {
         Ok(match self {
-            Bounds::Range(low, high) => {
+            BindingSet::Range(low, high) => {
                 let low = low.number(m)?;
                 Elements::Range(low, high.number(m)?.saturating_sub(low).saturating_add(1).max(0) as usize)
             }
-            Bounds::Domain(function) => {
+            BindingSet::Domain(function) => {
                 let function = function.run(m)?;
                 match function.view() {
                     View::Tuple(items) => Elements::Range(1, items.len()),
-                    _ => Elements::Listed(values::domain(&function)?),
+                    _ => Elements::Explicit(values::domain(&function)?),
                 }
             }
-            Bounds::Narrowed(part, whole) => part.run(m).map(Elements::Listed).or_else(|_| whole.run(m))?,
-            Bounds::Set(set) => {
+            BindingSet::Narrowed(part, whole) => {
+                part.run(m).map(Elements::Explicit).or_else(|_| whole.run(m))?
+            }
+            BindingSet::Set(set) => {
                 let set = set.run(m)?;
                 elements(&set)?;
-                Elements::Listed(set)
+                Elements::Explicit(set)
             }
         })
     }
 }
 
 impl Compiler {
-    pub(super) fn elements(&mut self, set: &Expr) -> Bounds {
+    pub(super) fn elements(&mut self, set: &Expr) -> BindingSet {
         match set {
             Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
-                Bounds::Range(self.value(low), self.value(high))
+                BindingSet::Range(self.value(low), self.value(high))
             }
             Expr::Domain(function) if !matches!(function.unshared(), Expr::FnDef(..)) => {
-                Bounds::Domain(self.value(function))
+                BindingSet::Domain(self.value(function))
             }
-            _ => Bounds::Set(self.value(set)),
+            _ => BindingSet::Set(self.value(set)),
         }
     }
 
     /// Compiles a set of which only the elements matter that satisfy a condition. If that begins like `m.type = "1a"`, a cached filter
     /// selects them once, and not again for each node and ballot.
-    pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> Bounds {
+    pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> BindingSet {
         let whole = self.elements(set);
         let Some(test) =
-            test_of_tag(name, condition).filter(|_| self.is_model && matches!(set, Expr::Var(_)))
+            leading_tag_test(name, condition).filter(|_| self.is_model_check && matches!(set, Expr::Var(_)))
         else {
             return whole;
         };
         let part = Expr::SetFilter(name.clone(), set.clone().into(), test.clone().into());
-        Bounds::Narrowed(self.value(&part), whole.into())
+        BindingSet::Narrowed(self.value(&part), whole.into())
     }
 
     /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
-    pub(super) fn over(&mut self, name: &Name, set: &Expr, body: &Expr) -> (Bounds, usize, Code) {
+    pub(super) fn compile_binder(
+        &mut self,
+        name: &Name,
+        set: &Expr,
+        body: &Expr,
+    ) -> (BindingSet, usize, Code) {
         let set = self.elements(set);
-        let (slot, body) = self.binding(name, |it| it.inexact(|it| it.value(body)));
+        let (slot, body) = self.binding(name, |it| it.in_uncertain_order(|it| it.value(body)));
         (set, slot, body)
     }
 
@@ -167,7 +176,7 @@ impl Compiler {
         (keys, sorted.into_iter().map(|(_, it)| self.value(it)).collect())
     }
 
-    fn of_sets(&mut self, a: &Expr, b: &Expr, of: fn(&Value, &Value) -> Value) -> Code {
+    fn set_operation(&mut self, a: &Expr, b: &Expr, of: fn(&Value, &Value) -> Value) -> Code {
         self.binary(a, b, move |a, b, m| {
             m.order.comparable_across(elements(&a)?, elements(&b)?)?;
             Ok(of(&a, &b))
@@ -177,7 +186,7 @@ impl Compiler {
     pub(super) fn collection(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::SetEnum(items) => {
-                let items = self.each(items);
+                let items = self.compile_all(items);
                 Code::new(move |m| set_of(run_all(&items, m)?, m))
             }
             Expr::SetFilter(name, base, test) => {
@@ -185,16 +194,16 @@ impl Compiler {
                     Expr::And(..) => self.candidates(name, base, test),
                     _ => self.elements(base),
                 };
-                let (slot, test) = self.binding(name, |it| it.inexact(|it| it.test(test)));
+                let (slot, test) = self.binding(name, |it| it.in_uncertain_order(|it| it.test(test)));
                 Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &test, m)?)))
             }
             Expr::SetMap(name, base, body) => {
-                let (base, slot, body) = self.over(name, base, body);
+                let (base, slot, body) = self.compile_binder(name, base, body);
                 Code::new(move |m| set_of(base.run(m)?.mapped(slot, &body, m)?, m))
             }
             Expr::BigUnion(sets) => match &**sets {
                 Expr::SetMap(name, base, body) => {
-                    let (base, slot, body) = self.over(name, base, body);
+                    let (base, slot, body) = self.compile_binder(name, base, body);
                     Code::new(move |m| union_of(&base.run(m)?.mapped(slot, &body, m)?, m))
                 }
                 _ => {
@@ -202,9 +211,13 @@ impl Compiler {
                     Code::new(move |m| union_of(elements(&sets.run(m)?)?, m))
                 }
             },
-            Expr::Union(a, b) => self.of_sets(a, b, values::union),
-            Expr::Intersect(a, b) => self.of_sets(a, b, |a, b| values::by_membership(a, b, true)),
-            Expr::SetMinus(a, b) => self.of_sets(a, b, |a, b| values::by_membership(a, b, false)),
+            Expr::Union(a, b) => self.set_operation(a, b, values::union),
+            Expr::Intersect(a, b) => {
+                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, true))
+            }
+            Expr::SetMinus(a, b) => {
+                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, false))
+            }
             Expr::Implicit(at, set) => self.implicit(at.clone(), set),
             Expr::Cardinality(set) => {
                 let set = self.elements(set);
@@ -222,10 +235,10 @@ impl Compiler {
                 Code::new(move |_| fail(at.refuse("enumerating a set of infinitely many elements")))
             }
             ImplicitSet::Range(low, high) => {
-                let range = Bounds::Range(self.value(low), self.value(high));
+                let range = BindingSet::Range(self.value(low), self.value(high));
                 Code::new(move |m| {
                     let range = range.run(m)?;
-                    afford(&at, range.len(), ELEMENT_BYTES, m)?;
+                    check_allocation(&at, range.len(), ELEMENT_BYTES, m)?;
                     Ok(range.into_set())
                 })
             }
@@ -234,7 +247,7 @@ impl Compiler {
                 Code::new(move |m| {
                     let base = base.run(m)?;
                     let count = elements(&base)?.len();
-                    afford(&at, 2_usize.saturating_pow(count as u32), row_bytes(count / 2), m)?;
+                    check_allocation(&at, 2_usize.saturating_pow(count as u32), row_bytes(count / 2), m)?;
                     Ok(values::subsets(base.items()))
                 })
             }
@@ -243,7 +256,7 @@ impl Compiler {
                 product(&at, &vec![range; elements(&keys)?.len()], &|row| Value::function(&keys, row), m)
             }),
             ImplicitSet::Tuples(sets) => {
-                let sets = self.each(sets);
+                let sets = self.compile_all(sets);
                 Code::new(move |m| product(&at, &run_all(&sets, m)?, &Value::tuple, m))
             }
             ImplicitSet::Records(fields) => {
@@ -255,9 +268,9 @@ impl Compiler {
 }
 
 /// Returns the first conjunct of a condition, if it compares a field of this name with a literal.
-fn test_of_tag<'a>(name: &Name, condition: &'a Expr) -> Option<&'a Expr> {
+fn leading_tag_test<'a>(name: &Name, condition: &'a Expr) -> Option<&'a Expr> {
     match condition {
-        Expr::And(first, _) | Expr::Action(_, first) | Expr::Scope(_, first) => test_of_tag(name, first),
+        Expr::And(first, _) | Expr::Action(_, first) | Expr::Scope(_, first) => leading_tag_test(name, first),
         Expr::Eq(left, right) if let (Expr::FnApp(record, field), Expr::Lit(_)) = (&**left, &**right) => {
             matches!((&**record, &**field), (Expr::Var(it), Expr::Lit(_)) if it == name).then_some(condition)
         }
@@ -273,7 +286,7 @@ fn set_of(elements: Vec<Value>, m: &Machine) -> EvalResult<Value> {
 
 fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
     let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
-    m.afford(sets.iter().map(|set| set.len() * ELEMENT_BYTES).sum())?;
+    m.check_allocation(sets.iter().map(|set| set.len() * ELEMENT_BYTES).sum())?;
     set_of(sets.concat(), m)
 }
 
@@ -282,11 +295,11 @@ fn row_bytes(width: usize) -> usize {
 }
 
 /// Accounts for a set of `count` elements with `bytes` each, before it is built.
-fn afford(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
+fn check_allocation(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
     if count > MAX_ELEMENTS {
         return fail(at.refuse(format!("enumerating a set of more than {MAX_ELEMENTS} elements")));
     }
-    m.afford(count.saturating_mul(bytes))
+    m.check_allocation(count.saturating_mul(bytes))
 }
 
 /// Returns the Cartesian product of the sets. `make` turns each combination into a value, and keeps their order.
@@ -298,7 +311,7 @@ fn product(
 ) -> EvalResult<Value> {
     let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
     let count = sets.iter().fold(1, |count, set| set.len().saturating_mul(count));
-    afford(at, count, row_bytes(sets.len()), m)?;
+    check_allocation(at, count, row_bytes(sets.len()), m)?;
     // The digits of a combination's number, in the mixed base of the sizes, select its elements.
     let combination = |number: usize| {
         let mut weight = count;

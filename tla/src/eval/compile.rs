@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    actions::Site,
+    actions::ActionSite,
     calls::Definitions,
     host::Host,
     machine::{
@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     expr::{Expr, Literal, Name},
-    translate::{Location, Translated},
+    translate::{Location, TranslatedModel},
     value::{Value, View},
 };
 
@@ -87,9 +87,10 @@ pub(super) enum Input {
     Effect,
 }
 
+/// Turns an `Expr` into `Code` for a `Machine`, and allots the machine's slots, which hold the values of names.
 pub(crate) struct Compiler {
     pub(super) variables: Vec<Name>,
-    pub(crate) sites: Vec<Site>,
+    pub(crate) sites: Vec<ActionSite>,
     /// The innermost site around the current expression.
     pub(super) site: Option<usize>,
     /// The slot of each primed name.
@@ -105,7 +106,7 @@ pub(crate) struct Compiler {
     /// One copy of each literal, so that equal ones are compared by their addresses.
     pub(crate) literals: HashSet<Value>,
     /// Whether this is a model check. In a trace, numbers have 64 bits, and few values recur.
-    pub(super) is_model: bool,
+    pub(super) is_model_check: bool,
     pub(super) mode: Mode,
     pub(crate) host: Option<Rc<dyn Host>>,
 }
@@ -114,7 +115,7 @@ pub(crate) struct Compiler {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Mode {
     /// Whether TLC evaluates the expression whenever this engine does. Only then is a failed `Assert` a verdict.
-    is_exact: bool,
+    has_tlc_order: bool,
     /// Whether the value is only shown to the user.
     is_message: bool,
     /// Whether the expression is part of the initial predicate, which assigns unprimed variables.
@@ -122,7 +123,7 @@ pub(super) struct Mode {
 }
 
 impl Compiler {
-    pub(super) fn new(model: &Translated) -> Compiler {
+    pub(super) fn new(model: &TranslatedModel) -> Compiler {
         let variables = &model.spec.vars;
         Compiler {
             variables: variables.clone(),
@@ -135,8 +136,8 @@ impl Compiler {
             inputs: Vec::new(),
             definitions: Definitions::default(),
             literals: HashSet::new(),
-            is_model: model.is_model,
-            mode: Mode { is_exact: true, is_message: false, is_initial: false },
+            is_model_check: model.is_model_check,
+            mode: Mode { has_tlc_order: true, is_message: false, is_initial: false },
             host: None,
         }
     }
@@ -193,8 +194,8 @@ impl Compiler {
     }
 
     /// Compiles what TLC may evaluate in another order, or not at all.
-    pub(crate) fn inexact<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> T {
-        self.in_mode(Mode { is_exact: false, ..self.mode }, body)
+    pub(crate) fn in_uncertain_order<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> T {
+        self.in_mode(Mode { has_tlc_order: false, ..self.mode }, body)
     }
 
     pub(super) fn literal(&mut self, literal: &Literal) -> Value {
@@ -220,7 +221,7 @@ impl Compiler {
                 let written = name.split('$').next().unwrap_or(name);
                 Code::Slot(self.next_slot(name), format!("{written}'").into())
             }
-            Expr::Opaque(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => self.value(inner),
+            Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => self.value(inner),
             Expr::Shared(number, inner) => self.shared(*number, inner),
             _ => {
                 let (code, inputs) = self.with_inputs(|it| match it.connective(expr) {
@@ -233,7 +234,7 @@ impl Compiler {
         }
     }
 
-    pub(super) fn each(&mut self, exprs: &[Expr]) -> Vec<Code> {
+    pub(super) fn compile_all(&mut self, exprs: &[Expr]) -> Vec<Code> {
         exprs.iter().map(|it| self.value(it)).collect()
     }
 
@@ -262,20 +263,20 @@ impl Compiler {
                 let (slot, body) = self.binding(name, |it| it.value(body));
                 Code::new(move |m| {
                     let value = value.run(m)?;
-                    m.with(slot, value, |m| body.run(m))
+                    m.with_binding(slot, value, |m| body.run(m))
                 })
             }
             Expr::Scope(numbers, body) => {
                 let (slots, body) = self.scope(numbers, |it| it.value(body));
-                Code::new(move |m| m.with_empty(slots.clone(), |m| body.run(m)))
+                Code::new(move |m| m.with_empty_slots(slots.clone(), |m| body.run(m)))
             }
             Expr::Recursive(..) | Expr::Call(..) => {
                 let call = self.call(expr, None);
                 Code::new(move |m| call.value(m))
             }
-            Expr::Fail(fault) => {
-                let fault = (**fault).clone();
-                Code::new(move |_| fail(fault.clone()))
+            Expr::Fail(spec_error) => {
+                let spec_error = (**spec_error).clone();
+                Code::new(move |_| fail(spec_error.clone()))
             }
             Expr::Assert(at, condition, message) => self.assertion(at.clone(), condition, message),
             Expr::Print(shown, result) => {
@@ -298,7 +299,7 @@ impl Compiler {
                     mismatch("a number or a model value, as ToString needs here", it)
                 })
             }
-            Expr::Host(question, operands) => self.question(*question, operands),
+            Expr::HostQuery(query, operands) => self.query(*query, operands),
             Expr::Choose(choice) if let Some(host) = self.host.clone() => self.reported_choice(choice, host),
             _ => self.collection(expr),
         }
@@ -329,7 +330,7 @@ impl Compiler {
     ) -> Code {
         let a = self.value(a);
         let b = self.value(b);
-        let has_32_bits = self.is_model;
+        let has_32_bits = self.is_model_check;
         Code::new(move |m| {
             let a = a.number(m)?;
             let b = b.number(m)?;
@@ -346,7 +347,7 @@ impl Compiler {
     }
 
     fn assertion(&mut self, at: Location, condition: &Expr, message: &Expr) -> Code {
-        let message = self.mode.is_exact.then(|| self.message(message));
+        let message = self.mode.has_tlc_order.then(|| self.message(message));
         let condition = self.test(condition);
         Code::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::bool(true)),

@@ -1,4 +1,6 @@
-//! Compiles the operators on functions, records and sequences.
+//! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the evaluator's `Machine`.
+//!
+//! A `mistake` is an error that TLC reports too. After an `undefined`, the verdict is left to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
@@ -14,7 +16,7 @@ impl Compiler {
     pub(super) fn function(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::FnDef(name, keys, body) => {
-                let (keys, slot, body) = self.over(name, keys, body);
+                let (keys, slot, body) = self.compile_binder(name, keys, body);
                 Code::new(move |m| {
                     let keys = keys.run(m)?;
                     let values = keys.mapped(slot, &body, m)?;
@@ -32,7 +34,10 @@ impl Compiler {
             Expr::Except(function, updates) => {
                 let function = self.value(function);
                 let update = |Update { path, old, new }: &Update| {
-                    (self.each(path), self.binding(old, |it| it.inexact(|it| it.value(new))))
+                    (
+                        self.compile_all(path),
+                        self.binding(old, |it| it.in_uncertain_order(|it| it.value(new))),
+                    )
                 };
                 let updates: Vec<_> = updates.iter().map(update).collect();
                 Code::new(move |m| {
@@ -65,10 +70,10 @@ impl Compiler {
         let key = self.value(key);
         // As in TLC, only the value for this key is computed.
         if let Expr::FnDef(name, keys, body) = function {
-            let (keys, slot, body) = self.over(name, keys, body);
+            let (keys, slot, body) = self.compile_binder(name, keys, body);
             return Code::new(move |m| match (key.run(m)?, keys.run(m)?) {
-                (key, keys) if keys.contains(&key) => m.with(slot, key, |m| body.run(m)),
-                (key, _) => values::no_key(&key, "the function", false),
+                (key, keys) if keys.contains(&key) => m.with_binding(slot, key, |m| body.run(m)),
+                (key, _) => values::missing_key_error(&key, "the function", false),
             });
         }
         let function = self.value(function);
@@ -82,23 +87,23 @@ impl Compiler {
     fn sequence(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::TupleLit(items) => {
-                let items = self.each(items);
+                let items = self.compile_all(items);
                 Code::new(move |m| run_all(&items, m).map(Value::tuple))
             }
             Expr::Len(a) => self.unary(a, |it| Ok(Value::int(sequence(it)?.len() as i64))),
-            Expr::Head(a) => {
-                self.unary(a, |it| sequence(it)?.first().cloned().map_or_else(|| of_empty("Head"), Ok))
-            }
+            Expr::Head(a) => self.unary(a, |it| {
+                sequence(it)?.first().cloned().map_or_else(|| empty_sequence_error("Head"), Ok)
+            }),
             Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
                 Some(tail) => Ok(Value::tuple(tail.to_vec())),
-                None => of_empty("Tail"),
+                None => empty_sequence_error("Tail"),
             }),
             Expr::Append(a, b) => {
                 self.binary(a, b, |a, b, _| Ok(Value::tuple([sequence(&a)?, &[b]].concat())))
             }
             Expr::Concat(a, b) => self.binary(a, b, |a, b, m| {
                 // A recursion can double a sequence in each call.
-                m.afford(2 * (a.node_bytes() + b.node_bytes()))?;
+                m.check_allocation(2 * (a.node_bytes() + b.node_bytes()))?;
                 values::concatenate(&a, &b)
             }),
             Expr::SubSeq(items, first, last) => {
@@ -113,7 +118,7 @@ impl Compiler {
                 Code::new(move |m| {
                     let items = items.run(m)?;
                     sequence(&items)?;
-                    Elements::Listed(items).filtered(slot, &test, m).map(Value::tuple)
+                    Elements::Explicit(items).filtered(slot, &test, m).map(Value::tuple)
                 })
             }
             _ => Code::new(|_| undefined("a temporal formula in the place of a value".into())),
@@ -121,13 +126,13 @@ impl Compiler {
     }
 }
 
-fn of_empty<T>(operator: &str) -> EvalResult<T> {
+fn empty_sequence_error<T>(operator: &str) -> EvalResult<T> {
     mistake(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
 }
 
 /// Returns `whole` with a new value at the end of the path. The old value is in `slot` while the new one is computed.
 fn updated(whole: &Value, path: &[Code], slot: usize, new: &Code, m: &mut Machine) -> EvalResult<Value> {
-    let [key, rest @ ..] = path else { return m.with(slot, whole.clone(), |m| new.run(m)) };
+    let [key, rest @ ..] = path else { return m.with_binding(slot, whole.clone(), |m| new.run(m)) };
     let key = key.run(m)?;
     // TLC only warns about this, so it is not reported as a mistake.
     let Some(index) = whole.index_of(&key) else {

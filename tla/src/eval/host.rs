@@ -1,4 +1,7 @@
-//! Lets the user of an evaluator take part in an evaluation. The validation of a log supplies the values of its current line this way.
+//! The `Host` trait, by which the evaluator calls back into the code that runs it.
+//!
+//! Log validation is such a host. It puts numbered `Expr::HostQuery` nodes into a formula, and answers them from the current line of the
+//! log.
 use std::rc::Rc;
 
 use super::{
@@ -12,8 +15,8 @@ use crate::{
 };
 
 pub(crate) trait Host {
-    /// Computes an [`Expr::Host`], and runs only the operands that it needs.
-    fn answer(&self, question: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value>;
+    /// Computes an [`Expr::HostQuery`], and runs only the operands that it needs.
+    fn answer(&self, query: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value>;
 
     /// Learns that several values satisfy the `CHOOSE` that binds this name, so that TLA+ leaves its result open.
     fn note_open_choice(&self, name: &Name, at: &Location);
@@ -26,11 +29,11 @@ impl Compiler {
         inputs.contains(&Input::Slot(slot))
     }
 
-    pub(super) fn question(&mut self, question: usize, operands: &[Expr]) -> Code {
+    pub(super) fn query(&mut self, query: usize, operands: &[Expr]) -> Code {
         let host = self.host.clone().expect("only a host puts questions into an expression");
         self.inputs.push(Input::Effect);
-        let operands = self.each(operands);
-        Code::new(move |m| host.answer(question, &operands, m))
+        let operands = self.compile_all(operands);
+        Code::new(move |m| host.answer(query, &operands, m))
     }
 
     /// Compiles a `CHOOSE` that reports a second candidate. The result is TLC's, where TLC's order is known.
@@ -43,7 +46,7 @@ impl Compiler {
             let set = m.order.sorted(&set).unwrap_or(set);
             let mut chosen = None;
             for index in 0..set.len() {
-                let holds = m.with(slot, set.get(index), &condition);
+                let holds = m.with_binding(slot, set.get(index), &condition);
                 if chosen.is_none() {
                     chosen = holds?.then(|| set.get(index));
                 } else if !matches!(holds, Ok(false)) {

@@ -1,4 +1,7 @@
-//! Compiles the operators whose value is a Boolean, and `CHOOSE`.
+//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. Each of those becomes a `Test`, a closure over the `Machine`.
+//!
+//! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the deciding one, and comparisons
+//! go through `m.order`, which rejects values that TLC cannot compare.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, Test},
@@ -13,7 +16,7 @@ use crate::{
 
 impl Compiler {
     pub(crate) fn test(&mut self, expr: &Expr) -> Test {
-        if let Expr::Opaque(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
+        if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
             return self.test(inner);
         }
         // A loop is compiled as a value, which gives it a cache.
@@ -46,7 +49,7 @@ impl Compiler {
                     _ => Box::new(move |m| Ok(a(m)? == b(m)?)),
                 }
             }
-            Expr::Branches(parts) => {
+            Expr::StrictOr(parts) => {
                 let parts: Vec<_> = parts.iter().map(|it| self.test(it)).collect();
                 Box::new(move |m| {
                     parts
@@ -59,13 +62,13 @@ impl Compiler {
                 Box::new(move |m| Ok(!a(m)?))
             }
             Expr::Defined(parts) => {
-                let parts = self.each(parts);
+                let parts = self.compile_all(parts);
                 Box::new(move |m| parts.iter().try_fold(true, |_, part| part.run(m).map(|_| true)))
             }
             Expr::Eq(a, b) => self.equality(a, b, true),
             Expr::Neq(a, b) => self.equality(a, b, false),
             Expr::In(element, set) => self.membership(element, set),
-            Expr::Pick(parts) => self.test(&parts[2]),
+            Expr::AssignFromSet(parts) => self.test(&parts[2]),
             Expr::HasShape(value, shape) => self.shape(value, shape),
             Expr::Subset(part, whole) => {
                 let part = self.value(part);
@@ -78,8 +81,8 @@ impl Compiler {
                 })
             }
             Expr::Exists(..) | Expr::Forall(..) => self.quantifier(expr, None),
-            Expr::Thorough(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
-            Expr::Enabled(action) => self.inexact(|it| it.enabled(action)),
+            Expr::StrictQuantifier(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
+            Expr::Enabled(action) => self.in_uncertain_order(|it| it.enabled(action)),
             Expr::BoxAction(parts) => self.subscripted(parts, true),
             Expr::DiamondAction(parts) => self.subscripted(parts, false),
             _ => return None,
@@ -199,10 +202,10 @@ impl Compiler {
             None => self.elements(set),
         };
         let (slot, body) = self.binding(name, |it| match visits {
-            Some(_) => it.inexact(|it| it.body(body)),
-            None => it.body(body),
+            Some(_) => it.in_uncertain_order(|it| it.quantifier_body(body)),
+            None => it.quantifier_body(body),
         });
-        let search = Search { slot, body, sought: matches!(expr, Expr::Exists(..)) };
+        let search = ElementSearch { slot, body, sought: matches!(expr, Expr::Exists(..)) };
         Box::new(move |m| {
             let set = set.run(m)?;
             let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
@@ -219,15 +222,16 @@ impl Compiler {
     /// TLC takes the first candidate in its order, and does not look at the later ones.
     pub(super) fn choice(&mut self, choice: &Choice) -> Code {
         let set = self.elements(&choice.set);
-        let (slot, body) = self.binding(&choice.name, |it| it.inexact(|it| it.test(&choice.condition)));
-        let search = Search { slot, body, sought: true };
+        let (slot, body) =
+            self.binding(&choice.name, |it| it.in_uncertain_order(|it| it.test(&choice.condition)));
+        let search = ElementSearch { slot, body, sought: true };
         let at = choice.at.clone();
         let is_free = choice.is_free;
         Code::new(move |m| {
             let set = set.run(m)?;
             let chosen = match if is_free { Some(set.clone()) } else { m.order.sorted(&set) } {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
-                None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.uncertain())?[..] {
+                None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_refusal())?[..] {
                     [] => None,
                     all => Some(m.order.least(all).map_or_else(|| fail(at.refuse(UNCERTAIN_CHOICE)), Ok)?),
                 },
@@ -242,16 +246,16 @@ const UNCERTAIN_CHOICE: &str =
 const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition";
 
 /// Looks for an element for which the body has the value `sought`.
-struct Search {
+struct ElementSearch {
     slot: usize,
     body: Test,
     sought: bool,
 }
 
-impl Search {
+impl ElementSearch {
     fn first(&self, set: &Elements, m: &mut Machine) -> EvalResult<Option<usize>> {
         for index in 0..set.len() {
-            if m.with(self.slot, set.get(index), &self.body)? == self.sought {
+            if m.with_binding(self.slot, set.get(index), &self.body)? == self.sought {
                 return Ok(Some(index));
             }
         }
@@ -262,7 +266,7 @@ impl Search {
     fn any_from(&self, first: usize, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
         let mut is_found = false;
         for index in first..set.len() {
-            is_found |= m.with(self.slot, set.get(index), &self.body)? == self.sought;
+            is_found |= m.with_binding(self.slot, set.get(index), &self.body)? == self.sought;
         }
         Ok(is_found)
     }
@@ -276,7 +280,8 @@ impl Search {
         match result {
             Err(stop) if !matches!(*stop, Stop::Limit(_)) && !m.order.is_sorted(set) => {
                 // Within a recursion, a second try at each level would take exponential time.
-                let sorted = m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.uncertain())?;
+                let sorted =
+                    m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.into_refusal())?;
                 Ok(self.first(&sorted, m)?.is_some())
             }
             other => other,

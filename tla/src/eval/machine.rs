@@ -1,10 +1,11 @@
-//! The memory that compiled formulas run on, and the reasons why they stop.
+//! The `Machine` is the run-time state of the evaluator: a numbered slot for each variable and bound name, and the assignments to undo on
+//! backtracking. A `Stop` says why an evaluation ended without a value.
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Budget, Limit, Relation, State, meter::Meter, order::Order, relation::Then};
+use super::{Budget, Limit, Relation, State, meter::Meter, order::Order, relation::Continuation};
 use crate::{
     expr::Name,
-    translate::{SpecError, Translated},
+    translate::{SpecError, TranslatedModel},
     value::Value,
 };
 
@@ -28,10 +29,10 @@ pub(crate) enum Stop {
 
 impl Stop {
     /// Turns an error that blames the spec into a refusal, because TLC may not evaluate the expression at all.
-    pub(super) fn uncertain(self) -> Stop {
+    pub(super) fn into_refusal(self) -> Stop {
         match self {
             Stop::Mistake(why) => Stop::Undefined(why),
-            Stop::Failed(fault) if fault.is_mistake => Stop::Undefined(fault.what),
+            Stop::Failed(spec_error) if spec_error.is_mistake => Stop::Undefined(spec_error.what),
             Stop::Unassigned(variable) => Stop::Undefined(format!("{variable} has no value yet")),
             Stop::Assertion(_) => Stop::Undefined(UNCERTAIN_ASSERT.into()),
             other => other,
@@ -55,8 +56,8 @@ pub(crate) fn mistake<T>(why: String) -> EvalResult<T> {
 }
 
 #[cold]
-pub(super) fn fail<T>(fault: SpecError) -> EvalResult<T> {
-    Err(Stop::Failed(fault).into())
+pub(super) fn fail<T>(spec_error: SpecError) -> EvalResult<T> {
+    Err(Stop::Failed(spec_error).into())
 }
 
 #[cold]
@@ -105,7 +106,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    pub(super) fn new(model: &Translated, budget: Arc<Budget>) -> Machine {
+    pub(super) fn new(model: &TranslatedModel, budget: Arc<Budget>) -> Machine {
         Machine {
             slots: Vec::new(),
             variables: model.spec.vars.clone(),
@@ -142,7 +143,7 @@ impl Machine {
         &mut self,
         relation: &Relation,
         from: Option<&[Value]>,
-        then: Then<'_>,
+        then: Continuation<'_>,
     ) -> EvalResult<()> {
         self.load_next(None);
         match from {
@@ -152,7 +153,7 @@ impl Machine {
         self.entered.clear();
         self.assigned.clear();
         self.target = Some(from.map_or(0, <[Value]>::len));
-        let result = self.building(|m| {
+        let result = self.with_memory_scope(|m| {
             relation.run(m, &mut |m| if m.has_assigned_all() { then(m) } else { m.incomplete() })
         });
         self.target = None;
@@ -166,7 +167,7 @@ impl Machine {
 
     /// Copies the generated state, and counts its memory until the generation ends.
     pub(super) fn kept_state(&mut self) -> EvalResult<State> {
-        self.hold(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
+        self.charge_memory(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
         Ok(self.generated().cloned().collect())
     }
 
@@ -206,7 +207,7 @@ impl Machine {
 
     /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the same slot again.
     #[inline(always)]
-    pub(super) fn with<T>(
+    pub(super) fn with_binding<T>(
         &mut self,
         slot: usize,
         value: Value,
@@ -220,20 +221,23 @@ impl Machine {
     }
 
     /// Accounts for a value before it is built.
-    pub(super) fn afford(&mut self, bytes: usize) -> EvalResult<()> {
+    pub(super) fn check_allocation(&mut self, bytes: usize) -> EvalResult<()> {
         self.meter.budget.fits(self.held.saturating_add(bytes))?;
         self.meter.spend(bytes / BYTES_PER_WORK)
     }
 
-    /// Accounts for a part of a value that `building` is putting together.
-    pub(crate) fn hold(&mut self, bytes: usize) -> EvalResult<()> {
+    /// Accounts for a part of a value that `with_memory_scope` is putting together.
+    pub(crate) fn charge_memory(&mut self, bytes: usize) -> EvalResult<()> {
         self.held += bytes;
         self.meter.budget.fits(self.held)
     }
 
-    /// Runs `build`, and then releases the bytes that it charged with `hold`. An enclosing value that keeps the result charges them
+    /// Runs `build`, and then releases the bytes that it charged with `charge_memory`. An enclosing value that keeps the result charges them
     /// again.
-    pub(super) fn building<T>(&mut self, build: impl FnOnce(&mut Self) -> EvalResult<T>) -> EvalResult<T> {
+    pub(super) fn with_memory_scope<T>(
+        &mut self,
+        build: impl FnOnce(&mut Self) -> EvalResult<T>,
+    ) -> EvalResult<T> {
         let before = self.held;
         let result = build(self);
         self.held = before;

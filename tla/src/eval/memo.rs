@@ -14,6 +14,7 @@ use crate::{
 };
 
 const MAX_ROWS: usize = 1 << 14;
+/// The body of a quantifier gets a cache from this number of expressions on.
 const LARGE_BODY: usize = 20;
 
 /// The work of a lookup and of storing a row, which a cache has to earn back.
@@ -31,7 +32,7 @@ pub(super) fn is_loop(expr: &Expr) -> bool {
         expr,
         Exists(..)
             | Forall(..)
-            | Thorough(..)
+            | StrictQuantifier(..)
             | Subset(..)
             | SetFilter(..)
             | SetMap(..)
@@ -55,6 +56,7 @@ fn is_constructor(expr: &Expr) -> bool {
 }
 
 impl Compiler {
+    /// Wraps compiled code in a cache if the expression is constant, or costly enough. `inputs` has the slots that it reads.
     pub(super) fn cached(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         if inputs.is_empty() && !depends_on_assignments(expr) {
             let known = OnceCell::<Value>::new();
@@ -63,7 +65,7 @@ impl Compiler {
                 None => code.run(m).map(|value| known.get_or_init(|| value).clone()),
             });
         }
-        if is_loop(expr) || self.is_model && is_constructor(expr) {
+        if is_loop(expr) || self.is_model_check && is_constructor(expr) {
             self.memo(expr, code, inputs)
         } else {
             code
@@ -78,13 +80,13 @@ impl Compiler {
 
     /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
     /// element, since sets that differ still share most of their elements.
-    pub(super) fn body(&mut self, formula: &Expr) -> Test {
+    pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Test {
         let before = self.size;
         let (test, inputs) = self.with_inputs(|it| it.test(formula));
         self.inputs.extend(&inputs);
         let size = self.size - before;
         let reads_variable = inputs.iter().any(|it| *it < Input::Slot(2 * self.variables.len()));
-        if !self.is_model || reads_variable || size < LARGE_BODY || is_loop(formula) {
+        if !self.is_model_check || reads_variable || size < LARGE_BODY || is_loop(formula) {
             return test;
         }
         self.memo_of_test(formula, Box::new(move |m| m.meter.spend(size / 4).and_then(|()| test(m))), &inputs)
@@ -104,7 +106,7 @@ impl Compiler {
             code,
             slots,
             // A trace never returns to an old state, so only the last value is worth keeping.
-            max_rows: if self.is_model { MAX_ROWS } else { 1 },
+            max_rows: if self.is_model_check { MAX_ROWS } else { 1 },
             depends_on_assignments: depends_on_assignments(expr) || !(is_loop(expr) || is_constructor(expr)),
             table: RefCell::default(),
             credit: Cell::new(CREDIT),
@@ -116,7 +118,7 @@ impl Compiler {
 
 /// A guard skips some of its parts once all variables have a value, and so may hide an error that it would otherwise have.
 fn depends_on_assignments(expr: &Expr) -> bool {
-    matches!(expr, Expr::Thorough(..) | Expr::Branches(_))
+    matches!(expr, Expr::StrictQuantifier(..) | Expr::StrictOr(_))
 }
 
 struct Memo {

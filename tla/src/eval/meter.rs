@@ -1,4 +1,4 @@
-//! The limits of an evaluation, and the progress line.
+//! The resource limits of a search, and its progress line. All threads share a `Budget`, and each counts its work in a `Meter`.
 //!
 //! Work is a count of evaluation steps, which on one thread is the same in each run. The clock decides only when a line is due, and when
 //! the time limit, which only mutation testing sets, is reached.
@@ -15,7 +15,7 @@ use crate::module::Progress;
 
 /// The limits and the clock are polled after this much work.
 const WORK_PER_POLL: u64 = 10_000;
-const LONGEST_SILENCE: Duration = Duration::from_secs(60);
+const MAX_PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) struct Limits {
     pub(crate) memory: usize,
@@ -61,7 +61,7 @@ impl Limit {
 pub(crate) struct Budget {
     pub(crate) limits: Limits,
     /// The bytes of the states so far.
-    pub(crate) taken: AtomicUsize,
+    pub(crate) used_bytes: AtomicUsize,
     began: Instant,
     status: Mutex<Status>,
 }
@@ -70,25 +70,25 @@ struct Status {
     next_line: Duration,
     states: usize,
     /// The number of states whose successors are still to come. `None`: liveness is being checked.
-    open: Option<usize>,
+    unexplored: Option<usize>,
 }
 
 impl Budget {
     pub(crate) fn new(limits: Limits) -> Arc<Budget> {
         let next_line = limits.progress.as_ref().map_or(Duration::MAX, |(after, ..)| *after);
-        let status = Mutex::new(Status { next_line, states: 0, open: Some(0) });
-        Arc::new(Budget { limits, taken: AtomicUsize::new(0), began: Instant::now(), status })
+        let status = Mutex::new(Status { next_line, states: 0, unexplored: Some(0) });
+        Arc::new(Budget { limits, used_bytes: AtomicUsize::new(0), began: Instant::now(), status })
     }
 
-    pub(crate) fn set_progress(&self, states: usize, open: Option<usize>) {
+    pub(crate) fn set_progress(&self, states: usize, unexplored: Option<usize>) {
         let mut status = self.status.lock().unwrap_or_else(PoisonError::into_inner);
         status.states = states;
-        status.open = open;
+        status.unexplored = unexplored;
     }
 
     /// Fails unless these bytes fit beside the states.
     pub(crate) fn fits(&self, bytes: usize) -> EvalResult<()> {
-        let is_full = self.taken.load(Relaxed).saturating_add(bytes) > self.limits.memory;
+        let is_full = self.used_bytes.load(Relaxed).saturating_add(bytes) > self.limits.memory;
         if is_full { Err(Stop::Limit(Limit::Memory).into()) } else { Ok(()) }
     }
 
@@ -96,8 +96,9 @@ impl Budget {
         let Some((_, on_progress, cfg)) = &self.limits.progress else { return };
         let mut status = self.status.lock().unwrap_or_else(PoisonError::into_inner);
         if time >= status.next_line {
-            status.next_line = time + time.min(LONGEST_SILENCE);
-            let rest = status.open.map_or("checking liveness".into(), |it| format!("{it} still to explore"));
+            status.next_line = time + time.min(MAX_PROGRESS_INTERVAL);
+            let rest =
+                status.unexplored.map_or("checking liveness".into(), |it| format!("{it} still to explore"));
             on_progress(&format!(
                 "{cfg}: {} distinct states after {} s, {rest}",
                 status.states,

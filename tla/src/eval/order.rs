@@ -16,22 +16,22 @@ use super::{
     machine::{EvalResult, mismatch, undefined},
 };
 use crate::{
-    translate::{Ranks, Translated},
+    translate::{Ranks, TranslatedModel},
     value::{Value, View, mix},
 };
 
 /// A value in a form whose derived order is that of TLC, wherever [`doubt`] has no objection.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Key<'a> {
+enum SortKey<'a> {
     Model(Option<u32>, &'a str),
     Bool(bool),
     Int(i64),
     Str(Option<u32>, &'a str),
-    Set(usize, Vec<Key<'a>>),
+    Set(usize, Vec<SortKey<'a>>),
     /// `<<>>`, which is at once the empty sequence, record and function.
     Empty,
-    Record(usize, Vec<(Key<'a>, Key<'a>)>),
-    Function(usize, Vec<(Key<'a>, Key<'a>)>),
+    Record(usize, Vec<(SortKey<'a>, SortKey<'a>)>),
+    Function(usize, Vec<(SortKey<'a>, SortKey<'a>)>),
 }
 
 /// Why the order of two keys may not be that of TLC. The worse reason is the greater.
@@ -41,27 +41,31 @@ enum Doubt {
     Kinds,
 }
 
-impl<'a> Key<'a> {
-    fn of(value: &'a Value, ranks: &Ranks) -> Key<'a> {
-        let key = |value| Key::of(value, ranks);
+impl<'a> SortKey<'a> {
+    fn of(value: &'a Value, ranks: &Ranks) -> SortKey<'a> {
+        let key = |value| SortKey::of(value, ranks);
         let mut pairs: Vec<_> = match value.view() {
-            View::Bool(truth) => return Key::Bool(truth),
-            View::Int(number) => return Key::Int(number),
-            View::Str(text) => return Key::Str(rank(value, ranks), text),
-            View::Model(name) => return Key::Model(rank(value, ranks), name),
+            View::Bool(truth) => return SortKey::Bool(truth),
+            View::Int(number) => return SortKey::Int(number),
+            View::Str(text) => return SortKey::Str(rank(value, ranks), text),
+            View::Model(name) => return SortKey::Model(rank(value, ranks), name),
             View::Set(elements) => {
                 let mut keys: Vec<_> = elements.iter().map(key).collect();
                 keys.sort_unstable();
-                return Key::Set(keys.len(), keys);
+                return SortKey::Set(keys.len(), keys);
             }
-            View::Tuple([]) => return Key::Empty,
-            View::Tuple(items) => iter::zip((1..).map(Key::Int), items.iter().map(key)).collect(),
+            View::Tuple([]) => return SortKey::Empty,
+            View::Tuple(items) => iter::zip((1..).map(SortKey::Int), items.iter().map(key)).collect(),
             View::Function(keys, values) => {
                 keys.items().iter().map(key).zip(values.iter().map(key)).collect()
             }
         };
         pairs.sort_unstable();
-        if value.is_record() { Key::Record(pairs.len(), pairs) } else { Key::Function(pairs.len(), pairs) }
+        if value.is_record() {
+            SortKey::Record(pairs.len(), pairs)
+        } else {
+            SortKey::Function(pairs.len(), pairs)
+        }
     }
 }
 
@@ -70,8 +74,8 @@ fn rank(value: &Value, ranks: &Ranks) -> Option<u32> {
 }
 
 /// Returns why TLC may not order two keys as we do: their order is uncertain, or their kinds differ. `None` means that it agrees.
-fn doubt(one: &Key<'_>, other: &Key<'_>) -> Option<Doubt> {
-    use Key::{Bool, Empty, Function, Int, Model, Record, Set, Str};
+fn doubt(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Doubt> {
+    use SortKey::{Bool, Empty, Function, Int, Model, Record, Set, Str};
     match (one, other) {
         _ if one == other => None,
         (Model(a, _), Model(b, _)) | (Str(a, _), Str(b, _)) => a.and(*b).is_none().then_some(Doubt::Order),
@@ -83,7 +87,7 @@ fn doubt(one: &Key<'_>, other: &Key<'_>) -> Option<Doubt> {
             None
         }
         (Set(_, a), Set(_, b)) => {
-            in_parts(iter::zip(a, b).collect(), is_sorted(a.iter()) && is_sorted(b.iter()))
+            doubt_in_parts(iter::zip(a, b).collect(), is_sorted(a.iter()) && is_sorted(b.iter()))
         }
         (Record(_, a), Record(_, b)) | (Function(_, a), Function(_, b)) => {
             let [own, others] = [a, b].map(|pairs| pairs.iter().map(|(from, _)| from));
@@ -91,22 +95,24 @@ fn doubt(one: &Key<'_>, other: &Key<'_>) -> Option<Doubt> {
             let parts = iter::zip(a, b).flat_map(|(a, b)| [(&a.0, &b.0), (&a.1, &b.1)]);
             // TLC 2.15 compares each key with its value, and later versions compare all keys first.
             let versions_differ = own.clone().cmp(others.clone()) == one.cmp(other).reverse();
-            let by_keys = in_parts(iter::zip(own, others).collect(), true);
-            in_parts(parts.collect(), are_sorted).max(by_keys).max(versions_differ.then_some(Doubt::Order))
+            let by_keys = doubt_in_parts(iter::zip(own, others).collect(), true);
+            doubt_in_parts(parts.collect(), are_sorted)
+                .max(by_keys)
+                .max(versions_differ.then_some(Doubt::Order))
         }
         _ => Some(Doubt::Kinds),
     }
 }
 
 /// The first pair that differs decides. If TLC may have the parts in another order, any pair may be that one.
-fn in_parts(mut pairs: Vec<(&Key<'_>, &Key<'_>)>, are_sorted: bool) -> Option<Doubt> {
+fn doubt_in_parts(mut pairs: Vec<(&SortKey<'_>, &SortKey<'_>)>, are_sorted: bool) -> Option<Doubt> {
     pairs.retain(|(one, other)| one != other);
     let mut doubts = pairs.into_iter().map(|(one, other)| doubt(one, other));
     if are_sorted { doubts.next()? } else { doubts.max()?.or(Some(Doubt::Order)) }
 }
 
 /// Returns whether TLC is certain to have these sorted keys in the same order.
-fn is_sorted<'a>(keys: impl Iterator<Item = &'a Key<'a>> + Clone) -> bool {
+fn is_sorted<'a>(keys: impl Iterator<Item = &'a SortKey<'a>> + Clone) -> bool {
     iter::zip(keys.clone(), keys.skip(1)).all(|(one, next)| doubt(one, next).is_none())
 }
 
@@ -130,7 +136,7 @@ pub(super) struct Order {
 }
 
 impl Order {
-    pub(super) fn new(model: &Translated) -> Order {
+    pub(super) fn new(model: &TranslatedModel) -> Order {
         Order {
             ranks: model.ranks.clone(),
             mixes_kinds: model.mixes_kinds,
@@ -139,15 +145,15 @@ impl Order {
         }
     }
 
-    fn keys<'a>(&self, values: impl IntoIterator<Item = &'a Value>) -> Vec<(Key<'a>, &'a Value)> {
-        let mut keys: Vec<_> = values.into_iter().map(|it| (Key::of(it, &self.ranks), it)).collect();
+    fn keys<'a>(&self, values: impl IntoIterator<Item = &'a Value>) -> Vec<(SortKey<'a>, &'a Value)> {
+        let mut keys: Vec<_> = values.into_iter().map(|it| (SortKey::of(it, &self.ranks), it)).collect();
         keys.sort_unstable();
         keys
     }
 
     /// Returns whether a quick look shows that TLC enumerates this set in our order.
     pub(super) fn is_sorted(&self, set: &Elements) -> bool {
-        let Elements::Listed(set) = set else { return true };
+        let Elements::Explicit(set) = set else { return true };
         let all @ [first, .., last] = set.items() else { return true };
         match (first.view(), last.view()) {
             (View::Int(_), View::Int(_)) | (View::Bool(_), View::Bool(_)) => true,
@@ -161,7 +167,7 @@ impl Order {
     /// Returns the elements in TLC's order, or `None` if that is not certain.
     pub(super) fn sorted(&self, elements: &Elements) -> Option<Elements> {
         let set = match elements {
-            Elements::Listed(set) if !self.is_sorted(elements) => set,
+            Elements::Explicit(set) if !self.is_sorted(elements) => set,
             _ => return Some(elements.clone()),
         };
         let known = &mut self.sorted.borrow_mut()[set.digest() as usize % SORTED_SETS];
@@ -170,7 +176,7 @@ impl Order {
         }
         let keys = self.keys(set.items());
         let sorted = is_sorted(keys.iter().map(|(key, _)| key))
-            .then(|| Elements::Listed(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
+            .then(|| Elements::Explicit(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
         *known = (set.parts() < 10_000).then(|| (set.clone(), sorted.clone()));
         sorted
     }

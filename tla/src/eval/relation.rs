@@ -2,18 +2,20 @@
 //!
 //! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
 //! is a branch until all variables have a value.
+//!
+//! A formula is compiled to a `Relation`, which backtracks over the slots of the `Machine`, and calls a `Continuation` for each solution.
 use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{
-    actions::Site,
+    actions::ActionSite,
     calls::RecursiveCall,
-    collections::{Bounds, Elements},
+    collections::{BindingSet, Elements},
     compile::{Code, Compiler, Input, Test, first_true},
     machine::{EvalResult, Machine, Stop, undefined},
 };
 use crate::{
     expr::{Expr, Label},
-    translate::is_group,
+    translate::has_only_named_alternatives,
     value::Value,
 };
 
@@ -27,11 +29,11 @@ pub(crate) enum Relation {
     /// `x' = e`, with the slot of `x'`. If that has a value already, this is a test.
     Assign(usize, Code),
     /// `x' \in S`, with the test for the case that `x'` has a value already.
-    Pick(usize, Bounds, Test),
+    AssignFromSet(usize, BindingSet, Test),
     And(Vec<Relation>),
     Or(Vec<Relation>),
-    Exists(usize, Bounds, Box<Relation>),
-    Forall(usize, Bounds, Box<Relation>),
+    Exists(usize, BindingSet, Box<Relation>),
+    Forall(usize, BindingSet, Box<Relation>),
     Case(Vec<(Test, Relation)>),
     /// A formula with the slots of its arguments and `LET` definitions.
     Scope(Range<usize>, Box<Relation>),
@@ -41,17 +43,19 @@ pub(crate) enum Relation {
 }
 
 /// The continuation, which runs for each assignment that satisfies a formula.
-pub(super) type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> EvalResult<()>;
+pub(super) type Continuation<'a> = &'a mut dyn FnMut(&mut Machine) -> EvalResult<()>;
 
 /// The position of a formula in the next-state relation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Position {
+    /// Any part of the initial predicate.
     Init,
     /// The next-state relation itself, or an alternative that only disjunctions, `\E` and definitions enclose.
     Top,
     /// Any other alternative.
     Alternative,
     Conjunct,
+    /// Any part of the operand of an `ENABLED`.
     Enabled,
 }
 
@@ -94,7 +98,7 @@ impl Compiler {
             }
             Expr::Forall(name, set, body) => {
                 let set = self.elements(set);
-                let (slot, body) = self.binding(name, |it| it.inexact(|it| it.relation(body, at)));
+                let (slot, body) = self.binding(name, |it| it.in_uncertain_order(|it| it.relation(body, at)));
                 Relation::Forall(slot, set, body.into())
             }
             Expr::Scope(numbers, body) => {
@@ -118,8 +122,8 @@ impl Compiler {
             Expr::Eq(left, right) if let Some(slot) = self.assignable(left, at) => {
                 return Relation::Assign(slot, self.value(right));
             }
-            Expr::Pick(parts) if let Some(slot) = self.assignable(&parts[0], at) => {
-                return Relation::Pick(slot, self.elements(&parts[1]), self.test(&parts[2]));
+            Expr::AssignFromSet(parts) if let Some(slot) = self.assignable(&parts[0], at) => {
+                return Relation::AssignFromSet(slot, self.elements(&parts[1]), self.test(&parts[2]));
             }
             _ => return Relation::Test(self.test(expr)),
         };
@@ -138,12 +142,12 @@ impl Compiler {
     fn action(&mut self, label: &Label, body: &Expr, at: Position) -> Relation {
         let number = self.sites.len();
         let parent = self.site;
-        let arguments = label.arguments.as_ref().map(|all| self.each(all));
-        self.sites.push(Site {
+        let arguments = label.arguments.as_ref().map(|all| self.compile_all(all));
+        self.sites.push(ActionSite {
             action: label.action,
             parent,
             is_top: at == Position::Top,
-            is_alternative: at != Position::Conjunct && !is_group(body),
+            is_alternative: at != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
             is_named: label.is_named,
             arguments,
@@ -182,7 +186,9 @@ impl Compiler {
 
 impl Relation {
     fn assigns(&self) -> bool {
-        self.has_leaf(|it| matches!(it, Relation::Assign(..) | Relation::Pick(..) | Relation::Call(_)))
+        self.has_leaf(|it| {
+            matches!(it, Relation::Assign(..) | Relation::AssignFromSet(..) | Relation::Call(_))
+        })
     }
 
     fn has_call(&self) -> bool {
@@ -194,7 +200,7 @@ impl Relation {
             Relation::Test(_)
             | Relation::Guard(_)
             | Relation::Assign(..)
-            | Relation::Pick(..)
+            | Relation::AssignFromSet(..)
             | Relation::Call(_) => is_sought(self),
             Relation::And(parts) | Relation::Or(parts) => parts.iter().any(|it| it.has_leaf(is_sought)),
             Relation::Exists(.., body)
@@ -208,7 +214,7 @@ impl Relation {
     /// Calls `then` for each assignment that satisfies the relation. After an error, `m.entered` still has the enclosing actions, for the
     /// error message.
     #[inline]
-    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+    pub(super) fn run(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
         conjunction(self.conjuncts(), m, then)
     }
 
@@ -219,10 +225,10 @@ impl Relation {
 
     /// Runs a relation that may have several solutions.
     #[inline(never)]
-    fn branch(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+    fn branch(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
         m.meter.spend(1)?;
         match self {
-            Relation::Pick(slot, set, _) => {
+            Relation::AssignFromSet(slot, set, _) => {
                 let set = set.run(m)?;
                 let assigned = m.assigned.len();
                 for index in 0..set.len() {
@@ -234,22 +240,22 @@ impl Relation {
                 Ok(())
             }
             Relation::Or(parts) if m.has_assigned_all() => {
-                tests(self, parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
+                test_branches(self, parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
             }
             Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
             Relation::Exists(slot, set, body) => {
                 let set = set.run(m)?;
-                let run = |index, m: &mut Machine, then: Then<'_>| {
-                    m.with(*slot, set.get(index), |m| body.run(m, then))
+                let run = |index, m: &mut Machine, then: Continuation<'_>| {
+                    m.with_binding(*slot, set.get(index), |m| body.run(m, then))
                 };
                 if m.has_assigned_all() {
-                    return tests(self, set.len(), m.order.is_sorted(&set), m, then, &run);
+                    return test_branches(self, set.len(), m.order.is_sorted(&set), m, then, &run);
                 }
                 (0..set.len()).try_for_each(|index| run(index, m, then))
             }
             Relation::Forall(slot, set, body) => for_all(*slot, &set.run(m)?, 0, body, m, then),
             Relation::Case(arms) => first_true(arms, m)?.run(m, then),
-            Relation::Scope(slots, body) => m.with_empty(slots.clone(), |m| body.run(m, then)),
+            Relation::Scope(slots, body) => m.with_empty_slots(slots.clone(), |m| body.run(m, then)),
             Relation::Call(call) => call.run(m, then),
             _ => self.run(m, then),
         }
@@ -266,7 +272,7 @@ impl Relation {
 }
 
 /// Takes tests and plain assignments in a loop. Only a conjunct that branches needs the rest as a continuation.
-fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
     let assigned = m.assigned.len();
     let entered = m.entered.len();
     loop {
@@ -275,7 +281,7 @@ fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Then<'_>) -> EvalR
         let holds = match first {
             Relation::Test(test) => test(m)?,
             Relation::Guard(guard) => guard.holds(m)?,
-            Relation::Pick(slot, _, test) if m.slots[*slot].is_some() => test(m)?,
+            Relation::AssignFromSet(slot, _, test) if m.slots[*slot].is_some() => test(m)?,
             Relation::Assign(slot, value) => assign(*slot, value.run(m)?, m)?,
             Relation::Action(site, body) if rest.is_empty() => {
                 m.entered.push(*site);
@@ -304,16 +310,16 @@ fn assign(slot: usize, value: Value, m: &mut Machine) -> EvalResult<bool> {
 }
 
 /// Runs the branch with this index.
-type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Then<'_>) -> EvalResult<()>;
+type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Continuation<'_>) -> EvalResult<()>;
 
 /// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
 /// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
-fn tests(
+fn test_branches(
     whole: &Relation,
     count: usize,
     is_ordered: bool,
     m: &mut Machine,
-    then: Then<'_>,
+    then: Continuation<'_>,
     run: Branch<'_>,
 ) -> EvalResult<()> {
     let mut holds = false;
@@ -337,7 +343,7 @@ fn tests(
                 m.entered.truncate(depth);
                 m.printed.truncate(printed);
             }
-            Err(stop) if !is_ordered => return Err(stop.uncertain().into()),
+            Err(stop) if !is_ordered => return Err(stop.into_refusal().into()),
             other => other?,
         }
     }
@@ -351,12 +357,12 @@ fn for_all(
     first: usize,
     body: &Relation,
     m: &mut Machine,
-    then: Then<'_>,
+    then: Continuation<'_>,
 ) -> EvalResult<()> {
     // A body that assigns nothing needs no continuation, which keeps the stack flat for a large set.
     if first == 0 && !body.assigns() {
         for index in 0..set.len() {
-            if !m.with(slot, set.get(index), |m| body.holds(m))? {
+            if !m.with_binding(slot, set.get(index), |m| body.holds(m))? {
                 return Ok(());
             }
         }
@@ -372,8 +378,9 @@ fn for_all(
         return undefined(format!(r"an action within a `\A` over more than {MAX_OPEN_ELEMENTS} elements"));
     }
     m.open_elements += 1;
-    let result =
-        m.with(slot, set.get(first), |m| body.run(m, &mut |m| for_all(slot, set, first + 1, body, m, then)));
+    let result = m.with_binding(slot, set.get(first), |m| {
+        body.run(m, &mut |m| for_all(slot, set, first + 1, body, m, then))
+    });
     m.open_elements -= 1;
     result
 }
@@ -386,7 +393,7 @@ fn test_all(
     first: usize,
     body: &Relation,
     m: &mut Machine,
-    then: Then<'_>,
+    then: Continuation<'_>,
 ) -> EvalResult<()> {
     let depth = m.entered.len();
     let last = set.len() - 1;
@@ -398,13 +405,13 @@ fn test_all(
             sites.extend(&m.entered[depth..]);
             Ok(())
         };
-        m.with(slot, set.get(index), |m| body.run(m, &mut note))?;
+        m.with_binding(slot, set.get(index), |m| body.run(m, &mut note))?;
         if !holds {
             return Ok(());
         }
     }
     m.entered.extend(sites);
-    m.with(slot, set.get(last), |m| body.run(m, then))?;
+    m.with_binding(slot, set.get(last), |m| body.run(m, then))?;
     m.entered.truncate(depth);
     Ok(())
 }

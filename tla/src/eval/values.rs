@@ -1,4 +1,6 @@
-//! The operators on values that need more than a line.
+//! The evaluator's operations on computed values: sets, functions, sequences and division.
+//!
+//! Their errors are a `mistake` if TLC reports one too. An `undefined` or a type `mismatch` leaves the verdict to TLC.
 use super::machine::{EvalResult, mismatch, mistake, undefined};
 use crate::{
     translate::did_you_mean,
@@ -46,7 +48,7 @@ pub(super) fn union(one: &Value, other: &Value) -> Value {
 }
 
 /// Computes `one \cap other`, or `one \ other` if `keeps_members` is false.
-pub(super) fn by_membership(one: &Value, other: &Value, keeps_members: bool) -> Value {
+pub(super) fn filter_by_membership(one: &Value, other: &Value, keeps_members: bool) -> Value {
     let mut kept = one.items().to_vec();
     kept.retain(|it| it.position_in(other.items()).is_some() == keeps_members);
     if kept.len() == one.items().len() { one.clone() } else { Value::sorted_set(kept) }
@@ -85,25 +87,25 @@ pub(super) fn has_domain(function: &Value, keys: &[Value]) -> bool {
 pub(super) fn apply<'a>(function: &'a Value, key: &Value) -> EvalResult<&'a Value> {
     match function.get(key) {
         Some(value) => Ok(value),
-        None => outside(function, key),
+        None => outside_domain_error(function, key),
     }
 }
 
 #[cold]
-fn outside<T>(function: &Value, key: &Value) -> EvalResult<T> {
+fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
     match (function.view(), key.view()) {
         (View::Function(keys, _), View::Str(name)) => {
             match did_you_mean(name, keys.items().iter().filter_map(Value::as_str)) {
-                hint if hint.is_empty() => no_key(key, &function.to_string(), false),
+                hint if hint.is_empty() => missing_key_error(key, &function.to_string(), false),
                 hint => mistake(format!("{function} has no field `{name}`{hint}")),
             }
         }
         _ if !function.is_function() => mismatch("a function", function),
-        pair => no_key(key, &function.to_string(), matches!(pair, (View::Tuple(_), View::Int(0)))),
+        pair => missing_key_error(key, &function.to_string(), matches!(pair, (View::Tuple(_), View::Int(0)))),
     }
 }
 
-pub(super) fn no_key<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
+pub(super) fn missing_key_error<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
     let remedy =
         if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };
     mistake(format!("{key} is not in the domain of {function}; {remedy}"))

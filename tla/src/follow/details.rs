@@ -1,4 +1,5 @@
-//! The lines below the reason of a rejection: the false condition, the event, and as much of the spec's state as fits on a screen.
+//! Formats the details of a trace that its spec rejects: the false condition, the JSON event, and as much of the spec's state as fits on a
+//! screen.
 use std::sync::Arc;
 
 use serde_json::Value as Json;
@@ -7,7 +8,7 @@ use super::values::value;
 use crate::{explain::shortened, value::Value};
 
 /// An event, or a part of one, is cut after this many characters.
-pub(super) const MAX_EVENT: usize = 300;
+pub(super) const MAX_EVENT_CHARS: usize = 300;
 
 /// The state has at most this many lines of this many characters.
 const MAX_LINES: usize = 20;
@@ -21,12 +22,12 @@ pub(super) fn details(
     state: &[Value],
     drops_messages: bool,
 ) -> Vec<String> {
-    // The spec has no part in a breach.
+    // An event with a `breach` reports an error that was found during recording, so the spec has no part in it.
     if event["breach"].is_string() {
         return Vec::new();
     }
     let mut lines = Vec::from_iter(conjunct.map(|conjunct| format!("  failing condition: {conjunct}")));
-    lines.push(format!("  {}", shortened(event.to_string(), MAX_EVENT)));
+    lines.push(format!("  {}", shortened(event.to_string(), MAX_EVENT_CHARS)));
     if event["after_lost_record"] == true {
         lines.extend([
             "  note: a crash lost a record before an early send, and the actions of that record are omitted.".to_owned(),

@@ -1,6 +1,7 @@
 //! The next-state relation of a trace spec, for the events of one action.
 //!
-//! A trace spec has a disjunct for each action. Those of other actions are taken out once, so that they are neither compiled nor tried.
+//! A trace spec is a TLA+ module that steps through a recorded run, whose current event is `Trace[l]`.
+//! It has a disjunct for each action. Those of other actions are taken out once, so that they are neither compiled nor tried.
 use super::trace_spec::TRACE;
 use crate::expr::{Expr, Literal};
 

@@ -9,9 +9,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use serde_json::Value as Json;
 
 use super::{
-    End,
+    ValidationEnd,
     narrow::narrowed,
-    trace_spec::{ONLY_RECEIVED, TIDY, TRACE, TraceSpec, refused},
+    trace_spec::{ONLY_RECEIVED, TIDY, TRACE, TraceSpec, to_tla_error},
     values::{Reader, value},
 };
 use crate::{
@@ -19,7 +19,7 @@ use crate::{
     eval::{Budget, Evaluator, Limits, Position, Relation, State, Stop, Test},
     explain::failing_conjunct,
     expr::{Expr, Name},
-    translate::Translated,
+    translate::TranslatedModel,
     value::{Value, View},
 };
 
@@ -30,6 +30,7 @@ pub(super) struct Stepper<'a> {
     next: &'a Expr,
     /// The next-state relation for the events of each action.
     next_of: BTreeMap<String, Relation>,
+    /// The trace spec's optional action `Tidy`, which drops the data that no later event depends on.
     tidy: Option<Relation>,
     invariants: Vec<(Name, Test)>,
     trace: Value,
@@ -41,7 +42,7 @@ pub(super) struct Stepper<'a> {
 }
 
 /// The outcome of an event.
-pub(super) enum Stepped {
+pub(super) enum StepOutcome {
     /// These states fit it. There are none if the spec does not allow it.
     To(Vec<State>),
     /// The spec allows it, and every state that fits it violates a property: this is one of them.
@@ -62,20 +63,23 @@ const EXTRA_STATES: usize = 10_000;
 impl<'a> Stepper<'a> {
     pub(super) fn new(
         spec: &'a TraceSpec<'a>,
-        model: &'a Translated,
+        model: &'a TranslatedModel,
         events: &[Json],
     ) -> Result<Self, TlaError> {
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
         let mut reader = Reader::default();
         for (name, json) in spec.constants {
-            evaluator
-                .define(name, reader.constant(json).ok_or_else(|| spec.bad(format!("a null in {name}")))?);
+            evaluator.define(
+                name,
+                reader.constant(json).ok_or_else(|| spec.spec_error(format!("a null in {name}")))?,
+            );
         }
-        let trace = Value::tuple(reader.values(events).ok_or_else(|| spec.bad("a null in the trace"))?);
+        let trace =
+            Value::tuple(reader.values(events).ok_or_else(|| spec.spec_error("a null in the trace"))?);
         let trace_slot = evaluator.define(TRACE, trace.clone());
         for (at, assumption) in &model.assumptions {
             if !matches!(evaluator.holds(assumption), Ok(true)) {
-                return Err(refused(at.refuse("constants for which this assumption is not true")));
+                return Err(to_tla_error(at.refuse("constants for which this assumption is not true")));
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
@@ -85,7 +89,7 @@ impl<'a> Stepper<'a> {
             trace.items().iter().zip(0..).filter_map(|(event, at)| Some((event.field("m")?.clone(), at)));
         Ok(Stepper {
             spec,
-            next: model.spec.next.as_ref().ok_or_else(|| spec.bad("it has no next-state relation"))?,
+            next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
             next_of: BTreeMap::new(),
             tidy: model.wanted.get(TIDY).map(|tidy| evaluator.compile(|it| it.relation(tidy, Position::Top))),
             invariants: invariants
@@ -101,45 +105,50 @@ impl<'a> Stepper<'a> {
 
     pub(super) fn initial_states(&mut self) -> Result<Vec<State>, TlaError> {
         let init = self.evaluator.model.spec.init.as_ref();
-        let init = init.ok_or_else(|| self.spec.bad("it has no initial predicate"))?;
+        let init = init.ok_or_else(|| self.spec.spec_error("it has no initial predicate"))?;
         let init = self.evaluator.compile(|it| it.relation(init, Position::Init));
-        let first = self.evaluator.states(&init, None).map_err(|stop| self.failed(*stop, None))?;
-        if first.is_empty() { Err(self.spec.bad("it has no initial state")) } else { Ok(distinct(first)) }
+        let first = self.evaluator.states(&init, None).map_err(|stop| self.evaluation_error(*stop, None))?;
+        if first.is_empty() {
+            Err(self.spec.spec_error("it has no initial state"))
+        } else {
+            Ok(distinct(first))
+        }
     }
 
-    /// Validates the events from this index on. `passed` receives the states before each event, and those after the last one.
+    /// Validates the events from this index on. `on_states` receives the states before each event, and those after the last one.
     pub(super) fn run(
         &mut self,
         mut fitting: Vec<State>,
         from: usize,
-        passed: &mut dyn FnMut(usize, &[State]),
-    ) -> Result<End, TlaError> {
+        on_states: &mut dyn FnMut(usize, &[State]),
+    ) -> Result<ValidationEnd, TlaError> {
         let mut states = fitting.len();
         for at in from..self.trace.items().len() {
-            passed(at, &fitting);
+            on_states(at, &fitting);
             fitting = match self.step(&fitting, at)? {
-                Stepped::To(next) if !next.is_empty() => next,
-                _ => return Ok(End::Stuck { matched: at, before: fitting }),
+                StepOutcome::To(next) if !next.is_empty() => next,
+                _ => return Ok(ValidationEnd::Stuck { matched: at, before: fitting }),
             };
             states += fitting.len();
             if states > STATES_PER_EVENT * self.trace.items().len() + EXTRA_STATES {
-                return Err(
-                    self.limit("the trace matches over 100 states per action; validate fewer steps", states)
-                );
+                return Err(self.limit_error(
+                    "the trace matches over 100 states per action; validate fewer steps",
+                    states,
+                ));
             }
             if at.is_multiple_of(FORGET_EVERY) {
                 for state in &mut fitting {
-                    self.forget(state, at);
+                    self.forget_old_messages(state, at);
                     self.tidy(state)?;
                 }
             }
         }
-        passed(self.trace.items().len(), &fitting);
-        Ok(End::Reached { states: states as u64 })
+        on_states(self.trace.items().len(), &fitting);
+        Ok(ValidationEnd::Reached { states: states as u64 })
     }
 
     /// Applies the event at this index. A state that violates a property does not fit, since the code may be in another one.
-    pub(super) fn step(&mut self, before: &[State], at: usize) -> Result<Stepped, TlaError> {
+    pub(super) fn step(&mut self, before: &[State], at: usize) -> Result<StepOutcome, TlaError> {
         let mut all = Vec::new();
         for state in before {
             all.append(&mut self.successors(state, at)?);
@@ -148,11 +157,11 @@ impl<'a> Stepper<'a> {
         let mut broken = None;
         for state in distinct(all) {
             match self.violated(&state)? {
-                Some(property) => broken = broken.or(Some(Stepped::Breaks { property, state })),
+                Some(property) => broken = broken.or(Some(StepOutcome::Breaks { property, state })),
                 None => fitting.push(state),
             }
         }
-        Ok(broken.filter(|_| fitting.is_empty()).unwrap_or(Stepped::To(fitting)))
+        Ok(broken.filter(|_| fitting.is_empty()).unwrap_or(StepOutcome::To(fitting)))
     }
 
     /// Finds a step that the spec would take if `event` were at this index, and returns the states before and after it.
@@ -162,7 +171,7 @@ impl<'a> Stepper<'a> {
         at: usize,
         event: &Json,
     ) -> Result<Option<(&'s State, State)>, TlaError> {
-        let event = value(event).ok_or_else(|| self.spec.bad("a null in the trace"))?;
+        let event = value(event).ok_or_else(|| self.spec.spec_error("a null in the trace"))?;
         let original = self.trace.clone();
         self.set_trace(original.with_item(at, event));
         let mut steps =
@@ -203,14 +212,14 @@ impl<'a> Stepper<'a> {
         }
         self.evaluator
             .states(&self.next_of[action], Some(state))
-            .map_err(|stop| self.failed(*stop, Some(action)))
+            .map_err(|stop| self.evaluation_error(*stop, Some(action)))
     }
 
     /// Returns the name of the first property that does not hold in this state.
     fn violated(&mut self, state: &State) -> Result<Option<Name>, TlaError> {
         self.evaluator.machine.load(state);
         for (name, test) in &self.invariants {
-            if !test(&mut self.evaluator.machine).map_err(|stop| self.failed(*stop, Some(name)))? {
+            if !test(&mut self.evaluator.machine).map_err(|stop| self.evaluation_error(*stop, Some(name)))? {
                 return Ok(Some(name.clone()));
             }
         }
@@ -218,7 +227,7 @@ impl<'a> Stepper<'a> {
     }
 
     /// Drops the messages that no event after this index handles.
-    fn forget(&self, state: &mut State, at: usize) {
+    fn forget_old_messages(&self, state: &mut State, at: usize) {
         let Some(index) = self.messages else { return };
         let View::Set(messages) = state[index].view() else { return };
         let is_needed = |message: &&Value| self.last_handled.get(message).is_some_and(|last| *last > at);
@@ -227,9 +236,11 @@ impl<'a> Stepper<'a> {
 
     fn tidy(&mut self, state: &mut State) -> Result<(), TlaError> {
         let Some(tidy) = &self.tidy else { return Ok(()) };
-        let mut tidied =
-            self.evaluator.states(tidy, Some(state)).map_err(|stop| self.failed(*stop, Some(TIDY)))?;
-        *state = tidied.pop().ok_or_else(|| self.spec.bad(format!("{TIDY} is not enabled")))?;
+        let mut tidied = self
+            .evaluator
+            .states(tidy, Some(state))
+            .map_err(|stop| self.evaluation_error(*stop, Some(TIDY)))?;
+        *state = tidied.pop().ok_or_else(|| self.spec.spec_error(format!("{TIDY} is not enabled")))?;
         Ok(())
     }
 
@@ -239,18 +250,22 @@ impl<'a> Stepper<'a> {
     }
 
     /// Converts an evaluation error in the action or invariant of this name.
-    fn failed(&self, stop: Stop, name: Option<&str>) -> TlaError {
+    fn evaluation_error(&self, stop: Stop, name: Option<&str>) -> TlaError {
         let model = self.evaluator.model;
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
         let at = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
         match stop.in_definition(name, at) {
-            Ok(it) if it.is_mistake => self.spec.bad(format!("{}:{}: {}", it.at.file, it.at.line, it.what)),
-            Ok(it) => self.spec.bad(format!("{}. With --export, TLC can validate the trace", it.refusal())),
-            Err(limit) => self.limit(limit.name(), 0),
+            Ok(it) if it.is_mistake => {
+                self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))
+            }
+            Ok(it) => {
+                self.spec.spec_error(format!("{}. With --export, TLC can validate the trace", it.refusal()))
+            }
+            Err(limit) => self.limit_error(limit.name(), 0),
         }
     }
 
-    fn limit(&self, limit: &'static str, states: usize) -> TlaError {
+    fn limit_error(&self, limit: &'static str, states: usize) -> TlaError {
         let cfg = format!("{}.follow", self.spec.module);
         TlaError::LimitReached { engine: Engine::TlaChecker, cfg, limit, distinct: states as u64 }
     }

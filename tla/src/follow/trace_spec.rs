@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use crate::{
     Engine, SpecDir, TlaError,
-    translate::{Purpose, SpecError, Translated, translate},
+    translate::{Purpose, SpecError, TranslatedModel, translate},
 };
 
 /// The constant of every trace spec that holds the events.
@@ -35,29 +35,29 @@ impl<'a> TraceSpec<'a> {
     }
 
     /// With `has_quotes`, the conditions carry their source text, by which a rejection is explained.
-    pub(super) fn translate(&self, has_quotes: bool) -> Result<Translated, TlaError> {
+    pub(super) fn translate(&self, has_quotes: bool) -> Result<TranslatedModel, TlaError> {
         let given: Vec<&str> = self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
         let purpose = Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY], has_quotes };
-        let model = translate(&self.tla, &self.cfg, purpose).map_err(refused)?;
+        let model = translate(&self.tla, &self.cfg, purpose).map_err(to_tla_error)?;
         if !model.constraints.is_empty()
             || !model.action_constraints.is_empty()
             || !model.spec.has_only_invariants()
         {
-            return Err(refused(
+            return Err(to_tla_error(
                 model.at.refuse("a cfg with a CONSTRAINT, or a PROPERTY that is not an invariant"),
             ));
         }
         Ok(model)
     }
 
-    pub(super) fn bad(&self, why: impl Into<String>) -> TlaError {
+    pub(super) fn spec_error(&self, why: impl Into<String>) -> TlaError {
         bad_spec(&self.module, why.into())
     }
 }
 
-pub(super) fn refused(fault: SpecError) -> TlaError {
-    let what = format!("trace validation does not support {}", fault.what);
-    if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None)
+pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
+    let what = format!("trace validation does not support {}", spec_error.what);
+    if spec_error.is_mistake { spec_error } else { spec_error.at.mistake(what) }.error(None)
 }
 
 pub(super) fn bad_spec(module: &str, why: String) -> TlaError {

@@ -1,4 +1,4 @@
-//! Compares JSON with a value. Plain JSON is ambiguous, so the value decides what a string, an array or an object means.
+//! Compares JSON with a TLA+ value. Plain JSON is ambiguous, so the value decides what a string, an array or an object means.
 //!
 //! | JSON | stands for |
 //! |---|---|
@@ -27,12 +27,12 @@ pub(crate) fn stands_for(json: &Json, value: &Value) -> bool {
         (Form::Null, View::Str(name) | View::Model(name)) => is_null(name),
         (Form::Array(all) | Form::Tuple(all), View::Tuple(items)) => in_order(all.iter(), items),
         (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
-            paired(&all.iter().collect::<Vec<_>>(), elements).is_some()
+            perfect_matching(&all.iter().collect::<Vec<_>>(), elements).is_some()
         }
         // A string and a model value are written alike, so the keys alone may not decide which pair is which.
         (Form::Map(all), View::Function(..) | View::Tuple(_)) => {
             let pairs: Vec<_> = value.pairs().map(|(key, it)| Value::tuple(vec![key, it.clone()])).collect();
-            paired(&all.iter().collect::<Vec<_>>(), &pairs).is_some()
+            perfect_matching(&all.iter().collect::<Vec<_>>(), &pairs).is_some()
         }
         (_, View::Function(_, items) | View::Tuple(items)) => {
             let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
@@ -114,7 +114,7 @@ pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json
         }
         Form::Array(all) if all.len() == keys.len() && count_from(0) => Some(all.iter().collect()),
         Form::Map(all) => {
-            let order = paired(&all.iter().map(|pair| &pair[0]).collect::<Vec<_>>(), keys)?;
+            let order = perfect_matching(&all.iter().map(|pair| &pair[0]).collect::<Vec<_>>(), keys)?;
             Some(order.into_iter().map(|index| &all[index][1]).collect())
         }
         Form::Object(members) if members.len() == keys.len() => {
@@ -142,46 +142,51 @@ fn in_order<'a>(all: impl ExactSizeIterator<Item = &'a Json>, items: &[Value]) -
 }
 
 /// Pairs JSON and values one to one, and returns the index of the JSON for each value.
-fn paired(all: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
+fn perfect_matching(all: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
     if all.len() != values.len() {
         return None;
     }
-    partners(all, values).ok()?.into_iter().collect()
+    match_elements(all, values).ok()?.into_iter().collect()
 }
 
 /// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the first JSON that gets none.
-pub(crate) fn partners<'a>(all: &[&'a Json], values: &[Value]) -> Result<Vec<Option<usize>>, &'a Json> {
+pub(crate) fn match_elements<'a>(all: &[&'a Json], values: &[Value]) -> Result<Vec<Option<usize>>, &'a Json> {
     let unkeyed = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
     let mut alike: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, value) in values.iter().enumerate() {
         alike.entry(hash_of_value(value, unkeyed)).or_default().push(index);
     }
-    let mut pairing = Pairing { all, values, partners: vec![None; values.len()] };
+    let mut matching = Matching { all, values, partners: vec![None; values.len()] };
     for (index, json) in all.iter().enumerate() {
-        if !pairing.place(index, alike.get(&hash_of_json(json, unkeyed)).ok_or(*json)?, &mut HashSet::new()) {
+        if !matching.augment(
+            index,
+            alike.get(&hash_of_json(json, unkeyed)).ok_or(*json)?,
+            &mut HashSet::new(),
+        ) {
             return Err(json);
         }
     }
-    Ok(pairing.partners)
+    Ok(matching.partners)
 }
 
 /// A bipartite matching. A greedy one would not do, because `[1, 2]` stands for both `{1, 2}` and `<<1, 2>>`.
-struct Pairing<'a> {
+struct Matching<'a> {
     all: &'a [&'a Json],
     values: &'a [Value],
     partners: Vec<Option<usize>>,
 }
 
-impl Pairing<'_> {
+impl Matching<'_> {
     /// Gives the JSON at this index a free candidate, or one whose partner can move to another.
-    fn place(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
-        let Pairing { all, values, .. } = *self;
+    fn augment(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
+        let Matching { all, values, .. } = *self;
         let fits = |it: usize| stands_for(all[index], &values[it]);
         let free = candidates.iter().copied().find(|it| self.partners[*it].is_none() && fits(*it));
         let found = free.or_else(|| {
             candidates.iter().copied().find(|&it| {
-                self.partners[it]
-                    .is_some_and(|other| fits(it) && tried.insert(it) && self.place(other, candidates, tried))
+                self.partners[it].is_some_and(|other| {
+                    fits(it) && tried.insert(it) && self.augment(other, candidates, tried)
+                })
             })
         });
         found.inspect(|it| self.partners[*it] = Some(index)).is_some()

@@ -76,11 +76,11 @@ impl Formula {
     }
 
     /// Recognises formulas that have the same value on every suffix of a behaviour.
-    fn ignores_prefix(&self) -> bool {
+    fn is_prefix_independent(&self) -> bool {
         match self {
             Always(inner) => matches!(**inner, Eventually(_)),
             Eventually(inner) => matches!(**inner, Always(_)),
-            And(parts) | Or(parts) => parts.iter().all(Self::ignores_prefix),
+            And(parts) | Or(parts) => parts.iter().all(Self::is_prefix_independent),
             State(_) | Step(_) | Not(_) => false,
         }
     }
@@ -120,7 +120,7 @@ fn disjuncts(formula: Formula) -> Vec<Formula> {
 fn always(formula: Formula) -> Formula {
     match formula {
         Always(_) => formula,
-        _ if formula.ignores_prefix() => formula,
+        _ if formula.is_prefix_independent() => formula,
         And(parts) if !formula.is_atom() => all(parts.into_iter().map(always)),
         _ => Always(Box::new(formula)),
     }
@@ -129,7 +129,7 @@ fn always(formula: Formula) -> Formula {
 /// Builds `<>formula`. The rule `<>(p /\ []<>q) = <>p /\ []<>q` brings conditions to the top.
 fn eventually(formula: Formula) -> Formula {
     let (mut outside, inside): (Vec<_>, Vec<_>) =
-        conjuncts(formula).into_iter().partition(Formula::ignores_prefix);
+        conjuncts(formula).into_iter().partition(Formula::is_prefix_independent);
     if inside.iter().all(|part| matches!(part, Always(_))) {
         outside.extend(inside.into_iter().map(|part| Eventually(Box::new(part))));
     } else if inside.iter().all(|part| matches!(part, Eventually(_))) {

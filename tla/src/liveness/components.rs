@@ -1,12 +1,14 @@
-//! The search for a fair strongly connected component of the product.
+//! The liveness checker's search for a fair strongly connected component in the product of state graph and tableau.
 //!
-//! A cycle can take every move of a component, so a component is fair if it keeps every promise and has a
+//! A move is an edge of the product. Fairness is a list of Streett conditions `[]<>trigger => []<>response`.
+//!
+//! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f` and has a
 //! response to each of its triggers. If a response is missing, a smaller cycle may still avoid the trigger:
 //! the search bans the trigger's moves and splits the component again. The refinement is from Emerson and
 //! Lei, "Modalities for Model Checking: Branching Time Logic Strikes Back" (1987).
 
 use super::cases::{FALSE, TRUE};
-use super::product::{Cursor, Product, Tree};
+use super::product::{BfsTree, Cursor, Product};
 use super::{Budget, Formula, Meter};
 
 /// A set of nodes, with those moves between them that satisfy no atom in `banned`.
@@ -19,10 +21,10 @@ pub(super) struct Component<'a> {
 const OUTSIDE: usize = 0;
 const INSIDE: usize = usize::MAX;
 
-/// Finds the fair component nearest to an initial state, and the rank of its nearest node.
+/// Finds the fair component nearest to an initial state, and the breadth-first index of its nearest node.
 pub(super) fn nearest_fair<'a, B: Budget>(
     product: &Product<'a>,
-    tree: &Tree,
+    tree: &BfsTree,
     meter: &mut Meter<'_, B>,
 ) -> Result<Option<(usize, Component<'a>)>, B::Error> {
     let mut marks = meter.filled(OUTSIDE, product.size())?;
@@ -33,12 +35,12 @@ pub(super) fn nearest_fair<'a, B: Budget>(
     split(product, nodes, &banned, &mut marks, &mut pending, meter)?;
     while let Some(mut component) = pending.pop() {
         mark(&mut marks, &component, INSIDE);
-        let verdict = judge(product, &component, &marks, meter)?;
+        let verdict = classify(product, &component, &marks, meter)?;
         mark(&mut marks, &component, OUTSIDE);
         match verdict {
-            Verdict::Fair => meter.push(&mut fair, component)?,
-            Verdict::Unfair => meter.free(component.nodes),
-            Verdict::Avoid(triggers) => {
+            ComponentFairness::Fair => meter.push(&mut fair, component)?,
+            ComponentFairness::Unfair => meter.free(component.nodes),
+            ComponentFairness::Avoid(triggers) => {
                 component.banned.extend(triggers);
                 split(
                     product,
@@ -61,23 +63,23 @@ pub(super) fn nearest_fair<'a, B: Budget>(
     Ok(nearest)
 }
 
-enum Verdict<'a> {
+enum ComponentFairness<'a> {
     Fair,
     Unfair,
     /// These triggers occur in the component and have no response there.
     Avoid(Vec<&'a Formula>),
 }
 
-fn judge<'a, B: Budget>(
+fn classify<'a, B: Budget>(
     product: &Product<'a>,
     component: &Component<'a>,
     marks: &[usize],
     meter: &mut Meter<'_, B>,
-) -> Result<Verdict<'a>, B::Error> {
+) -> Result<ComponentFairness<'a>, B::Error> {
     let Component { nodes, banned } = component;
-    for promise in product.location(nodes[0]).promises() {
-        if nodes.iter().all(|&node| product.location(node).owed.contains(promise)) {
-            return Ok(Verdict::Unfair);
+    for eventuality in product.location(nodes[0]).eventualities() {
+        if nodes.iter().all(|&node| product.location(node).obligations.contains(eventuality)) {
+            return Ok(ComponentFairness::Unfair);
         }
     }
     let mut occurs = |atom| {
@@ -95,12 +97,12 @@ fn judge<'a, B: Budget>(
     for pair in product.conditions {
         if !banned.contains(&&pair.trigger) && occurs(&pair.trigger)? && !occurs(&pair.response)? {
             if pair.trigger == TRUE {
-                return Ok(Verdict::Unfair);
+                return Ok(ComponentFairness::Unfair);
             }
             triggers.push(&pair.trigger);
         }
     }
-    Ok(if triggers.is_empty() { Verdict::Fair } else { Verdict::Avoid(triggers) })
+    Ok(if triggers.is_empty() { ComponentFairness::Fair } else { ComponentFairness::Avoid(triggers) })
 }
 
 /// Adds the components among `nodes` to `found`, after Gabow, "Path-based depth-first search for strong and

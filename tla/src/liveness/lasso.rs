@@ -1,7 +1,8 @@
-//! A short fair cycle in a fair component.
+//! Builds the cycle of a liveness counterexample, within a fair strongly connected component of the product of state graph and tableau.
 //!
-//! Finding the shortest one is NP-hard, so the walk is greedy: it goes to the nearest move that meets an
-//! open obligation, and returns to its start when no obligation is left.
+//! The cycle must fulfil each eventuality `<>f` of the tableau, and each fairness condition `[]<>trigger => []<>response`. Finding the
+//! shortest one is NP-hard, so the walk is greedy: it goes to the nearest edge (`Move`) that meets an open obligation, and returns to its
+//! start when none is left.
 
 use super::cases::TRUE;
 use super::components::Component;
@@ -16,7 +17,7 @@ pub(super) fn cycle<B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<Vec<usize>, B::Error> {
     let mut walk: Vec<Move> = Vec::new();
-    let keeps = |promise, step: &Move| !product.location(step.target).owed.contains(promise);
+    let fulfils = |eventuality, step: &Move| !product.location(step.target).obligations.contains(eventuality);
     loop {
         // Obligations are listed anew for each leg, because even the way back can pass a new trigger.
         let occurs = |atom| walk.iter().any(|step| product.holds(atom, step));
@@ -25,9 +26,9 @@ pub(super) fn cycle<B: Budget>(
             .iter()
             .filter(|pair| (pair.trigger == TRUE || occurs(&pair.trigger)) && !occurs(&pair.response))
             .collect();
-        let mut promises: Vec<_> = product.location(entry).promises().collect();
-        promises.retain(|&promise| !walk.iter().any(|step| keeps(promise, step)));
-        let is_returning = unanswered.is_empty() && promises.is_empty();
+        let mut eventualities: Vec<_> = product.location(entry).eventualities().collect();
+        eventualities.retain(|&eventuality| !walk.iter().any(|step| fulfils(eventuality, step)));
+        let is_returning = unanswered.is_empty() && eventualities.is_empty();
         let end = walk.last().map(|step| step.target);
         if is_returning && end == Some(entry) {
             return Ok(walk.iter().map(|step| step.state).collect());
@@ -35,16 +36,16 @@ pub(super) fn cycle<B: Budget>(
         let is_goal = |step: &Move| {
             (is_returning && step.target == entry)
                 || unanswered.iter().any(|pair| product.holds(&pair.response, step))
-                || promises.iter().any(|&promise| keeps(promise, step))
+                || eventualities.iter().any(|&eventuality| fulfils(eventuality, step))
         };
-        for step in leg(product, component, end.unwrap_or(entry), is_goal, meter)? {
+        for step in shortest_path_to_goal(product, component, end.unwrap_or(entry), is_goal, meter)? {
             meter.push(&mut walk, step)?;
         }
     }
 }
 
 /// Finds a shortest path within the component whose last move is a goal.
-fn leg<B: Budget>(
+fn shortest_path_to_goal<B: Budget>(
     product: &Product<'_>,
     component: &Component<'_>,
     start: usize,

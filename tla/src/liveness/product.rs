@@ -1,6 +1,7 @@
 //! The product of the state graph and a tableau, and its breadth-first search.
 //!
-//! A node is a state and a location, packed into one array index. Moves are computed and never stored.
+//! A node is a state of the model and a location (a state of the tableau), packed into one array index.
+//! Its edges, the moves, are computed and never stored.
 
 use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
 use super::cases::Condition;
@@ -32,7 +33,7 @@ pub(super) struct Cursor {
 
 /// The reachable nodes, nearest first. A rank is an index into `nodes`.
 #[derive(Default)]
-pub(super) struct Tree {
+pub(super) struct BfsTree {
     pub nodes: Vec<usize>,
     /// The rank of each node's parent. A root is its own parent.
     parents: Vec<usize>,
@@ -96,10 +97,10 @@ impl<'a> Product<'a> {
         })
     }
 
-    pub(super) fn explore<B: Budget>(&self, meter: &mut Meter<'_, B>) -> Result<Tree, B::Error> {
+    pub(super) fn explore<B: Budget>(&self, meter: &mut Meter<'_, B>) -> Result<BfsTree, B::Error> {
         let mut seen = meter.filled(false, self.size())?;
-        let mut tree = Tree::default();
-        let mut visit = |tree: &mut Tree, node: usize, parent| {
+        let mut tree = BfsTree::default();
+        let mut visit = |tree: &mut BfsTree, node: usize, parent| {
             if !std::mem::replace(&mut seen[node], true) {
                 meter.push(&mut tree.nodes, node)?;
                 meter.push(&mut tree.parents, parent)?;
@@ -117,10 +118,10 @@ impl<'a> Product<'a> {
                 let step = self.stuttering_step(node);
                 let holds = |formula: &Formula| self.holds(formula, &step);
                 let location = self.location(node);
-                if location.owed.iter().copied().all(holds)
+                if location.obligations.iter().copied().all(holds)
                     && self.conditions.iter().all(|pair| !holds(&pair.trigger) || holds(&pair.response))
                 {
-                    return Ok(Tree { stutters_at: Some(rank), ..tree });
+                    return Ok(BfsTree { stutters_at: Some(rank), ..tree });
                 }
                 for transition in &location.transitions {
                     if transition.guard.iter().copied().all(holds) {
@@ -140,7 +141,7 @@ impl<'a> Product<'a> {
     }
 
     /// Lists the states from an initial state to the node at `rank`, without stuttering.
-    pub(super) fn path(&self, tree: &Tree, rank: usize) -> Vec<usize> {
+    pub(super) fn path(&self, tree: &BfsTree, rank: usize) -> Vec<usize> {
         let ranks =
             std::iter::successors(Some(rank), |&at| Some(tree.parents[at]).filter(|&parent| parent != at));
         let mut states: Vec<_> = ranks.map(|at| tree.nodes[at] % self.states).collect();

@@ -1,7 +1,7 @@
 //! The automaton of a formula, after Gerth, Peled, Vardi and Wolper, "Simple On-the-fly Automatic
 //! Verification of Linear Temporal Logic" (1995).
 //!
-//! A location is the set of formulas that the rest of the behaviour owes. Two laws divide that debt between
+//! A location is the set of formulas that the rest of the behaviour must satisfy. Two laws divide these obligations between
 //! this step and the next: `[]f = f /\ next []f` and `<>f = f \/ next <>f`. The second law could postpone `f`
 //! for ever, so a cycle is accepted only if each `<>f` is absent from one of its locations.
 
@@ -16,7 +16,7 @@ pub(super) struct Tableau<'a> {
 }
 
 pub(super) struct Location<'a> {
-    pub owed: BTreeSet<&'a Formula>,
+    pub obligations: BTreeSet<&'a Formula>,
     pub transitions: Vec<Transition<'a>>,
 }
 
@@ -38,21 +38,21 @@ struct Branch<'a> {
 impl<'a> Tableau<'a> {
     /// Builds the tableau of a formula in which only atoms are negated.
     pub(super) fn new<B: Budget>(formula: &'a Formula, meter: &mut Meter<'_, B>) -> Result<Self, B::Error> {
-        let owed: BTreeSet<_> =
+        let obligations: BTreeSet<_> =
             if let And(parts) = formula { parts.iter().collect() } else { [formula].into() };
-        let mut numbers = BTreeMap::from([(owed.clone(), 0)]);
-        let mut locations = vec![Location { owed, transitions: Vec::new() }];
+        let mut numbers = BTreeMap::from([(obligations.clone(), 0)]);
+        let mut locations = vec![Location { obligations, transitions: Vec::new() }];
         let mut current = 0;
         while let Some(location) = locations.get(current) {
             let mut branches =
-                vec![Branch { pending: location.owed.iter().copied().collect(), ..Branch::default() }];
+                vec![Branch { pending: location.obligations.iter().copied().collect(), ..Branch::default() }];
             while let Some(mut branch) = branches.pop() {
                 branch.expand(&mut branches);
                 meter.tick(1 + branch.expanded.len())?;
-                let target = *numbers.entry(branch.next).or_insert_with_key(|owed| {
+                let target = *numbers.entry(branch.next).or_insert_with_key(|obligations| {
                     // The estimate covers two copies of the set, in B-tree nodes that are half full.
-                    meter.bytes += 320 + 32 * owed.len();
-                    locations.push(Location { owed: owed.clone(), transitions: Vec::new() });
+                    meter.bytes += 320 + 32 * obligations.len();
+                    locations.push(Location { obligations: obligations.clone(), transitions: Vec::new() });
                     locations.len() - 1
                 });
                 meter.bytes += branch.guard.capacity() * size_of::<&Formula>();
@@ -66,13 +66,13 @@ impl<'a> Tableau<'a> {
 }
 
 impl<'a> Location<'a> {
-    pub(super) fn promises(&self) -> impl Iterator<Item = &'a Formula> {
-        self.owed.iter().copied().filter(|formula| matches!(formula, Eventually(_)))
+    pub(super) fn eventualities(&self) -> impl Iterator<Item = &'a Formula> {
+        self.obligations.iter().copied().filter(|formula| matches!(formula, Eventually(_)))
     }
 
-    /// Only `[]` renews a debt that was paid, so no accepted cycle visits a location with other debts alone.
+    /// Only `[]` renews an obligation that was met, so no accepted cycle visits a location with other obligations alone.
     pub(super) fn may_recur(&self) -> bool {
-        self.owed.is_empty() || self.owed.iter().any(|formula| matches!(formula, Always(_)))
+        self.obligations.is_empty() || self.obligations.iter().any(|formula| matches!(formula, Always(_)))
     }
 }
 

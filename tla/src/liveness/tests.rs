@@ -1,4 +1,7 @@
-//! The checker against an oracle that lists all short lassos and evaluates formulas by their definition.
+//! Tests the liveness checker against an oracle that lists all short lassos and evaluates formulas by their definition.
+//!
+//! `State(i)`, `Step(i)` and the numbers in a `Fairness` index the truth tables. The successors of state `s` in a `Graph` are
+//! `targets[starts[s]..starts[s + 1]]`.
 
 use super::Formula::{And, Or, State, Step};
 use super::*;
@@ -11,7 +14,7 @@ fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
     let graph = Graph { initial: 1, starts: vec![0, 3, 6, 8, 9], targets: vec![0, 1, 3, 0, 1, 2, 1, 2, 3] };
     let tables: Vec<Vec<_>> = (0..3).map(|i| (0..9).map(|at| at == i).collect()).collect();
     let fairness = [Fairness { is_weak: false, enabled: 0, taken: 2 }];
-    let settles = not(And(vec![often(State(1)), often(not(State(1)))]));
+    let settles = not(And(vec![infinitely_often(State(1)), infinitely_often(not(State(1)))]));
     let found = counterexample(&graph, &tables, &fairness, &settles, &mut MaxBytes(usize::MAX));
     assert_eq!(found, Ok(Some(Lasso { states: vec![0, 1, 2], repeats_from: 1 })));
 }
@@ -41,7 +44,7 @@ fn random_models_agree_with_the_oracle() {
 
 #[test]
 fn wide_formulas_need_no_large_tableau() {
-    let strong = (0..30).map(|i| Or(vec![not(often(State(i))), often(State(i + 1))]));
+    let strong = (0..30).map(|i| Or(vec![not(infinitely_often(State(i))), infinitely_often(State(i + 1))]));
     let leads_to = (0..30).map(|i| Or(vec![not(State(i)), eventually(State(i + 1))]));
     let property = Or(vec![not(And(strong.collect())), always(And(leads_to.collect()))]);
     assert_eq!(ring(40, property).check(), Ok(None));
@@ -176,8 +179,8 @@ impl Random {
         match self.below(if depth == 0 { 3 } else { 18 }) {
             0 => State(self.below(3)),
             1 => not(State(self.below(3))),
-            2 if self.below(2) == 0 => often(Step(3 + self.below(3))),
-            2 => not(often(State(self.below(3)))),
+            2 if self.below(2) == 0 => infinitely_often(Step(3 + self.below(3))),
+            2 => not(infinitely_often(State(self.below(3)))),
             3..6 => not(self.formula(depth - 1)),
             6..9 => always(self.formula(depth - 1)),
             9..12 => eventually(self.formula(depth - 1)),
@@ -201,6 +204,6 @@ fn eventually(formula: Formula) -> Formula {
     Formula::Eventually(Box::new(formula))
 }
 
-fn often(formula: Formula) -> Formula {
+fn infinitely_often(formula: Formula) -> Formula {
     always(eventually(formula))
 }

@@ -2,26 +2,29 @@
 //!
 //! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
 //! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
+//!
+//! The formula comes from `narrow`, whose `Expr::HostQuery` nodes read the logged values. A `Quote` has the source text of a condition, and
+//! the result is a `Misfit`, the report on a rejected line.
 use std::{cmp::Reverse, iter};
 
 use serde_json::Value as Json;
 
 use super::{
-    Misfit, brief,
-    line::Line,
-    narrow::{FALSE, assigned, formula_of, parts},
-    questions::Questions,
+    Misfit, abbreviated,
+    line::LogLine,
+    narrow::{FALSE, assigned_variable, narrowed_formula, subactions},
+    queries::LogQueries,
     stepper::{PossibleState, Stepper, properties},
 };
 use crate::{
     eval::{Evaluator, State},
-    explain::sides,
+    explain::comparison_parts,
     expr::{Expr, Name, Quote, Shape},
     json::{
-        read::{Form, entries, partners},
+        read::{Form, entries, match_elements},
         stands_for,
     },
-    translate::Translated,
+    translate::TranslatedModel,
     value::{Value, View},
 };
 
@@ -31,22 +34,23 @@ const MAX_VISITS: usize = 300_000;
 /// Explains why none of the states allows a line. `quoted` is the spec with its source text.
 pub(super) fn explain_line(
     stepper: &mut Stepper<'_>,
-    quoted: &Translated,
-    line: &Line,
+    quoted: &TranslatedModel,
+    line: &LogLine,
     before: &[PossibleState],
 ) -> Misfit {
-    let formula =
-        stepper.evaluator.compile(|it| formula_of(line.action.as_deref(), quoted, &stepper.questions, it));
+    let formula = stepper
+        .evaluator
+        .compile(|it| narrowed_formula(line.action.as_deref(), quoted, &stepper.queries, it));
     let mut search = Search::new(stepper, quoted, line);
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
         search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
         search.evaluator.machine.load(state);
         search.state = state.to_vec();
-        search.walk(&formula, Context::default(), &[], Progress::default());
+        search.walk(&formula, Context::default(), &[], PathScore::default());
     }
-    let unexplained = || (Progress::default(), Vec::new(), search.state);
-    let (progress, mut details, state) = search.best.unwrap_or_else(unexplained);
-    let why = match progress.differences {
+    let unexplained = || (PathScore::default(), Vec::new(), search.state);
+    let (score, mut details, state) = search.best.unwrap_or_else(unexplained);
+    let why = match score.differences {
         _ if line.action.is_none() => "no initial state has the logged values".into(),
         Some(_) => format!("{line} does not lead to the logged state"),
         None if line.state.is_empty() => format!("{line} is not enabled"),
@@ -58,14 +62,14 @@ pub(super) fn explain_line(
             before.len()
         ));
     }
-    Misfit { line: line.number, why, details, state: named(quoted, &state) }
+    Misfit { line: line.number, why, details, state: state_text(quoted, &state) }
 }
 
 /// Explains the violation of a property. Each of the states has violated one.
 pub(super) fn explain_violation(
     stepper: &mut Stepper<'_>,
-    quoted: &Translated,
-    line: &Line,
+    quoted: &TranslatedModel,
+    line: &LogLine,
     all: &[PossibleState],
 ) -> Misfit {
     let formulas = properties(&quoted.spec);
@@ -87,15 +91,15 @@ pub(super) fn explain_violation(
             violation.line
         )
     };
-    Misfit { line: line.number, why, details, state: named(quoted, &violation.state) }
+    Misfit { line: line.number, why, details, state: state_text(quoted, &violation.state) }
 }
 
 /// A path is better if it reached the end with fewer wrong variables, or else entered the action, or else had more true conjuncts.
 #[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
-struct Progress {
+struct PathScore {
     differences: Option<Reverse<usize>>,
     has_entered: bool,
-    passed: usize,
+    true_conjuncts: usize,
 }
 
 /// The surroundings of a formula.
@@ -119,8 +123,9 @@ impl<'a> Context<'a> {
         let Some(Quote { text, place, .. }) = self.quote else { return Vec::new() };
         let definition = self.definition.map(|it| format!(" in {it}")).unwrap_or_default();
         let values = values.filter(|it| it != text).map(|it| format!(", which is {it}")).unwrap_or_default();
-        let bound = self.bound.iter().map(|(name, it)| format!("with {} = {}", source_name(name), brief(it)));
-        let logged = self.logged.map(|it| format!("the log has {}", brief(it)));
+        let bound =
+            self.bound.iter().map(|(name, it)| format!("with {} = {}", source_name(name), abbreviated(it)));
+        let logged = self.logged.map(|it| format!("the log has {}", abbreviated(it)));
         iter::once(format!("false{definition}: {text}{values} ({place})"))
             .chain(bound)
             .chain(logged)
@@ -133,36 +138,36 @@ type Rest<'a> = [(&'a Expr, Context<'a>)];
 
 struct Search<'a, 'm> {
     evaluator: &'a mut Evaluator<'m>,
-    questions: &'a Questions,
-    model: &'a Translated,
-    line: &'a Line,
+    queries: &'a LogQueries,
+    model: &'a TranslatedModel,
+    line: &'a LogLine,
     state: State,
     visits: usize,
-    best: Option<(Progress, Vec<String>, State)>,
+    best: Option<(PathScore, Vec<String>, State)>,
 }
 
 impl<'a, 'm> Search<'a, 'm> {
-    fn new(stepper: &'a mut Stepper<'m>, model: &'a Translated, line: &'a Line) -> Self {
-        let Stepper { evaluator, questions, .. } = stepper;
-        Search { evaluator, questions, model, line, state: Vec::new(), visits: 0, best: None }
+    fn new(stepper: &'a mut Stepper<'m>, model: &'a TranslatedModel, line: &'a LogLine) -> Self {
+        let Stepper { evaluator, queries, .. } = stepper;
+        Search { evaluator, queries, model, line, state: Vec::new(), visits: 0, best: None }
     }
 
-    fn walk(&mut self, formula: &'a Expr, place: Context<'a>, rest: &Rest<'a>, progress: Progress) {
+    fn walk(&mut self, formula: &'a Expr, place: Context<'a>, rest: &Rest<'a>, score: PathScore) {
         self.visits += 1;
         match formula {
             _ if self.visits > MAX_VISITS => {}
-            Expr::Quoted(quote, body) => self.walk(body, place.within(quote), rest, progress),
-            Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, place, rest, progress),
+            Expr::Quoted(quote, body) => self.walk(body, place.within(quote), rest, score),
+            Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, place, rest, score),
             Expr::And(one, other) => {
-                self.walk(one, place.clone(), &[rest, &[(other, place)]].concat(), progress)
+                self.walk(one, place.clone(), &[rest, &[(other, place)]].concat(), score)
             }
             Expr::Or(one, other) if self.is_action(formula) => {
-                self.walk(one, place.clone(), rest, progress);
-                self.walk(other, place, rest, progress);
+                self.walk(one, place.clone(), rest, score);
+                self.walk(other, place, rest, score);
             }
             // `narrow` has removed the branch without the action, so the condition is to blame.
             Expr::If(condition, ..) if self.chosen_arm(formula) == Some(&FALSE) => {
-                self.keep_if_best(progress, |it| {
+                self.keep_if_best(score, |it| {
                     if it.is_false(condition) {
                         return it.false_part(condition, place);
                     }
@@ -172,58 +177,63 @@ impl<'a, 'm> Search<'a, 'm> {
                 })
             }
             Expr::If(..) | Expr::Case(_) if let Some(arm) = self.chosen_arm(formula) => {
-                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..place }, rest, progress);
+                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..place }, rest, score);
             }
             Expr::Exists(name, set, body) if self.is_action(body) => {
                 let Ok(values) = self.evaluator.value(set) else { return };
                 if values.items().is_empty() {
-                    self.keep_if_best(progress, |it| it.explain_empty_bound(name, set));
+                    self.keep_if_best(score, |it| it.explain_empty_bound(name, set));
                 }
                 for value in values.items() {
                     self.evaluator.define(name, value.clone());
                     let mut place = place.clone();
                     place.bound.extend(self.pinned_value(set).0.is_none().then(|| (name, value.clone())));
-                    self.walk(body, place, rest, Progress { passed: progress.passed + 1, ..progress });
+                    self.walk(
+                        body,
+                        place,
+                        rest,
+                        PathScore { true_conjuncts: score.true_conjuncts + 1, ..score },
+                    );
                 }
             }
             Expr::Eq(left, right) if let Some(slot) = self.unassigned(left) => {
                 let value = self.evaluator.value(right).ok();
-                self.assign(slot, value.as_slice(), rest, progress);
+                self.assign(slot, value.as_slice(), rest, score);
             }
-            Expr::Pick(pick) if let Some(slot) = self.unassigned(&pick[0]) => {
+            Expr::AssignFromSet(pick) if let Some(slot) = self.unassigned(&pick[0]) => {
                 let Ok(values) = self.evaluator.value(&pick[1]) else { return };
                 if values.items().is_empty() {
-                    self.keep_if_best(progress, |_| place.describe_false(None));
+                    self.keep_if_best(score, |_| place.describe_false(None));
                 }
-                self.assign(slot, values.items(), rest, progress);
+                self.assign(slot, values.items(), rest, score);
             }
-            Expr::Host(_, arguments) if self.is_false(formula) => self.keep_if_best(progress, |it| {
+            Expr::HostQuery(_, arguments) if self.is_false(formula) => self.keep_if_best(score, |it| {
                 let values: Vec<_> =
                     arguments.iter().map(|each| it.value_text(each).unwrap_or("?".into())).collect();
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
-            Expr::Host(..) => self.walk_rest(rest, Progress { has_entered: true, ..progress }),
-            _ if self.is_false(formula) => self.keep_if_best(progress, |it| it.false_part(formula, place)),
-            _ => self.walk_rest(rest, progress),
+            Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_entered: true, ..score }),
+            _ if self.is_false(formula) => self.keep_if_best(score, |it| it.false_part(formula, place)),
+            _ => self.walk_rest(rest, score),
         }
     }
 
-    fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, progress: Progress) {
+    fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, score: PathScore) {
         for value in values {
             self.evaluator.machine.slots[slot] = Some(value.clone());
-            self.walk_rest(rest, progress);
+            self.walk_rest(rest, score);
         }
         self.evaluator.machine.slots[slot] = None;
     }
 
     /// Continues after a true conjunct. At the end of the path, the new state is compared with the line.
-    fn walk_rest(&mut self, rest: &Rest<'a>, progress: Progress) {
+    fn walk_rest(&mut self, rest: &Rest<'a>, score: PathScore) {
         if let [rest @ .., (next, place)] = rest {
             return self.walk(
                 next,
                 place.clone(),
                 rest,
-                Progress { passed: progress.passed + 1, ..progress },
+                PathScore { true_conjuncts: score.true_conjuncts + 1, ..score },
             );
         }
         let differing = |(index, json): (&usize, _)| {
@@ -232,13 +242,13 @@ impl<'a, 'm> Search<'a, 'm> {
         };
         let all: Vec<_> = self.line.state.iter().filter_map(differing).collect();
         if !all.is_empty() {
-            self.keep_if_best(Progress { differences: Some(Reverse(all.len())), ..progress }, |_| all);
+            self.keep_if_best(PathScore { differences: Some(Reverse(all.len())), ..score }, |_| all);
         }
     }
 
-    fn keep_if_best(&mut self, progress: Progress, details: impl FnOnce(&mut Self) -> Vec<String>) {
-        if self.best.as_ref().is_none_or(|(best, ..)| progress > *best) {
-            self.best = Some((progress, details(self), self.state.clone()));
+    fn keep_if_best(&mut self, score: PathScore, details: impl FnOnce(&mut Self) -> Vec<String>) {
+        if self.best.as_ref().is_none_or(|(best, ..)| score > *best) {
+            self.best = Some((score, details(self), self.state.clone()));
         }
     }
 
@@ -247,9 +257,11 @@ impl<'a, 'm> Search<'a, 'm> {
         let part = match formula.unshared() {
             Expr::Quoted(quote, body) => return self.false_part(body, place.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
-            Expr::And(_, part) | Expr::Implies(_, part) | Expr::Opaque(part) | Expr::Action(_, part) => part,
+            Expr::And(_, part) | Expr::Implies(_, part) | Expr::ValueOnly(part) | Expr::Action(_, part) => {
+                part
+            }
             Expr::BoxAction(parts) => &parts[0],
-            Expr::Pick(parts) => &parts[2],
+            Expr::AssignFromSet(parts) => &parts[2],
             Expr::Let(name, value, body) if let Ok(value) = self.evaluator.value(value) => {
                 self.evaluator.define(name, value);
                 body
@@ -266,11 +278,11 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Writes a condition with the values of its operands.
     fn operands(&mut self, condition: &Expr) -> Option<String> {
-        if let Some((left, sign, right)) = sides(condition.unshared()) {
+        if let Some((left, sign, right)) = comparison_parts(condition.unshared()) {
             return Some(format!("{} {sign} {}", self.value_text(left)?, self.value_text(right)?));
         }
         match condition.unshared() {
-            Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::Opaque(inner) => self.operands(inner),
+            Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::ValueOnly(inner) => self.operands(inner),
             Expr::HasShape(it, Shape::Nat) => Some(format!(r"{} \in Nat", self.value_text(it)?)),
             Expr::Not(inner) => Some(format!("~({})", self.operands(inner)?)),
             Expr::Or(one, other) => Some(format!(r"{} \/ {}", self.operands(one)?, self.operands(other)?)),
@@ -298,7 +310,7 @@ impl<'a, 'm> Search<'a, 'm> {
             Expr::Implicit(..) => None,
             _ => self.value_text(set),
         };
-        let element = logged.map_or(name.into(), brief);
+        let element = logged.map_or(name.into(), abbreviated);
         let mut all = vec![format!(
             r"false: {name} \in {text}, which is {element} \in {} ({place})",
             set.as_ref().unwrap_or(text)
@@ -312,9 +324,9 @@ impl<'a, 'm> Search<'a, 'm> {
     /// Returns the logged value to which `narrow` has pinned a set or a choice, and the original expression.
     fn pinned_value(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
         match expr {
-            Expr::If(condition, _, otherwise) if let Expr::Host(question, _) = **condition => {
+            Expr::If(condition, _, otherwise) if let Expr::HostQuery(query, _) = **condition => {
                 let (later, original) = self.pinned_value(otherwise);
-                (self.questions.logged(question, self.line).or(later), original)
+                (self.queries.logged_json(query, self.line).or(later), original)
             }
             _ => (None, expr),
         }
@@ -333,15 +345,15 @@ impl<'a, 'm> Search<'a, 'm> {
     /// Returns whether a formula assigns a variable or contains the logged action. Any other formula is a guard, and is judged whole.
     fn is_action(&self, formula: &Expr) -> bool {
         match formula {
-            Expr::Host(..) | Expr::Pick(_) => true,
+            Expr::HostQuery(..) | Expr::AssignFromSet(_) => true,
             Expr::Eq(left, _) => self.unassigned(left).is_some(),
-            _ => parts(formula).into_iter().any(|it| self.is_action(it)),
+            _ => subactions(formula).into_iter().any(|it| self.is_action(it)),
         }
     }
 
     /// The slots of the new state follow those of the current one, which the initial predicate does not have.
     fn unassigned(&self, left: &Expr) -> Option<usize> {
-        let slot = self.state.len() + assigned(left, self.line.action.is_none(), self.model)?;
+        let slot = self.state.len() + assigned_variable(left, self.line.action.is_none(), self.model)?;
         self.evaluator.machine.slots[slot].is_none().then_some(slot)
     }
 
@@ -350,7 +362,7 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     fn value_text(&mut self, expr: &Expr) -> Option<String> {
-        self.evaluator.value(expr).ok().as_ref().map(brief)
+        self.evaluator.value(expr).ok().as_ref().map(abbreviated)
     }
 }
 
@@ -361,18 +373,19 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
     }
     let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
     let mut parts = iter::zip(entries(json, &keys).unwrap_or_default(), value.pairs());
-    let inner = parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", brief(&key)), json, it));
+    let inner =
+        parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", abbreviated(&key)), json, it));
     inner.or_else(|| {
         let hint = match (Form::of(json), value.view()) {
             (Form::Null, _) => {
                 "; null stands only for Nil, None or Null, so leave an unknown variable out".into()
             }
             (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
-                match partners(&all.iter().collect::<Vec<_>>(), elements) {
-                    Err(extra) => format!("; the log has an extra {}", brief(extra)),
+                match match_elements(&all.iter().collect::<Vec<_>>(), elements) {
+                    Err(extra) => format!("; the log has an extra {}", abbreviated(extra)),
                     Ok(found) => format!(
                         "; the log lacks {}",
-                        brief(&elements[found.iter().position(Option::is_none)?])
+                        abbreviated(&elements[found.iter().position(Option::is_none)?])
                     ),
                 }
             }
@@ -381,11 +394,15 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
             }
             _ => String::new(),
         };
-        Some(format!("{path} is {} in the log, and {} in the spec{hint}", brief(json), brief(value)))
+        Some(format!(
+            "{path} is {} in the log, and {} in the spec{hint}",
+            abbreviated(json),
+            abbreviated(value)
+        ))
     })
 }
 
-fn named(model: &Translated, state: &State) -> Vec<(String, String)> {
+fn state_text(model: &TranslatedModel, state: &State) -> Vec<(String, String)> {
     iter::zip(&model.spec.vars, state).map(|(name, it)| (name.to_string(), it.to_string())).collect()
 }
 

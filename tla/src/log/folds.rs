@@ -6,6 +6,8 @@
 //!
 //! The order has no effect if one commutative and associative operation combines the terms, and no term depends on the elements that are
 //! left. The result so far may be a parameter. Trying all orders instead would take exponential time.
+//!
+//! Log validation doubts a rejection after a `CHOOSE` with several candidates. The ones found here cause no such doubt.
 use std::{collections::BTreeSet, iter, sync::Arc};
 
 use crate::{
@@ -21,15 +23,15 @@ pub(super) fn harmless_choices(spec: &Spec) -> BTreeSet<Name> {
 }
 
 fn choice_of(operator: &Operator) -> Option<Name> {
-    let body = match bare(&operator.body) {
+    let body = match unwrapped(&operator.body) {
         // A recursive function first tests that the key is in its domain.
-        Expr::If(_, body, _) if operator.is_function => bare(body),
+        Expr::If(_, body, _) if operator.is_function => unwrapped(body),
         body => body,
     };
     let Expr::If(condition, then, otherwise) = body else { return None };
-    let (set, empty, step) = match bare(condition) {
-        Expr::Eq(set, empty) => (bare(set), bare(empty), otherwise),
-        Expr::Neq(set, empty) => (bare(set), bare(empty), then),
+    let (set, empty, step) = match unwrapped(condition) {
+        Expr::Eq(set, empty) => (unwrapped(set), unwrapped(empty), otherwise),
+        Expr::Neq(set, empty) => (unwrapped(set), unwrapped(empty), then),
         _ => return None,
     };
     let set = match (set, empty) {
@@ -40,7 +42,7 @@ fn choice_of(operator: &Operator) -> Option<Name> {
     let set = operator.parameters.iter().find(|it| is_name(set, it))?;
     let choice = descendants(step, None).into_iter().find_map(|it| match it {
         Expr::Choose(it)
-            if is_name(&it.set, set) && *bare(&it.condition) == Expr::Lit(Literal::Bool(true)) =>
+            if is_name(&it.set, set) && *unwrapped(&it.condition) == Expr::Lit(Literal::Bool(true)) =>
         {
             Some(&it.name)
         }
@@ -69,11 +71,11 @@ impl Fold<'_> {
     }
 
     fn is_call_on_the_rest(&self, expr: &Expr) -> bool {
-        let Expr::Call(name, arguments) = bare(expr) else { return false };
+        let Expr::Call(name, arguments) = unwrapped(expr) else { return false };
         let fits = |(parameter, argument): (&Name, &Expr)| {
             if parameter == self.set {
-                let Expr::SetMinus(all, removed) = bare(argument) else { return false };
-                let Expr::SetEnum(removed) = bare(removed) else { return false };
+                let Expr::SetMinus(all, removed) = unwrapped(argument) else { return false };
+                let Expr::SetEnum(removed) = unwrapped(removed) else { return false };
                 is_name(all, self.set) && matches!(&removed[..], [only] if is_choice(only, self.choice))
             } else if Some(parameter) == self.accumulator {
                 self.adds_terms(argument, &|it| is_name(it, parameter), &mut None)
@@ -96,7 +98,7 @@ impl Fold<'_> {
             *used.get_or_insert(operation) == operation
                 && self.is_term(term)
                 && self.adds_terms(rest, is_result, used)
-        } else if let Expr::If(condition, one, other) = bare(expr) {
+        } else if let Expr::If(condition, one, other) = unwrapped(expr) {
             self.is_term(condition) && [one, other].iter().all(|it| self.adds_terms(it, is_result, used))
         } else {
             is_result(expr)
@@ -127,18 +129,19 @@ enum Operation {
 impl Operation {
     fn of(expr: &Expr) -> Option<(Operation, &Expr, &Expr)> {
         use Expr::*;
-        Some(match bare(expr) {
+        Some(match unwrapped(expr) {
             Add(a, b) => (Self::Sum, a, b),
             Mul(a, b) => (Self::Product, a, b),
             Union(a, b) => (Self::Union, a, b),
             Intersect(a, b) => (Self::Intersection, a, b),
             If(condition, a, b) => {
-                let (Lt(low, high) | Le(low, high) | Gt(high, low) | Ge(high, low)) = bare(condition) else {
+                let (Lt(low, high) | Le(low, high) | Gt(high, low) | Ge(high, low)) = unwrapped(condition)
+                else {
                     return None;
                 };
-                match (bare(low), bare(high)) {
-                    sorted if sorted == (bare(a), bare(b)) => (Self::Minimum, a, b),
-                    sorted if sorted == (bare(b), bare(a)) => (Self::Maximum, a, b),
+                match (unwrapped(low), unwrapped(high)) {
+                    sorted if sorted == (unwrapped(a), unwrapped(b)) => (Self::Minimum, a, b),
+                    sorted if sorted == (unwrapped(b), unwrapped(a)) => (Self::Maximum, a, b),
                     _ => return None,
                 }
             }
@@ -148,19 +151,19 @@ impl Operation {
 }
 
 /// Returns the expression within all marks that leave its value as it is.
-fn bare(expr: &Expr) -> &Expr {
+fn unwrapped(expr: &Expr) -> &Expr {
     match expr.unshared() {
-        Expr::Opaque(inner) => bare(inner),
+        Expr::ValueOnly(inner) => unwrapped(inner),
         other => other,
     }
 }
 
 fn is_name(expr: &Expr, name: &Name) -> bool {
-    matches!(bare(expr), Expr::Var(it) if it == name)
+    matches!(unwrapped(expr), Expr::Var(it) if it == name)
 }
 
 fn is_choice(expr: &Expr, name: &Name) -> bool {
-    matches!(bare(expr), Expr::Choose(it) if it.name == *name)
+    matches!(unwrapped(expr), Expr::Choose(it) if it.name == *name)
 }
 
 /// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed once.
@@ -187,12 +190,12 @@ fn children(expr: &Expr) -> Vec<&Expr> {
         | SetMinus(a, b) | FnDef(_, a, b) | FnApp(a, b) | SingleFn(a, b) | FnMerge(a, b) | Append(a, b) | Concat(a, b)
         | SelectSeq(_, a, b) | Let(_, a, b) | Assert(_, a, b) | Print(a, b) | LeadsTo(a, b) | WeakFairness(a, b)
         | StrongFairness(a, b) | HasShape(a, Shape::Function(b)) => vec![a, b],
-        Not(a) | Thorough(_, a) | HasShape(a, _) | BigUnion(a) | Cardinality(a) | IsFiniteSet(a) | Domain(a) | Len(a)
-        | Head(a) | Tail(a) | Scope(_, a) | Opaque(a) | ToString(a) | Quoted(_, a) | Enabled(a) | Always(a)
+        Not(a) | StrictQuantifier(_, a) | HasShape(a, _) | BigUnion(a) | Cardinality(a) | IsFiniteSet(a) | Domain(a) | Len(a)
+        | Head(a) | Tail(a) | Scope(_, a) | ValueOnly(a) | ToString(a) | Quoted(_, a) | Enabled(a) | Always(a)
         | Eventually(a) => vec![a],
         If(a, b, c) | SubSeq(a, b, c) => vec![a, b, c],
-        Branches(all) | SetEnum(all) | TupleLit(all) | Call(_, all) | Defined(all) | Host(_, all) => all.iter().collect(),
-        Pick(all) | BoxAction(all) | DiamondAction(all) => all.iter().collect(),
+        StrictOr(all) | SetEnum(all) | TupleLit(all) | Call(_, all) | Defined(all) | HostQuery(_, all) => all.iter().collect(),
+        AssignFromSet(all) | BoxAction(all) | DiamondAction(all) => all.iter().collect(),
         Shared(_, a) => vec![a],
         Case(arms) => arms.iter().flat_map(|(guard, arm)| [guard, arm]).collect(),
         Choose(choice) => vec![&choice.set, &choice.condition],

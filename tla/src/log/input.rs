@@ -29,7 +29,9 @@ impl<'a> Objects<'a> {
         let bytes = match head[..] {
             [0xff, 0xfe] | [1..=0x7f, 0] => from_utf16(bytes, u16::from_le_bytes),
             [0xfe, 0xff] | [0, 1..=0x7f] => from_utf16(bytes, u16::from_be_bytes),
-            [0x1f, 0x8b] => return Err(bad(1, "the log is gzipped; decompress it, for example with `zcat`")),
+            [0x1f, 0x8b] => {
+                return Err(bad_line(1, "the log is gzipped; decompress it, for example with `zcat`"));
+            }
             _ => bytes,
         };
         Ok(Objects { bytes, last: 0, line: 1, is_in_array: false })
@@ -39,7 +41,7 @@ impl<'a> Objects<'a> {
         loop {
             match self.byte()? {
                 None if self.is_in_array => {
-                    return Err(bad(self.line, "the array is cut off; end it with `]`"));
+                    return Err(bad_line(self.line, "the array is cut off; end it with `]`"));
                 }
                 None => return Ok(None),
                 Some(b'{') => return self.object().map(Some),
@@ -49,7 +51,7 @@ impl<'a> Objects<'a> {
                 Some(b'[') if !self.is_in_array => self.is_in_array = true,
                 Some(b']') if self.is_in_array => self.is_in_array = false,
                 Some(_) => {
-                    return Err(bad(
+                    return Err(bad_line(
                         self.line,
                         format!("this is not a JSON object; a line looks like {EXAMPLE}"),
                     ));
@@ -64,7 +66,7 @@ impl<'a> Objects<'a> {
         match Object::deserialize(&mut Deserializer::from_reader(b"{".chain(self))) {
             Ok(object) => Ok((line, object)),
             Err(error) if error.is_io() => Err(io::Error::from(error).into()),
-            Err(error) if error.is_eof() => Err(bad(
+            Err(error) if error.is_eof() => Err(bad_line(
                 line,
                 "the last line is cut off; remove it, or flush the log before the program ends",
             )),
@@ -72,7 +74,7 @@ impl<'a> Objects<'a> {
                 // The parser counts lines from the start of the object.
                 let place = format!(" at line {} column {}", error.line(), error.column());
                 let what = error.to_string().replace(&place, "");
-                Err(bad(
+                Err(bad_line(
                     line,
                     match error.line() as u64 {
                         ..=1 => format!("invalid JSON in column {}: {what}", error.column()),
@@ -104,7 +106,7 @@ impl Read for Objects<'_> {
     }
 }
 
-fn bad(line: u64, why: impl Into<String>) -> LogError {
+fn bad_line(line: u64, why: impl Into<String>) -> LogError {
     LogError::BadLine { line, why: why.into() }
 }
 

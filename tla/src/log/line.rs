@@ -4,21 +4,21 @@ use std::{collections::BTreeMap, fmt};
 use serde_json::Value as Json;
 
 use super::{
-    brief,
+    abbreviated,
     input::{EXAMPLE, Object},
-    narrow::parts,
+    narrow::subactions,
 };
 use crate::{
     expr::Expr,
     json::read::invalid_part,
-    translate::{Translated, did_you_mean},
+    translate::{TranslatedModel, did_you_mean},
 };
 
 /// A first line with this action describes the initial state, unless the spec has a step of that name.
 const INIT: &str = "Init";
 
 #[derive(Default)]
-pub(super) struct Line {
+pub(super) struct LogLine {
     pub(super) number: u64,
     /// The full name of the action. The line of the initial state has none.
     pub(super) action: Option<String>,
@@ -29,38 +29,38 @@ pub(super) struct Line {
     pub(super) misplaced: Option<usize>,
 }
 
-impl fmt::Display for Line {
+impl fmt::Display for LogLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.action.as_deref().unwrap_or(INIT))?;
-        let arguments: Vec<_> = self.arguments.iter().flatten().map(brief).collect();
+        let arguments: Vec<_> = self.arguments.iter().flatten().map(abbreviated).collect();
         if arguments.is_empty() { Ok(()) } else { write!(f, "({})", arguments.join(", ")) }
     }
 }
 
 /// The names that a log may use.
 pub(super) struct Vocabulary<'a> {
-    model: &'a Translated,
+    model: &'a TranslatedModel,
     /// The number of arguments at each call of each action, or `None` if they are not all values.
     actions: BTreeMap<String, Vec<Option<usize>>>,
 }
 
 impl<'a> Vocabulary<'a> {
-    pub(super) fn of(model: &'a Translated) -> Self {
+    pub(super) fn of(model: &'a TranslatedModel) -> Self {
         let mut actions = BTreeMap::<_, Vec<_>>::new();
         let mut open: Vec<_> = model.spec.next.iter().collect();
         while let Some(formula) = open.pop() {
             if let Expr::Action(label, _) = formula
-                && let Some(title) = model.actions[label.action].title()
+                && let Some(title) = model.actions[label.action].qualified_name()
             {
                 actions.entry(title).or_default().push(label.arguments.as_ref().map(Vec::len));
             }
-            open.extend(parts(formula));
+            open.extend(subactions(formula));
         }
         Vocabulary { model, actions }
     }
 
     /// Reads a line, or says what is wrong with it. Returns `None` for an object that is not about the spec.
-    pub(super) fn line(&self, number: u64, mut object: Object) -> Result<Option<Line>, String> {
+    pub(super) fn line(&self, number: u64, mut object: Object) -> Result<Option<LogLine>, String> {
         let [action, arguments, state] =
             ["action", "args", "state"].map(|it| object.remove(it).unwrap_or_default());
         let action = match action {
@@ -68,7 +68,9 @@ impl<'a> Vocabulary<'a> {
             Json::Null => return Err(format!("`action` is missing; a line looks like {EXAMPLE}")),
             Json::String(name) if name == INIT && !self.actions.contains_key(INIT) => None,
             Json::String(name) => Some(self.action(&name)?),
-            other => return Err(format!("`action` must be a name in quotes, and not {}", brief(&other))),
+            other => {
+                return Err(format!("`action` must be a name in quotes, and not {}", abbreviated(&other)));
+            }
         };
         let arguments = match arguments {
             Json::Null => None,
@@ -76,7 +78,7 @@ impl<'a> Vocabulary<'a> {
             other => {
                 return Err(format!(
                     "`args` must be an array in the order of the parameters, and not {}",
-                    brief(&other)
+                    abbreviated(&other)
                 ));
             }
         };
@@ -87,16 +89,19 @@ impl<'a> Vocabulary<'a> {
                 variables.map(|(name, it)| Ok((self.variable(&name)?, it))).collect::<Result<_, String>>()?
             }
             other => {
-                return Err(format!("`state` must be an object of variables, and not {}", brief(&other)));
+                return Err(format!(
+                    "`state` must be an object of variables, and not {}",
+                    abbreviated(&other)
+                ));
             }
         };
         if let Some((part, why)) = arguments.iter().flatten().chain(state.values()).find_map(invalid_part) {
-            return Err(format!("{} {why}", brief(part)));
+            return Err(format!("{} {why}", abbreviated(part)));
         }
         let vars = &self.model.spec.vars;
         let misplaced =
             (0..vars.len()).find(|it| object.contains_key(&*vars[*it]) && !state.contains_key(it));
-        Ok(Some(Line { number, action, arguments, state, misplaced }))
+        Ok(Some(LogLine { number, action, arguments, state, misplaced }))
     }
 
     /// Returns the full name of an action. The name of its instance may be left out where only one instance has the action.
@@ -107,7 +112,11 @@ impl<'a> Vocabulary<'a> {
         let known = || self.actions.keys().map(String::as_str);
         let is_meant = |it: &&str| it.strip_suffix(name).is_some_and(|it| it.ends_with('!'));
         match known().filter(is_meant).collect::<Vec<_>>()[..] {
-            [] => Err(unknown("the next-state relation has no action", name, &known().collect::<Vec<_>>())),
+            [] => Err(unknown_name_error(
+                "the next-state relation has no action",
+                name,
+                &known().collect::<Vec<_>>(),
+            )),
             [only] => Ok(only.into()),
             ref several => Err(format!("`{name}` is ambiguous; write one of {}", several.join(", "))),
         }
@@ -132,15 +141,15 @@ impl<'a> Vocabulary<'a> {
         let known = || self.model.spec.vars.iter().map(|it| &**it);
         known()
             .position(|it| it == name)
-            .ok_or_else(|| unknown("the spec has no variable", name, &known().collect::<Vec<_>>()))
+            .ok_or_else(|| unknown_name_error("the spec has no variable", name, &known().collect::<Vec<_>>()))
     }
 }
 
-fn unknown(sentence: &str, name: &str, known: &[&str]) -> String {
+fn unknown_name_error(sentence: &str, name: &str, known: &[&str]) -> String {
     let hint = match did_you_mean(name, known.iter().copied()) {
         _ if known.is_empty() => "; give each action a definition of its own".into(),
         hint if hint.is_empty() => format!("; it has {}", known.join(", ")),
         hint => hint,
     };
-    format!("{sentence} `{}`{hint}", brief(&name.escape_debug()))
+    format!("{sentence} `{}`{hint}", abbreviated(&name.escape_debug()))
 }

@@ -1,38 +1,42 @@
-//! Rewrites the next-state relation for the lines of one action.
+//! Specialises the next-state relation to one action, to validate the entries of a program's log that name that action.
 //!
 //! The first pass keeps the steps in which the action occurs with the logged arguments, with all guards and quantifiers around it. Other
-//! actions are then never evaluated. The second pass pins each choice whose result the line shows, so that its set is not enumerated.
+//! actions are then never evaluated. The second pass takes the value for each `\E x \in S` and `x' \in S` (`AssignFromSet`) from the log if
+//! it is there, so that `S` is not enumerated.
+//!
+//! The result is compiled once, so it reads the current entry at run time, through `Expr::HostQuery` nodes that `LogQueries` answers. A
+//! `LogField` is an argument or variable in that entry, or a part of one.
 use super::{
-    outline::Outline,
-    questions::{Question, Questions, Source},
+    member_type::MemberType,
+    queries::{LogField, LogQueries, Query},
 };
 use crate::{
     eval::Compiler,
     expr::{Expr, ImplicitSet, Label, Literal, Name},
-    translate::Translated,
+    translate::TranslatedModel,
     value::Value,
 };
 
 const TRUE: Expr = Expr::Lit(Literal::Bool(true));
 pub(super) const FALSE: Expr = Expr::Lit(Literal::Bool(false));
 
-/// Returns the formula for the lines of an action, or without one for the initial state.
-pub(super) fn formula_of(
+/// Returns the next-state relation specialised to an action, or for `None` the specialised initial predicate.
+pub(super) fn narrowed_formula(
     action: Option<&str>,
-    model: &Translated,
-    questions: &Questions,
+    model: &TranslatedModel,
+    queries: &LogQueries,
     compiler: &mut Compiler,
 ) -> Expr {
-    let narrowing = Narrowing { action, model, questions };
+    let narrowing = Narrowing { action, model, queries };
     let formula = match action {
         Some(_) => model.spec.next.as_ref().and_then(|it| narrowing.restricted_to_action(it)),
         None => model.spec.init.clone(),
     };
-    narrowing.pinned(&formula.unwrap_or(FALSE), compiler)
+    narrowing.with_logged_choices(&formula.unwrap_or(FALSE), compiler)
 }
 
 /// Returns the direct parts of a formula that may assign variables.
-pub(super) fn parts(formula: &Expr) -> Vec<&Expr> {
+pub(super) fn subactions(formula: &Expr) -> Vec<&Expr> {
     match formula {
         Expr::And(one, other) | Expr::Or(one, other) | Expr::If(_, one, other) => vec![one, other],
         Expr::Case(arms) => arms.iter().map(|(_, arm)| arm).collect(),
@@ -45,8 +49,8 @@ pub(super) fn parts(formula: &Expr) -> Vec<&Expr> {
     }
 }
 
-/// Copies a formula with each of its [`parts`] replaced.
-fn with_parts(formula: &Expr, new: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
+/// Copies a formula with each of its [`subactions`] replaced.
+fn map_subactions(formula: &Expr, new: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
     let mut of = |part: &Expr| Box::new(new(part));
     match formula {
         Expr::And(one, other) => Expr::And(of(one), of(other)),
@@ -63,15 +67,15 @@ fn with_parts(formula: &Expr, new: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
 }
 
 /// Returns the index of the variable that the left side of `=` or `\in` assigns, in the initial predicate or in an action.
-pub(super) fn assigned(left: &Expr, is_initial: bool, model: &Translated) -> Option<usize> {
+pub(super) fn assigned_variable(left: &Expr, is_initial: bool, model: &TranslatedModel) -> Option<usize> {
     let ((Expr::Var(name), true) | (Expr::Prime(name), false)) = (left, is_initial) else { return None };
     model.spec.vars.iter().position(|it| it == name)
 }
 
 struct Narrowing<'a> {
     action: Option<&'a str>,
-    model: &'a Translated,
-    questions: &'a Questions,
+    model: &'a TranslatedModel,
+    queries: &'a LogQueries,
 }
 
 impl Narrowing<'_> {
@@ -80,7 +84,9 @@ impl Narrowing<'_> {
         let either =
             |both: [Option<Expr>; 2]| both.into_iter().flatten().reduce(|a, b| Expr::Or(a.into(), b.into()));
         match formula {
-            Expr::Action(label, _) if self.model.actions[label.action].title().as_deref() == self.action => {
+            Expr::Action(label, _)
+                if self.model.actions[label.action].qualified_name().as_deref() == self.action =>
+            {
                 Some(self.with_arguments(label, formula.clone()))
             }
             Expr::Or(one, other) => {
@@ -96,7 +102,7 @@ impl Narrowing<'_> {
             }
             _ => {
                 let mut occurs = false;
-                let narrowed = with_parts(formula, &mut |it| {
+                let narrowed = map_subactions(formula, &mut |it| {
                     self.restricted_to_action(it).inspect(|_| occurs = true).unwrap_or(FALSE)
                 });
                 occurs.then_some(narrowed)
@@ -107,62 +113,69 @@ impl Narrowing<'_> {
     /// An argument such as `Head(queue)` or `x'` may have a value only after the action's conjuncts, so it is compared there again.
     fn with_arguments(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
-        let test = |is_final| self.questions.ask(Question::HasArguments { is_final }, arguments.clone());
+        let test = |is_final| self.queries.register(Query::HasArguments { is_final }, arguments.clone());
         let guarded = and(test(false), action);
         let have_values = arguments.iter().all(|it| matches!(it, Expr::Var(_) | Expr::Lit(_)));
         if have_values { guarded } else { and(guarded, test(true)) }
     }
 
-    fn pinned(&self, formula: &Expr, compiler: &mut Compiler) -> Expr {
-        let variable = |left: &Expr| assigned(left, self.action.is_none(), self.model).map(Source::Variable);
+    /// Restricts each nondeterministic choice to the logged value, for the entries that have one.
+    fn with_logged_choices(&self, formula: &Expr, compiler: &mut Compiler) -> Expr {
+        let variable =
+            |left: &Expr| assigned_variable(left, self.action.is_none(), self.model).map(LogField::Variable);
         match formula {
             // In `\E k \in Keys, v \in Nat : Put(k, v) \/ Delete(k)`, any one `v` will do for `Delete`.
             Expr::Exists(name, set, body) if !compiler.reads(body, name) => {
-                and(has_members(name, set), self.pinned(body, compiler))
+                and(is_nonempty(name, set), self.with_logged_choices(body, compiler))
             }
             Expr::Exists(name, set, body) if let Some(bound) = self.model.bounds.get(name) => {
-                let in_state = sources(body, &|it| match it {
-                    Expr::Eq(left, right) => source_in(right, name, variable(left)?),
+                let in_state = log_fields(body, &|it| match it {
+                    Expr::Eq(left, right) => log_field_of_name(right, name, variable(left)?),
                     _ => None,
                 });
-                let in_arguments = sources(body, &|it| match it {
-                    Expr::Host(_, all) => {
-                        all.iter().zip(0..).find_map(|(it, at)| source_in(it, name, Source::Argument(at)))
-                    }
+                let in_arguments = log_fields(body, &|it| match it {
+                    Expr::HostQuery(_, all) => all
+                        .iter()
+                        .zip(0..)
+                        .find_map(|(it, at)| log_field_of_name(it, name, LogField::Argument(at))),
                     _ => None,
                 });
-                let set =
-                    [in_state, in_arguments].into_iter().flatten().fold(set.clone(), |otherwise, sources| {
-                        let (is_logged, readings) = self.readings(sources, set);
+                let set = [in_state, in_arguments].into_iter().flatten().fold(
+                    set.clone(),
+                    |otherwise, log_fields| {
+                        let (is_logged, decoded) = self.decoding_queries(log_fields, set);
                         let members =
-                            Expr::SetFilter(name.clone(), readings.into(), bound.test.clone().into());
+                            Expr::SetFilter(name.clone(), decoded.into(), bound.test.clone().into());
                         Expr::If(is_logged.into(), members.into(), otherwise).into()
-                    });
-                Expr::Exists(name.clone(), set, self.pinned(body, compiler).into())
+                    },
+                );
+                Expr::Exists(name.clone(), set, self.with_logged_choices(body, compiler).into())
             }
-            Expr::Pick(pick) if let Some(source) = variable(&pick[0]) => {
+            Expr::AssignFromSet(pick) if let Some(log_field) = variable(&pick[0]) => {
                 let [left, set, test] = (**pick).clone();
-                let (is_logged, readings) = self.readings(vec![source], &set);
-                let logged =
-                    and(Expr::Pick([left, readings, test.clone()].into()), Expr::Opaque(test.into()));
+                let (is_logged, decoded) = self.decoding_queries(vec![log_field], &set);
+                let logged = and(
+                    Expr::AssignFromSet([left, decoded, test.clone()].into()),
+                    Expr::ValueOnly(test.into()),
+                );
                 Expr::If(is_logged.into(), logged.into(), formula.clone().into())
             }
-            _ => with_parts(formula, &mut |it| self.pinned(it, compiler)),
+            _ => map_subactions(formula, &mut |it| self.with_logged_choices(it, compiler)),
         }
     }
 
-    /// Returns the condition that the line has these sources, and their readings as possible members of a set.
-    fn readings(&self, sources: Vec<Source>, set: &Expr) -> (Expr, Expr) {
-        let mut listed = Vec::new();
-        let outline = Outline::of(set, &mut listed);
-        let is_logged = self.questions.ask(Question::IsLogged(sources.clone()), Vec::new());
-        (is_logged, self.questions.ask(Question::Readings(sources, outline), listed))
+    /// Returns two expressions: whether the entry has these fields, and the values of the type of `set` that their JSON may stand for.
+    fn decoding_queries(&self, log_fields: Vec<LogField>, set: &Expr) -> (Expr, Expr) {
+        let mut explicit_sets = Vec::new();
+        let member_type = MemberType::of(set, &mut explicit_sets);
+        let is_logged = self.queries.register(Query::IsLogged(log_fields.clone()), Vec::new());
+        (is_logged, self.queries.register(Query::Decode(log_fields, member_type), explicit_sets))
     }
 }
 
-/// Returns a source for each alternative of a formula, or `None` if an alternative has no conjunct with one.
-fn sources(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<Source>) -> Option<Vec<Source>> {
-    let mut inner = parts(formula).into_iter().map(|it| sources(it, of_conjunct));
+/// Returns the log field that fixes a choice in each alternative of a formula, or `None` if an alternative has no conjunct with one.
+fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -> Option<Vec<LogField>> {
+    let mut inner = subactions(formula).into_iter().map(|it| log_fields(it, of_conjunct));
     match formula {
         Expr::Lit(Literal::Bool(false)) => Some(Vec::new()),
         // The set may be empty, and then the body says nothing.
@@ -173,24 +186,25 @@ fn sources(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<Source>) -> Opt
     }
 }
 
-/// Returns the source of a bound name, given the source of an expression that is the name, or a record or tuple with it.
-fn source_in(expr: &Expr, name: &Name, whole: Source) -> Option<Source> {
+/// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The expression may be the name, or a
+/// record or tuple with it.
+fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogField> {
     let mut fields: Vec<_> = match expr.unshared() {
         Expr::Var(it) => return (it == name).then_some(whole),
-        Expr::Opaque(inner) => return source_in(inner, name, whole),
+        Expr::ValueOnly(inner) => return log_field_of_name(inner, name, whole),
         Expr::TupleLit(items) => (1..).map(Value::int).zip(items).collect(),
         Expr::RecordLit(fields) => fields.iter().map(|(key, it)| (Value::string(key), it)).collect(),
         _ => return None,
     };
     fields.sort_by(|one, other| one.0.cmp(&other.0));
     let (keys, items): (Vec<_>, Vec<_>) = fields.into_iter().unzip();
-    let part = |index| Source::Part { whole: whole.clone().into(), keys: keys.clone(), index };
-    items.into_iter().enumerate().find_map(|(index, it)| source_in(it, name, part(index)))
+    let part = |index| LogField::Part { whole: whole.clone().into(), keys: keys.clone(), index };
+    items.into_iter().enumerate().find_map(|(index, it)| log_field_of_name(it, name, part(index)))
 }
 
 /// Returns the condition that a set is not empty. The set is built only where its structure does not tell.
-fn has_members(name: &Name, set: &Expr) -> Expr {
-    let of = |part: &Expr| has_members(name, part);
+fn is_nonempty(name: &Name, set: &Expr) -> Expr {
+    let of = |part: &Expr| is_nonempty(name, part);
     let is_infinite =
         |it: &Expr| matches!(it.unshared(), Expr::Implicit(_, it) if matches!(**it, ImplicitSet::All(_)));
     match set.unshared() {

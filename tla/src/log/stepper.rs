@@ -6,14 +6,14 @@ use std::{
     rc::Rc,
 };
 
-use super::{LogError, line::Line, narrow::formula_of, questions::Questions};
+use super::{LogError, line::LogLine, narrow::narrowed_formula, queries::LogQueries};
 use crate::{
     Options,
     eval::{Budget, Evaluator, Limit, Limits, Position, Relation, State, Stop, Test, never_fired},
     explain::shortened,
     expr::{Expr, Name},
     json::stands_for,
-    translate::{Location, Spec, Translated},
+    translate::{Location, Spec, TranslatedModel},
     value::Value,
 };
 
@@ -43,8 +43,8 @@ pub(super) enum PropertyKind {
 pub(super) fn properties(spec: &Spec) -> Vec<(&Name, &Expr, PropertyKind)> {
     let all = [
         (&spec.invariants, PropertyKind::States),
-        (&spec.of_initial_states, PropertyKind::InitialStates),
-        (&spec.of_steps, PropertyKind::Steps),
+        (&spec.initial_properties, PropertyKind::InitialStates),
+        (&spec.action_properties, PropertyKind::Steps),
     ];
     all.into_iter()
         .flat_map(|(named, property_kind)| named.iter().map(move |(name, it)| (name, it, property_kind)))
@@ -72,7 +72,7 @@ impl StateSet {
 
 pub(super) struct Stepper<'a> {
     pub(super) evaluator: Evaluator<'a>,
-    pub(super) questions: Rc<Questions>,
+    pub(super) queries: Rc<LogQueries>,
     relations: BTreeMap<Option<String>, Relation>,
     properties: Vec<(&'a Name, Test, PropertyKind)>,
     max_states: usize,
@@ -80,7 +80,7 @@ pub(super) struct Stepper<'a> {
     /// For each action of the translation, whether a step that fits a line went through it.
     is_taken: Vec<bool>,
     /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
-    pub(super) failure: Option<(u64, String)>,
+    pub(super) evaluation_error: Option<(u64, String)>,
     /// The latest line whose action may have depended on a `CHOOSE`, and the place of that. Possible states may be missing after it too.
     pub(super) open_choice: Option<(u64, Location)>,
     /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all later steps of its action.
@@ -90,20 +90,22 @@ pub(super) struct Stepper<'a> {
 }
 
 impl<'a> Stepper<'a> {
-    pub(super) fn new(model: &'a Translated, max_states: usize) -> Result<Self, LogError> {
+    pub(super) fn new(model: &'a TranslatedModel, max_states: usize) -> Result<Self, LogError> {
         if model.spec.next.is_none() {
             return Err(model.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT").into());
         }
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
-        let questions = Rc::new(Questions::new(&model.spec));
-        evaluator.compiler.host = Some(questions.clone());
+        let queries = Rc::new(LogQueries::new(&model.spec));
+        evaluator.compiler.host = Some(queries.clone());
         for (at, assumption) in &model.assumptions {
             match evaluator.holds(assumption).map_err(|stop| stop.in_definition(None, at)) {
                 Ok(true) => {}
                 Ok(false) => {
                     return Err(at.mistake("this ASSUME is false for the constants of the cfg").into());
                 }
-                Err(fault) => return Err(fault.unwrap_or(at.refuse("an ASSUME this large")).into()),
+                Err(spec_error) => {
+                    return Err(spec_error.unwrap_or(at.refuse("an ASSUME this large")).into());
+                }
             }
         }
         let compile = |(name, formula, property_kind)| {
@@ -112,12 +114,12 @@ impl<'a> Stepper<'a> {
         Ok(Stepper {
             properties: properties(&model.spec).into_iter().map(compile).collect(),
             evaluator,
-            questions,
+            queries,
             relations: BTreeMap::new(),
             max_states,
             most_states: 0,
             is_taken: vec![false; model.actions.len()],
-            failure: None,
+            evaluation_error: None,
             open_choice: None,
             choices: BTreeMap::new(),
             unchecked: BTreeMap::new(),
@@ -125,9 +127,9 @@ impl<'a> Stepper<'a> {
     }
 
     /// Returns the states that are possible after a line.
-    pub(super) fn after(
+    pub(super) fn states_after(
         &mut self,
-        line: &Rc<Line>,
+        line: &Rc<LogLine>,
         before: &[PossibleState],
     ) -> Result<Vec<PossibleState>, LogError> {
         let mut found = StateSet::default();
@@ -139,7 +141,7 @@ impl<'a> Stepper<'a> {
     }
 
     /// Adds the states that unlogged actions lead to before the line of this number.
-    pub(super) fn closure(
+    pub(super) fn close_under_unlogged(
         &mut self,
         actions: &[String],
         number: u64,
@@ -149,7 +151,7 @@ impl<'a> Stepper<'a> {
             return Ok(states);
         }
         let line =
-            |action: &String| Rc::new(Line { number, action: Some(action.clone()), ..Line::default() });
+            |action: &String| Rc::new(LogLine { number, action: Some(action.clone()), ..LogLine::default() });
         let lines: Vec<_> = actions.iter().map(line).collect();
         let mut found = StateSet::default();
         states.into_iter().for_each(|it| found.add(it));
@@ -161,6 +163,7 @@ impl<'a> Stepper<'a> {
         Ok(found.all)
     }
 
+    /// Returns the actions of the spec that no logged step can have taken.
     pub(super) fn never_taken(&self) -> Vec<String> {
         // The sites of the narrowed actions are only a part of the spec's, so the whole relation is compiled apart from them.
         let model = self.evaluator.model;
@@ -174,34 +177,35 @@ impl<'a> Stepper<'a> {
 
     fn step(
         &mut self,
-        line: &Rc<Line>,
+        line: &Rc<LogLine>,
         from: Option<&PossibleState>,
         found: &mut StateSet,
     ) -> Result<(), LogError> {
         for state in self.successors(line, from.map(|it| &it.state))? {
-            found.add(self.checked(state, from, line.number));
+            found.add(self.check_properties(state, from, line.number));
         }
         self.most_states = self.most_states.max(found.all.len());
         if found.all.len() > self.max_states || self.evaluator.machine.meter.budget.fits(found.bytes).is_err()
         {
-            return Err(self.too_many(line, &found.all));
+            return Err(self.too_many_states_error(line, &found.all));
         }
         Ok(())
     }
 
     /// Returns the distinct states that fit a line, and stops at the first one beyond the limit.
-    fn successors(&mut self, line: &Rc<Line>, from: Option<&State>) -> Result<Vec<State>, LogError> {
+    fn successors(&mut self, line: &Rc<LogLine>, from: Option<&State>) -> Result<Vec<State>, LogError> {
         let model = self.evaluator.model;
         if !self.relations.contains_key(&line.action) {
-            let formula =
-                self.evaluator.compile(|it| formula_of(line.action.as_deref(), model, &self.questions, it));
+            let formula = self
+                .evaluator
+                .compile(|it| narrowed_formula(line.action.as_deref(), model, &self.queries, it));
             let position = if from.is_some() { Position::Top } else { Position::Init };
             self.relations
                 .insert(line.action.clone(), self.evaluator.compile(|it| it.relation(&formula, position)));
         }
-        self.questions.line.replace(line.clone());
+        self.queries.line.replace(line.clone());
         // A `CHOOSE` in a property or an assumption has no bearing on the steps that the spec allows.
-        self.questions.open_choice.take();
+        self.queries.open_choice.take();
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
         let mut all = BTreeSet::new();
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
@@ -212,7 +216,7 @@ impl<'a> Stepper<'a> {
             }
             if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
         });
-        if let Some(at) = self.questions.open_choice.take() {
+        if let Some(at) = self.queries.open_choice.take() {
             self.choices.entry(line.action.clone()).or_insert(at);
         }
         if let Some(at) = self.choices.get(&line.action) {
@@ -229,16 +233,16 @@ impl<'a> Stepper<'a> {
             }
             Err(stop) => {
                 let remedy = match &stop {
-                    Stop::Failed(fault) if !fault.is_mistake && from.is_none() => LOG_INIT,
-                    Stop::Failed(fault) if !fault.is_mistake => {
+                    Stop::Failed(spec_error) if !spec_error.is_mistake && from.is_none() => LOG_INIT,
+                    Stop::Failed(spec_error) if !spec_error.is_mistake => {
                         ". If the step chooses a value, log it in `args` or `state`"
                     }
                     _ => "",
                 };
                 let at = self.evaluator.failed_action().map_or(&model.at, |it| &model.actions[it].at);
-                self.failure = Some((
+                self.evaluation_error = Some((
                     line.number,
-                    format!("{line} cannot be evaluated: {}{remedy}", described(stop, at)),
+                    format!("{line} cannot be evaluated: {}{remedy}", error_text(stop, at)),
                 ));
             }
         }
@@ -246,7 +250,7 @@ impl<'a> Stepper<'a> {
     }
 
     /// Checks the properties in a new state, and on the step to it.
-    fn checked(&mut self, state: State, from: Option<&PossibleState>, line: u64) -> PossibleState {
+    fn check_properties(&mut self, state: State, from: Option<&PossibleState>, line: u64) -> PossibleState {
         let Evaluator { model, machine, .. } = &mut self.evaluator;
         let mut violations = from.map(|it| it.violations.clone()).unwrap_or_default();
         for (index, (name, test, property_kind)) in self.properties.iter().enumerate() {
@@ -267,7 +271,7 @@ impl<'a> Stepper<'a> {
                 Err(stop) => {
                     let at = model.places.get(*name).unwrap_or(&model.at);
                     let reason =
-                        || format!("it cannot be evaluated at line {line}: {}", described(*stop, at));
+                        || format!("it cannot be evaluated at line {line}: {}", error_text(*stop, at));
                     self.unchecked.entry(name).or_insert_with(reason);
                 }
             }
@@ -275,7 +279,7 @@ impl<'a> Stepper<'a> {
         PossibleState { state, violations }
     }
 
-    fn too_many(&self, line: &Line, all: &[PossibleState]) -> LogError {
+    fn too_many_states_error(&self, line: &LogLine, all: &[PossibleState]) -> LogError {
         let differs = |index: &usize| all.iter().any(|it| it.state[*index] != all[0].state[*index]);
         let variables = &self.evaluator.model.spec.vars;
         let open: Vec<_> = (0..variables.len()).filter(differs).map(|it| &*variables[it]).collect();
@@ -299,10 +303,12 @@ impl<'a> Stepper<'a> {
 const LOG_INIT: &str = r#". Begin the log with {"action": "Init", "state": {…}}"#;
 
 /// Writes an evaluation error with its own place, or else with this one.
-fn described(stop: Stop, at: &Location) -> String {
+fn error_text(stop: Stop, at: &Location) -> String {
     let stop = if let Stop::Undefined(why) = stop { Stop::Mistake(why) } else { stop };
     match stop.in_definition(None, at) {
-        Ok(fault) => format!("{} ({}:{})", shortened(fault.what, 400), fault.at.file, fault.at.line),
+        Ok(spec_error) => {
+            format!("{} ({}:{})", shortened(spec_error.what, 400), spec_error.at.file, spec_error.at.line)
+        }
         Err(limit) => format!("it reaches the limit of {}", limit.name()),
     }
 }

@@ -1,28 +1,31 @@
-//! Follows a log through the possible states of its spec, line by line, and decides what the result proves.
+//! The main loop of log validation: it feeds each line of a program's log to the `Stepper`, and builds the `LogReport`.
+//!
+//! The stepper tracks the states of the spec that fit the lines so far. A `Misfit` describes the first line that the spec or a property
+//! rejects. It counts as a violation only if no possible state can have been missed.
 use std::{mem, rc::Rc};
 
 use super::{
     LogError, LogOptions, LogReport, Misfit, blame,
     input::{EXAMPLE, Objects},
-    line::{Line, Vocabulary},
+    line::{LogLine, Vocabulary},
     stepper::{PossibleState, Stepper, properties},
 };
 use crate::{
     Module, PropertyVerdict, Status, TlaError,
     expr::{Expr, Name},
-    translate::{Purpose, Translated, translate},
+    translate::{Purpose, TranslatedModel, translate},
 };
 
-pub(super) fn of_log(
+pub(super) fn validate_lines(
     module: &Module,
-    model: &Translated,
+    model: &TranslatedModel,
     mut log: Objects<'_>,
     options: &LogOptions,
 ) -> Result<LogReport, LogError> {
     let vocabulary = Vocabulary::of(model);
     let unlogged = options.unlogged.iter().map(|it| vocabulary.action(it)).collect::<Result<_, _>>();
     let bad = |why| TlaError::BadModule { path: module.tla.clone(), why: format!("--unlogged: {why}") };
-    let mut run = Run {
+    let mut validation = Validation {
         module,
         model,
         stepper: Stepper::new(model, options.max_states)?,
@@ -37,20 +40,20 @@ pub(super) fn of_log(
     };
     while let Some((number, object)) = log.next()? {
         match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
-            None => run.skipped.get_or_insert((number, 0)).1 += 1,
+            None => validation.skipped.get_or_insert((number, 0)).1 += 1,
             Some(line) => {
-                if let Some(misfit) = run.check_line(line.into())? {
-                    return Ok(run.report(Some(misfit)));
+                if let Some(misfit) = validation.check_line(line.into())? {
+                    return Ok(validation.report(Some(misfit)));
                 }
             }
         }
     }
-    Ok(run.report(None))
+    Ok(validation.report(None))
 }
 
-struct Run<'a> {
+struct Validation<'a> {
     module: &'a Module,
-    model: &'a Translated,
+    model: &'a TranslatedModel,
     stepper: Stepper<'a>,
     unlogged: Vec<String>,
     /// There are no states before the first line, and after one that the spec does not allow.
@@ -67,8 +70,8 @@ struct Run<'a> {
     misplaced: Option<(u64, usize)>,
 }
 
-impl Run<'_> {
-    fn check_line(&mut self, line: Rc<Line>) -> Result<Option<Misfit>, LogError> {
+impl Validation<'_> {
+    fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<Misfit>, LogError> {
         let number = line.number;
         self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
         if line.action.is_none() && !self.possible.is_empty() {
@@ -77,12 +80,13 @@ impl Run<'_> {
         }
         if line.action.is_some()
             && self.possible.is_empty()
-            && let Some(misfit) = self.check_line(Line { number, ..Line::default() }.into())?
+            && let Some(misfit) = self.check_line(LogLine { number, ..LogLine::default() }.into())?
         {
             return Ok(Some(misfit));
         }
-        let before = self.stepper.closure(&self.unlogged, number, mem::take(&mut self.possible))?;
-        self.possible = self.stepper.after(&line, &before)?;
+        let before =
+            self.stepper.close_under_unlogged(&self.unlogged, number, mem::take(&mut self.possible))?;
+        self.possible = self.stepper.states_after(&line, &before)?;
         if self.possible.iter().all(|it| !it.violations.is_empty()) {
             return self.misfit(&line, &before).map(Some);
         }
@@ -99,13 +103,13 @@ impl Run<'_> {
 
     fn name_of_next(&self) -> Option<String> {
         let Expr::Action(label, _) = self.model.spec.next.as_ref()? else { return None };
-        self.model.actions[label.action].title()
+        self.model.actions[label.action].qualified_name()
     }
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
-    fn misfit(&mut self, line: &Line, before: &[PossibleState]) -> Result<Misfit, LogError> {
+    fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<Misfit, LogError> {
         let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { has_quotes: true })?;
-        Ok(match self.stepper.failure.clone() {
+        Ok(match self.stepper.evaluation_error.clone() {
             _ if !self.possible.is_empty() => {
                 blame::explain_violation(&mut self.stepper, &quoted, line, &self.possible)
             }
@@ -147,7 +151,7 @@ impl Run<'_> {
             format!("`{name}` in line {line} was not compared; a variable belongs in `state`")
         }));
         if status == Status::Holds {
-            warnings.extend(self.stepper.failure.as_ref().map(failure_text));
+            warnings.extend(self.stepper.evaluation_error.as_ref().map(failure_text));
             notes.extend((!self.has_values).then(|| {
                 "no line has `args` or `state`, so only the order of the actions was checked".into()
             }));
@@ -167,8 +171,9 @@ impl Run<'_> {
 
     /// Returns a reason why the spec may allow more than the stepper has found.
     fn why_inconclusive(&self) -> Option<String> {
-        let failure = self.stepper.failure.as_ref().filter(|(line, _)| *line > self.last_full_state);
-        failure.map(failure_text).or_else(|| {
+        let evaluation_error =
+            self.stepper.evaluation_error.as_ref().filter(|(line, _)| *line > self.last_full_state);
+        evaluation_error.map(failure_text).or_else(|| {
             let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_full_state)?;
             Some(format!(
                 r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",
@@ -196,7 +201,7 @@ impl Run<'_> {
             reason.clone()
         } else if self.model.spec.liveness.iter().any(|(name, _)| name == property) {
             "only invariants and action properties are checked on a log".into()
-        } else if let Some((line, _)) = &self.stepper.failure {
+        } else if let Some((line, _)) = &self.stepper.evaluation_error {
             format!("some possible states are unknown at line {line}")
         } else {
             return Status::Holds;

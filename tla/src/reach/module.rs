@@ -1,4 +1,6 @@
-//! A module's tokens, split into definitions. A definition begins in the first column, as in all specs here.
+//! Splits a TLA+ module's tokens into definitions, so that `probes` can instrument them to measure coverage.
+//!
+//! A definition begins in the first column, as in all specs here.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -18,7 +20,7 @@ pub(super) struct Module {
     pub(super) definitions: Vec<Definition>,
     extends: Vec<String>,
     /// Where a further module to extend can be written: after `EXTENDS`, or else before the first declaration.
-    pub(super) head: usize,
+    pub(super) extends_offset: usize,
 }
 
 impl Module {
@@ -30,12 +32,18 @@ impl Module {
                 _ => units.push(vec![token]),
             }
         }
-        let listed = units.iter().find(|unit| unit[0].text == "EXTENDS");
+        let extends_clause = units.iter().find(|unit| unit[0].text == "EXTENDS");
         let extends =
-            listed.into_iter().flat_map(|unit| &unit[1..]).map(|token| token.text.clone()).collect();
-        let head = listed.and_then(|unit| unit.get(1)).or(units.get(1).map(|unit| &unit[0]));
-        let head = head.map_or(0, |token| token.bytes.start);
-        Module { definitions: units.into_iter().filter_map(Definition::of).collect(), text, extends, head }
+            extends_clause.into_iter().flat_map(|unit| &unit[1..]).map(|token| token.text.clone()).collect();
+        let extends_offset =
+            extends_clause.and_then(|unit| unit.get(1)).or(units.get(1).map(|unit| &unit[0]));
+        let extends_offset = extends_offset.map_or(0, |token| token.bytes.start);
+        Module {
+            definitions: units.into_iter().filter_map(Definition::of).collect(),
+            text,
+            extends,
+            extends_offset,
+        }
     }
 
     pub(super) fn extends_any(&self) -> bool {
@@ -49,31 +57,31 @@ impl Definition {
         let first = body.first()?;
         let last = body.last()?;
         let place = first.bytes.start..last.bytes.end;
-        let is_one = is_name_char(unit[0].text.chars().next()?)
+        let is_definition = is_name_char(unit[0].text.chars().next()?)
             && unit[0].text != "ASSUME"
             && first.text != "INSTANCE";
-        is_one.then(|| Definition { name: unit.swap_remove(0).text, body, place })
+        is_definition.then(|| Definition { name: unit.swap_remove(0).text, body, place })
     }
 
-    pub(super) fn words(&self) -> impl Iterator<Item = &str> {
+    pub(super) fn token_texts(&self) -> impl Iterator<Item = &str> {
         self.body.iter().map(|token| &*token.text)
     }
 
     /// Skips the name after each `ENABLED`, because `ENABLED Get(k)` is a state predicate and takes no step.
-    pub(super) fn words_outside_enabled(&self) -> impl Iterator<Item = &str> {
-        let previous = [""].into_iter().chain(self.words());
-        previous.zip(self.words()).filter(|(previous, _)| *previous != "ENABLED").map(|(_, word)| word)
+    pub(super) fn token_texts_outside_enabled(&self) -> impl Iterator<Item = &str> {
+        let previous = [""].into_iter().chain(self.token_texts());
+        previous.zip(self.token_texts()).filter(|(previous, _)| *previous != "ENABLED").map(|(_, word)| word)
     }
 
     pub(super) fn has_primes(&self) -> bool {
-        self.words().any(|word| word == "'" || word == "UNCHANGED")
+        self.token_texts().any(|word| word == "'" || word == "UNCHANGED")
     }
 
     pub(super) fn is_temporal(&self) -> bool {
         // `[]` also separates the arms of a `CASE`.
-        let is_box = |word: &str| word == "[]" && !self.words().any(|word| word == "CASE");
+        let is_box = |word: &str| word == "[]" && !self.token_texts().any(|word| word == "CASE");
         let is_fairness = |word: &str| word.starts_with("WF_") || word.starts_with("SF_");
-        self.words().any(|word| is_box(word) || is_fairness(word) || word == "<>" || word == "~>")
+        self.token_texts().any(|word| is_box(word) || is_fairness(word) || word == "<>" || word == "~>")
     }
 }
 

@@ -1,4 +1,5 @@
-//! Rewrites a spec with a probe in each of its parts. A probe is true, and prints its number the first time that TLC evaluates it.
+//! Instruments a spec to measure its coverage: each part, which is an action, a disjunct or a branch of an `IF`, gets a probe. A probe is
+//! true, and prints its number the first time that TLC evaluates it.
 //!
 //! Added text would move the bullets of lists out of their columns. So a definition with probes is written on one line, with parentheses
 //! where the columns were.
@@ -33,8 +34,8 @@ impl Probes {
     pub(super) fn put_into(&mut self, name: &str, module: &Module, chosen: &BTreeMap<&str, bool>) -> String {
         let extends =
             if module.extends_any() { format!("{MODULE}, ") } else { format!("EXTENDS {MODULE}\n") };
-        let mut text = format!("{}{extends}", &module.text[..module.head]);
-        let mut copied = module.head;
+        let mut text = format!("{}{extends}", &module.text[..module.extends_offset]);
+        let mut copied = module.extends_offset;
         for definition in &module.definitions {
             let Some(&is_action) = chosen.get(&*definition.name) else { continue };
             let title = format!("{name}!{}", definition.name);
@@ -45,7 +46,7 @@ impl Probes {
                 title: &title,
                 tokens: &definition.body,
                 at: 0,
-                bullet: 0,
+                bullet_column: 0,
             };
             let mut body = writer.all_before("");
             if is_action {
@@ -106,7 +107,7 @@ struct Writer<'a> {
     tokens: &'a [Lexeme],
     at: usize,
     /// The column of the innermost list. Its item ends before a token that is not to the right of this.
-    bullet: usize,
+    bullet_column: usize,
 }
 
 /// A piece that has been read: its text with probes, the token at which it began, and the number of its first probe.
@@ -118,7 +119,7 @@ struct Piece {
 
 impl<'a> Writer<'a> {
     fn peek(&self) -> Option<&'a str> {
-        self.tokens.get(self.at).filter(|token| token.column > self.bullet).map(|token| &*token.text)
+        self.tokens.get(self.at).filter(|token| token.column > self.bullet_column).map(|token| &*token.text)
     }
 
     fn take(&mut self) -> String {
@@ -129,7 +130,7 @@ impl<'a> Writer<'a> {
     /// Returns the tokens from `start` to here, as the spec has them.
     fn source(&self, start: usize) -> String {
         let tokens = self.tokens.iter().take(self.at).skip(start);
-        tokens.flat_map(|token| [if token.is_apart { " " } else { "" }, &token.text]).collect()
+        tokens.flat_map(|token| [if token.has_space_before { " " } else { "" }, &token.text]).collect()
     }
 
     fn piece(&mut self, read: fn(&mut Self) -> String) -> Piece {
@@ -202,7 +203,7 @@ impl<'a> Writer<'a> {
             if !is_bullet && is_end || is_after_value && self.is_at_definition() {
                 break;
             }
-            text += &if is_bullet { self.list() } else { self.unit() };
+            text += &if is_bullet { self.bulleted_list() } else { self.unit() };
             let last = &*self.tokens[self.at.min(self.tokens.len()) - 1].text;
             is_after_value = last == ">>"
                 || !last.starts_with('\\') && last.ends_with(|it| is_name_char(it) || ")]}'\"@".contains(it));
@@ -212,11 +213,11 @@ impl<'a> Writer<'a> {
 
     /// Returns whether the next definition of a `LET` begins here.
     fn is_at_definition(&self) -> bool {
-        let mut words = self.tokens[self.at..].iter().map(|token| &*token.text);
-        let is_name = words.next().is_some_and(|word| word.starts_with(is_name_char));
-        let after = match words.next() {
-            Some("(") => words.skip_while(|word| *word != ")").nth(1),
-            Some("[") => words.skip_while(|word| *word != "]").nth(1),
+        let mut token_texts = self.tokens[self.at..].iter().map(|token| &*token.text);
+        let is_name = token_texts.next().is_some_and(|word| word.starts_with(is_name_char));
+        let after = match token_texts.next() {
+            Some("(") => token_texts.skip_while(|word| *word != ")").nth(1),
+            Some("[") => token_texts.skip_while(|word| *word != "]").nth(1),
             other => other,
         };
         is_name && after == Some("==")
@@ -225,8 +226,8 @@ impl<'a> Writer<'a> {
     /// Reads a token, and the whole construct that it opens.
     fn unit(&mut self) -> String {
         let (end, has_body) = match self.peek() {
-            Some("IF") => return self.branches(),
-            Some("CASE") => return self.arms(),
+            Some("IF") => return self.if_then_else(),
+            Some("CASE") => return self.case_arms(),
             Some("(") => (")", false),
             Some("[") => ("]", false),
             Some("{") => ("}", false),
@@ -239,35 +240,35 @@ impl<'a> Writer<'a> {
         if has_body { text + &self.expression() } else { text }
     }
 
-    fn list(&mut self) -> String {
-        let outer = self.bullet;
+    fn bulleted_list(&mut self) -> String {
+        let outer = self.bullet_column;
         let Lexeme { text: sign, column, .. } = &self.tokens[self.at];
         let mut items = Vec::new();
         while self.tokens.get(self.at).is_some_and(|next| next.text == *sign && next.column == *column) {
             self.at += 1;
-            self.bullet = *column;
+            self.bullet_column = *column;
             let item = self.piece(Self::expression);
             items.push(if sign == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });
         }
-        self.bullet = outer;
+        self.bullet_column = outer;
         format!(" ({})", items.join(&format!(" {sign}")))
     }
 
-    fn branches(&mut self) -> String {
+    fn if_then_else(&mut self) -> String {
         let mut text = self.take();
         let condition = self.piece(Self::expression);
-        let words = self.source(condition.start);
+        let source = self.source(condition.start);
         let [(then, if_true), (otherwise, if_false)] = ["THEN", "ELSE"].map(|keyword| {
             let first = self.probes.count();
             let branch = self.take() + &self.expression();
-            (branch, self.probe(&format!("the {keyword} of IF {}", words.trim()), first))
+            (branch, self.probe(&format!("the {keyword} of IF {}", source.trim()), first))
         });
         // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so the condition keeps its value.
         text += &format!(" (IF {} THEN ReachProbe({if_true}) ELSE ~ReachProbe({if_false}))", condition.text);
         text + &then + &otherwise
     }
 
-    fn arms(&mut self) -> String {
+    fn case_arms(&mut self) -> String {
         let mut text = self.take() + &self.expression();
         while self.peek().is_some_and(|next| next == "->" || next == "[]") {
             text += &self.take();

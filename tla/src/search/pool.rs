@@ -11,7 +11,7 @@ use std::{
     thread::{self, Scope},
 };
 
-use super::{Shared, worker::Worker};
+use super::{SharedSearch, worker::Worker};
 use crate::translate::STACK_BYTES;
 
 /// A range is cut into this many chunks, whatever the number of threads, so that the results do not depend on that number.
@@ -31,7 +31,7 @@ pub(super) struct Pool<'s, 'a> {
 }
 
 impl<'s, 'a> Pool<'s, 'a> {
-    pub(super) fn new(scope: &'s Scope<'s, 'a>, shared: &'a Shared<'a>) -> Self {
+    pub(super) fn new(scope: &'s Scope<'s, 'a>, shared: &'a SharedSearch<'a>) -> Self {
         Pool { own: Worker::new(shared), scope, others: None }
     }
 

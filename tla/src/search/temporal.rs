@@ -76,7 +76,10 @@ impl<'a> Search<'_, 'a> {
             let lasso =
                 liveness::counterexample(&graph, &tables, &fairness, &formula, machine).map_err(failed)?;
             violated.extend(lasso.map(|it| (name.clone(), it)));
-            self.shared.budget.taken.fetch_sub(tables.drain(of_fairness..).map(|it| it.len()).sum(), Relaxed);
+            self.shared
+                .budget
+                .used_bytes
+                .fetch_sub(tables.drain(of_fairness..).map(|it| it.len()).sum(), Relaxed);
         }
         Ok(())
     }
@@ -198,7 +201,7 @@ impl Worker<'_> {
             let (slots, test) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
                     bound.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
-                (slots, evaluator.compile(|it| it.inexact(|it| it.test(expr))))
+                (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.test(expr))))
             });
             let machine = &mut evaluator.machine;
             for (slot, (_, value)) in slots.iter().zip(bound) {

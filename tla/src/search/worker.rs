@@ -2,15 +2,18 @@
 //!
 //! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
 //! state outside a `CONSTRAINT` is checked too, but has no successors.
+//!
+//! A state is stored as a row, which has one number for the value of each variable. The `Codec` converts between the two, and `Rows` is a
+//! table of them. A chunk is the part of a batch of states that a thread takes at once.
 use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 
-use super::{Shared, temporal::Atoms};
+use super::{SharedSearch, temporal::Atoms};
 use crate::{
     Violation,
     eval::{EvalResult, Evaluator, Machine, Position, Relation, Stop, Test},
     expr::{Expr, Literal, Name},
     store::{Codec, Rows, hash_of, row_bytes},
-    translate::Named,
+    translate::NamedFormulas,
     value::Value,
 };
 
@@ -26,12 +29,12 @@ pub(super) struct Formulas {
     constraints: Checks,
     action_constraints: Checks,
     invariants: Checks,
-    of_initial_states: Checks,
-    of_steps: Checks,
+    initial_properties: Checks,
+    action_properties: Checks,
 }
 
 pub(super) struct Worker<'a> {
-    pub(super) shared: &'a Shared<'a>,
+    pub(super) shared: &'a SharedSearch<'a>,
     pub(super) evaluator: Evaluator<'a>,
     pub(super) codec: Codec<'a>,
     pub(super) formulas: Formulas,
@@ -86,7 +89,7 @@ pub(super) struct ChunkResult {
 }
 
 impl<'a> Worker<'a> {
-    pub(super) fn new(shared: &'a Shared<'a>) -> Self {
+    pub(super) fn new(shared: &'a SharedSearch<'a>) -> Self {
         let model = shared.model;
         let mut evaluator = Evaluator::new(model, shared.budget.clone());
         let formulas = evaluator.compile(|compiler| {
@@ -94,16 +97,17 @@ impl<'a> Worker<'a> {
             let never = Expr::Lit(Literal::Bool(false));
             let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
             let next = compiler.relation(model.spec.next.as_ref().unwrap_or(&never), Position::Top);
-            let mut checks =
-                |all: &Named| all.iter().map(|(name, it)| (name.clone(), compiler.test(it))).collect();
+            let mut checks = |all: &NamedFormulas| {
+                all.iter().map(|(name, it)| (name.clone(), compiler.test(it))).collect()
+            };
             Formulas {
                 init,
                 next,
                 constraints: checks(&model.constraints),
                 action_constraints: checks(&model.action_constraints),
                 invariants: checks(&model.spec.invariants),
-                of_initial_states: checks(&model.spec.of_initial_states),
-                of_steps: checks(&model.spec.of_steps),
+                initial_properties: checks(&model.spec.initial_properties),
+                action_properties: checks(&model.spec.action_properties),
             }
         });
         shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
@@ -118,7 +122,7 @@ impl<'a> Worker<'a> {
         let mut chunk = ChunkResult::default();
         chunk.failure = sources.try_for_each(|from| self.expand_one(from, &states, &mut chunk)).err();
         chunk.printed = mem::take(&mut self.evaluator.machine.printed);
-        self.shared.budget.taken.fetch_add(self.bytes_of(&chunk), Relaxed);
+        self.shared.budget.used_bytes.fetch_add(self.bytes_of(&chunk), Relaxed);
         self.codec.added_bytes = 0;
         chunk
     }
@@ -181,7 +185,7 @@ impl<'a> Worker<'a> {
                     flag.store(true, Relaxed);
                 }
                 m.meter.spend(VARIABLE_WORK * width + (codec.added_bytes - before) / 32)?;
-                m.hold(row_bytes(width) + codec.added_bytes - before)
+                m.charge_memory(row_bytes(width) + codec.added_bytes - before)
             },
         )?;
         Ok(count)
@@ -240,7 +244,8 @@ impl<'a> Worker<'a> {
                 }
             }
         }
-        let properties = if from.is_some() { &formulas.of_steps } else { &formulas.of_initial_states };
+        let properties =
+            if from.is_some() { &formulas.action_properties } else { &formulas.initial_properties };
         violated(first_false(properties, before)?).map(|()| target)
     }
 

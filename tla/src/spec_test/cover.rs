@@ -1,7 +1,10 @@
-//! Chooses paths that together take every transition, or a sample of them.
+//! Chooses the paths of a model-based test, so that together they take every transition, or a sample of them.
+//!
+//! A `Walk` runs the paths on the subject, which is the code under test. A node is the set of the model's states that the subject may be
+//! in. Each step plans an edge, but the subject may take another result of the same action, which is a miss.
 //!
 //! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
-//! the subject, which is the code under test, has taken, so no path depends on a result that the code never chooses.
+//! the subject has taken, so no path depends on a result that the code never chooses.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter,
@@ -11,7 +14,7 @@ use std::{
 use super::{
     Coverage, TestError,
     graph::START,
-    walk::{Fit, Halt, ROOT, Walk},
+    walk::{Halt, MatchingEdges, ROOT, Walk},
 };
 use crate::{TlaError, value::mix};
 
@@ -24,16 +27,16 @@ const MAX_MISSES: usize = 16;
 /// A path may search one node for a detour for each this many steps of its route. Paths through shallow models thus stay short.
 const STEPS_PER_DETOUR_NODE: usize = 8;
 
-/// Nodes, each with the edge to aim at there. The last step comes first.
+/// Nodes, each with the edge to plan there. The last step comes first.
 type Route = Vec<(usize, usize)>;
 
 #[derive(Default)]
 struct Node {
-    /// The edges still to aim at, the next one last. `None` before the first look at them.
+    /// The edges still to plan, the next one last. `None` before the first look at them.
     untried: Option<Vec<usize>>,
-    /// The edges that were aimed at from here, each with the node that the subject went to.
+    /// The edges that were planned from here, each with the node that the subject went to.
     exits: BTreeSet<(usize, usize)>,
-    /// The node before this one on its route, and the edge to aim at there.
+    /// The node before this one on its route, and the edge to plan there.
     parent: Option<(usize, usize)>,
     is_finished: bool,
 }
@@ -43,7 +46,7 @@ struct Cover {
     nodes: Vec<Node>,
     /// The nodes with a route, in breadth-first order.
     queue: Vec<usize>,
-    /// For a node and a label, how often a subject that ignores the aim took another result.
+    /// For a node and a label, how often a subject that ignores the plan took another result.
     misses: BTreeMap<(usize, u32), usize>,
     max_steps: usize,
     /// The greatest number of untried edges in a path.
@@ -57,12 +60,14 @@ impl Walk<'_, '_> {
         let test = self.test;
         let clock = test.options.progress.map(|(after, _)| (Instant::now(), after));
         let is_counted = self.graph.explore(test.max_steps.saturating_mul(EDGES_PER_STEP))?;
-        if self.aims(ROOT)?.is_empty() {
-            return Err(test.unusable("no state satisfies the initial predicate and the constraints").into());
+        if self.candidate_edges(ROOT)?.is_empty() {
+            return Err(test
+                .model_error("no state satisfies the initial predicate and the constraints")
+                .into());
         }
         // A large model gets half of the steps near its initial states, and the other half in random walks.
-        let is_large =
-            !is_counted || self.graph.edges.iter().filter(|it| it.is_inside).count() > test.max_steps;
+        let is_large = !is_counted
+            || self.graph.edges.iter().filter(|it| it.is_within_constraints).count() > test.max_steps;
         let (max_steps, depth) =
             if is_large { (test.max_steps / 2, test.depth) } else { (test.max_steps, usize::MAX) };
         let mut cover = Cover {
@@ -88,7 +93,7 @@ impl Walk<'_, '_> {
                 Coverage { ambiguous: 1.., .. } => "show the variables that tell the initial states apart",
                 _ => "none is enabled in the initial state, within the constraints",
             };
-            return Err(test.unusable(format!("no action was taken; {why}")).into());
+            return Err(test.model_error(format!("no action was taken; {why}")).into());
         }
         Ok(Coverage { is_counted, ..self.count_coverage()? })
     }
@@ -101,8 +106,12 @@ impl Walk<'_, '_> {
                 let action = walk.graph.action(edge).bytes().fold(0, |hash, it| mix(hash, it.into()));
                 (walk.graph.edges[edge].is_taken, walk.random(action), walk.random(edge as u64))
             };
-            let Some(aim) = self.aims(self.at)?.into_iter().min_by_key(|it| rank(self, *it)) else { break };
-            self.take(aim)?;
+            let Some(planned_edge) =
+                self.candidate_edges(self.at)?.into_iter().min_by_key(|it| rank(self, *it))
+            else {
+                break;
+            };
+            self.take(planned_edge)?;
         }
         Ok(())
     }
@@ -115,7 +124,7 @@ impl Walk<'_, '_> {
     fn count_coverage(&mut self) -> Result<Coverage, TestError> {
         let initial = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
-        for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_inside) {
+        for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_within_constraints) {
             if !initial.contains(&number) {
                 coverage.transitions += 1;
                 coverage.taken += usize::from(edge.is_taken);
@@ -134,9 +143,9 @@ impl Cover {
         if self.run(walk)? {
             return Ok(false);
         }
-        let initial = walk.aims(ROOT)?;
+        let initial = walk.candidate_edges(ROOT)?;
         while walk.coverage.steps < walk.test.max_steps {
-            walk.on_a_path(|walk| walk.walk_randomly(&initial))?;
+            walk.run_path(|walk| walk.walk_randomly(&initial))?;
             self.report_progress(walk);
         }
         Ok(true)
@@ -151,12 +160,12 @@ impl Cover {
                 if walk.coverage.steps >= self.max_steps {
                     return Ok(false);
                 }
-                let has_arrived = walk.on_a_path(|walk| self.path_through(walk, node))?;
+                let has_arrived = walk.run_path(|walk| self.path_through(walk, node))?;
                 misses = if has_arrived { 0 } else { misses + 1 };
             }
             self.nodes[node].is_finished = true;
-            for (aim, to) in self.nodes[node].exits.clone() {
-                self.note_exit(node, aim, to);
+            for (planned_edge, to) in self.nodes[node].exits.clone() {
+                self.note_exit(node, planned_edge, to);
             }
             next += 1;
         }
@@ -176,21 +185,21 @@ impl Cover {
                 break;
             }
             let from = walk.at;
-            let Some(aim) = self.untried(walk, from)?.pop() else { break };
-            let fit = self.take(walk, aim)?;
-            if !fit.is_steered && fit.edges != [aim] {
-                self.note_miss(walk, from, aim);
+            let Some(planned_edge) = self.untried(walk, from)?.pop() else { break };
+            let matching = self.take(walk, planned_edge)?;
+            if !matching.has_read_target && matching.edges != [planned_edge] {
+                self.note_miss(walk, from, planned_edge);
             }
         }
         Ok(has_arrived)
     }
 
     fn follow(&mut self, walk: &mut Walk<'_, '_>, route: &Route) -> Result<(), Halt> {
-        for &(from, aim) in route.iter().rev() {
+        for &(from, planned_edge) in route.iter().rev() {
             if walk.at != from || walk.coverage.steps >= self.max_steps {
                 break;
             }
-            self.take(walk, aim)?;
+            self.take(walk, planned_edge)?;
         }
         Ok(())
     }
@@ -205,52 +214,52 @@ impl Cover {
             if self.nodes[from].untried.as_ref().is_none_or(|it| !it.is_empty()) {
                 return iter::successors(parents[&from], |(node, _)| parents[node]).collect();
             }
-            for &(aim, to) in self.nodes[from].exits.iter().take(max_nodes) {
+            for &(planned_edge, to) in self.nodes[from].exits.iter().take(max_nodes) {
                 parents.entry(to).or_insert_with(|| {
                     queue.push(to);
-                    Some((from, aim))
+                    Some((from, planned_edge))
                 });
             }
         }
         Route::new()
     }
 
-    fn take(&mut self, walk: &mut Walk<'_, '_>, aim: usize) -> Result<Fit, Halt> {
+    fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: usize) -> Result<MatchingEdges, Halt> {
         let from = walk.at;
-        let fit = walk.take(aim)?;
+        let matching = walk.take(planned_edge)?;
         self.nodes.resize_with(self.nodes.len().max(walk.at + 1), Node::default);
-        self.note_exit(from, aim, walk.at);
+        self.note_exit(from, planned_edge, walk.at);
         self.report_progress(walk);
-        Ok(fit)
+        Ok(matching)
     }
 
     /// Only the exits of finished nodes extend the routes, which keeps those shortest.
-    fn note_exit(&mut self, from: usize, aim: usize, to: usize) {
-        self.nodes[from].exits.insert((aim, to));
+    fn note_exit(&mut self, from: usize, planned_edge: usize, to: usize) {
+        self.nodes[from].exits.insert((planned_edge, to));
         if self.nodes[from].is_finished && self.nodes[to].parent.is_none() {
-            self.nodes[to].parent = Some((from, aim));
+            self.nodes[to].parent = Some((from, planned_edge));
             self.queue.push(to);
         }
     }
 
-    fn note_miss(&mut self, walk: &Walk<'_, '_>, node: usize, aim: usize) {
+    fn note_miss(&mut self, walk: &Walk<'_, '_>, node: usize, planned_edge: usize) {
         let label = |edge: usize| walk.graph.edges[edge].label;
-        let misses = self.misses.entry((node, label(aim))).or_default();
+        let misses = self.misses.entry((node, label(planned_edge))).or_default();
         *misses += 1;
         if *misses == MAX_MISSES
             && let Some(untried) = &mut self.nodes[node].untried
         {
-            untried.retain(|it| label(*it) != label(aim));
+            untried.retain(|it| label(*it) != label(planned_edge));
         }
     }
 
     fn untried(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<&mut Vec<usize>, TestError> {
         if self.nodes[node].untried.is_none() {
-            let mut aims = walk.aims(node)?;
-            walk.graph.take_memory(2 * size_of::<Node>() + size_of_val(&*aims))?;
+            let mut planned_edges = walk.candidate_edges(node)?;
+            walk.graph.take_memory(2 * size_of::<Node>() + size_of_val(&*planned_edges))?;
             // Steps that change nothing come first, so that the rest of the path shows any hidden damage from them.
-            aims.sort_by_cached_key(|it| (walk.graph.is_loop(*it), walk.random(*it as u64)));
-            self.nodes[node].untried = Some(aims);
+            planned_edges.sort_by_cached_key(|it| (walk.graph.is_loop(*it), walk.random(*it as u64)));
+            self.nodes[node].untried = Some(planned_edges);
         }
         Ok(self.nodes[node].untried.get_or_insert_default())
     }

@@ -1,4 +1,7 @@
-//! Calls the user's code, and finds the transitions that fit its state.
+//! The `Driver` trait, which connects the user's code to a model-based test.
+//!
+//! `DriverSubject` applies the action of a planned edge of the model's state graph through the driver, and finds the edges whose target
+//! matches the state that the code then shows.
 use std::{
     cell::Cell,
     iter,
@@ -11,7 +14,7 @@ use super::{
     Coverage, Difference, Step, TestError,
     graph::Graph,
     step::variable,
-    walk::{Fault, Fit, Halt, Results, Subject},
+    walk::{AllowedEdges, Deviation, Halt, MatchingEdges, Subject},
 };
 use crate::{expr::Name, json::stands_for};
 
@@ -33,7 +36,7 @@ pub trait Driver {
     fn state(&mut self) -> Result<Json, DriverError>;
 }
 
-pub(super) struct Driven<'a, D, F> {
+pub(super) struct DriverSubject<'a, D, F> {
     new: F,
     object: Option<D>,
     vars: &'a [Name],
@@ -42,13 +45,13 @@ pub(super) struct Driven<'a, D, F> {
     observations: Vec<usize>,
 }
 
-impl<'a, D, F> Driven<'a, D, F> {
+impl<'a, D, F> DriverSubject<'a, D, F> {
     pub(super) fn new(new: F, vars: &'a [Name]) -> Self {
-        Driven { new, object: None, vars, states: 0, observations: vec![0; vars.len()] }
+        DriverSubject { new, object: None, vars, states: 0, observations: vec![0; vars.len()] }
     }
 
     /// Adds the variables that were not always compared.
-    pub(super) fn with_gaps(&self, mut coverage: Coverage) -> Coverage {
+    pub(super) fn with_unobserved_variables(&self, mut coverage: Coverage) -> Coverage {
         for (name, &count) in iter::zip(self.vars, &self.observations) {
             if count == 0 {
                 coverage.unobserved.push(name.to_string());
@@ -79,22 +82,27 @@ impl<'a, D, F> Driven<'a, D, F> {
     }
 }
 
-impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for Driven<'_, D, F> {
-    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, results: &Results) -> Result<Fit, Halt> {
-        let step = graph.step(aim);
+impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for DriverSubject<'_, D, F> {
+    fn take(
+        &mut self,
+        graph: &mut Graph<'_>,
+        planned_edge: usize,
+        results: &AllowedEdges,
+    ) -> Result<MatchingEdges, Halt> {
+        let step = graph.step(planned_edge);
         let is_first = self.object.is_none();
         let state = catch_failure(|| match &mut self.object {
             Some(object) => object.apply(&step).and_then(|()| object.state()),
             None => self.object.insert((self.new)(&step)?).state(),
         })?;
         let seen = self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
-        let is_steered = step.was_read.iter().any(Cell::get);
-        let fits_aim = seen.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
+        let has_read_target = step.was_read.iter().any(Cell::get);
+        let fits_plan = seen.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
         // An object is in the initial state that it was made from, also where `state` does not show that.
-        let is_given = |var: usize| is_first && fits_aim && step.was_read[var].get();
+        let is_given = |var: usize| is_first && fits_plan && step.was_read[var].get();
         let is_known = |var: usize| is_given(var) || seen.iter().any(|it| it.0 == var);
-        if fits_aim && results.len() == 1 && (results[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
-            return Ok(Fit { edges: vec![aim], is_steered });
+        if fits_plan && results.len() == 1 && (results[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
+            return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
         let all = || results.iter().cloned().flatten();
         let fits = |edge: &usize| {
@@ -103,11 +111,11 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for Driven<'_
         };
         let edges: Vec<_> = all().filter(fits).collect();
         if !edges.is_empty() {
-            return Ok(Fit { edges, is_steered });
+            return Ok(MatchingEdges { edges, has_read_target });
         }
-        let each = iter::once(aim).chain(all()).map(|edge| differences(graph, edge, &seen));
+        let each = iter::once(planned_edge).chain(all()).map(|edge| differences(graph, edge, &seen));
         let differences = each.min_by_key(Vec::len).unwrap_or_default();
-        Err(Halt::Fault(Fault { differences, results: all().count(), error: None }))
+        Err(Halt::Deviation(Deviation { differences, results: all().count(), error: None }))
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {
@@ -144,5 +152,5 @@ fn catch_failure<T>(code: impl FnOnce() -> Result<T, DriverError>) -> Result<T, 
             format!("the code panicked: {}", text.unwrap_or("(no message)"))
         }
     };
-    Err(Halt::Fault(Fault { differences: Vec::new(), results: 0, error: Some(error) }))
+    Err(Halt::Deviation(Deviation { differences: Vec::new(), results: 0, error: Some(error) }))
 }

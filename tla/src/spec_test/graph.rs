@@ -1,4 +1,6 @@
-//! The states and labelled transitions of a model, computed on demand.
+//! The state graph that a model-based test walks: the states and labelled transitions of a model, computed on demand.
+//!
+//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values.
 //!
 //! Unlike the search, this graph keeps the edges that stay in a state, those with the same target, and those that leave the constraints.
 use std::{
@@ -13,9 +15,9 @@ use crate::{
     Engine, Module, TlaError,
     eval::{Budget, EvalResult, Evaluator, Limits, Position, Relation, Stop, Test},
     expr::Name,
-    log::Questions,
+    log::LogQueries,
     store::{Codec, Rows, Store, hash_of, row_bytes},
-    translate::{Named, Translated},
+    translate::{NamedFormulas, TranslatedModel},
     value::Value,
 };
 
@@ -28,12 +30,12 @@ pub(super) struct Edge {
     pub(super) label: u32,
     pub(super) target: u32,
     /// Whether the constraints hold. The code may take any edge, but only these belong to the model.
-    pub(super) is_inside: bool,
+    pub(super) is_within_constraints: bool,
     pub(super) is_taken: bool,
 }
 
 pub(super) struct Graph<'a> {
-    pub(super) model: &'a Translated,
+    pub(super) model: &'a TranslatedModel,
     /// The edges of a state are adjacent, and sorted by label.
     pub(super) edges: Vec<Edge>,
     /// The edges of each state that has been expanded.
@@ -54,29 +56,30 @@ pub(super) struct Graph<'a> {
 
 impl<'a> Graph<'a> {
     pub(super) fn new(
-        model: &'a Translated,
+        model: &'a TranslatedModel,
         store: &'a Store,
         module: &Module,
         test: &SpecTest,
     ) -> Result<Self, TestError> {
         let (Some(init), Some(next), [_, ..]) = (&model.spec.init, &model.spec.next, &model.spec.vars[..])
         else {
-            return Err(test
-                .unusable("the model has no behaviour; it needs variables, and a SPECIFICATION in its cfg"));
+            return Err(test.model_error(
+                "the model has no behaviour; it needs variables, and a SPECIFICATION in its cfg",
+            ));
         };
         let cfg = module.cfg.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let progress = test.options.progress.map(|(after, on_progress)| (after, on_progress, cfg.clone()));
         let budget = Budget::new(Limits { progress, ..Limits::of_memory(test.options.memory) });
         let mut evaluator = Evaluator::new(model, budget.clone());
         let mut tests =
-            |all: &Named| all.iter().map(|(_, test)| evaluator.compile(|it| it.test(test))).collect();
+            |all: &NamedFormulas| all.iter().map(|(_, test)| evaluator.compile(|it| it.test(test))).collect();
         let mut graph = Graph {
             model,
             edges: Vec::new(),
             ranges: vec![None],
             states: Rows::default(),
             labels: Rows::default(),
-            naming: Naming::new(model, &test.actions).map_err(|why| test.unusable(why))?,
+            naming: Naming::new(model, &test.actions).map_err(|why| test.model_error(why))?,
             constraints: tests(&model.constraints),
             action_constraints: tests(&model.action_constraints),
             init: evaluator.compile(|it| it.relation(init, Position::Init)),
@@ -99,8 +102,8 @@ impl<'a> Graph<'a> {
     pub(super) fn explore(&mut self, max_edges: usize) -> Result<bool, TestError> {
         self.edges_of(START)?;
         let (mut next, mut expanded) = (0, 1);
-        while let Some(&Edge { target, is_inside, .. }) = self.edges.get(next) {
-            if is_inside && self.ranges[target as usize].is_none() {
+        while let Some(&Edge { target, is_within_constraints, .. }) = self.edges.get(next) {
+            if is_within_constraints && self.ranges[target as usize].is_none() {
                 if self.edges.len() > max_edges || self.budget.fits(self.budget.limits.memory / 2).is_err() {
                     return Ok(false);
                 }
@@ -161,24 +164,24 @@ impl<'a> Graph<'a> {
         let mut label = vec![name as u32];
         label.extend(arguments.map(|all| self.codec.encode(&Value::tuple(all))).transpose()?);
         let machine = &mut self.evaluator.machine;
-        let mut is_inside = true;
+        let mut is_within_constraints = true;
         for constraint in &self.constraints {
             machine.load(to);
-            is_inside = is_inside && constraint(machine)?;
+            is_within_constraints = is_within_constraints && constraint(machine)?;
         }
         for constraint in &self.action_constraints {
             let Some(from) = from else { break };
             machine.load(from);
             machine.load_next(Some(to));
-            is_inside = is_inside && constraint(machine)?;
+            is_within_constraints = is_within_constraints && constraint(machine)?;
         }
         let label = intern(&mut self.labels, &label, &self.budget);
         let target = intern(&mut self.states, &self.codec.encode_row(to)?, &self.budget);
-        Ok(Edge { label, target, is_inside, is_taken: false })
+        Ok(Edge { label, target, is_within_constraints, is_taken: false })
     }
 
     pub(super) fn take_memory(&self, bytes: usize) -> Result<(), TestError> {
-        self.budget.taken.fetch_add(bytes, Relaxed);
+        self.budget.used_bytes.fetch_add(bytes, Relaxed);
         self.budget.fits(0).map_err(|stop| self.error(*stop))
     }
 
@@ -190,8 +193,8 @@ impl<'a> Graph<'a> {
                 .mistake(format!("the Assert {message} fails; a model check shows the path to it"))
                 .into();
         }
-        match stop.in_definition(action.and_then(|it| it.title()).as_deref(), at) {
-            Ok(fault) => fault.into(),
+        match stop.in_definition(action.and_then(|it| it.qualified_name()).as_deref(), at) {
+            Ok(spec_error) => spec_error.into(),
             Err(limit) => TestError::Spec(TlaError::LimitReached {
                 engine: Engine::TlaChecker,
                 cfg: self.cfg.clone(),
@@ -204,7 +207,7 @@ impl<'a> Graph<'a> {
     /// Returns the place of a `CHOOSE` with several candidates in the initial predicate, or in a step from the target of one of these edges.
     pub(super) fn open_choice(&mut self, edges: impl Iterator<Item = usize>) -> Option<String> {
         let spec = &self.model.spec;
-        let host = Rc::new(Questions::new(spec));
+        let host = Rc::new(LogQueries::new(spec));
         let mut evaluator = Evaluator::new(self.model, self.budget.clone());
         evaluator.compiler.host = Some(host.clone());
         let (init, next) = spec.init.as_ref().zip(spec.next.as_ref())?;
@@ -246,7 +249,7 @@ impl<'a> Graph<'a> {
 fn intern(rows: &mut Rows, row: &[u32], budget: &Budget) -> u32 {
     let hash = hash_of(row);
     rows.find(row, hash).unwrap_or_else(|| {
-        budget.taken.fetch_add(row_bytes(row.len()), Relaxed);
+        budget.used_bytes.fetch_add(row_bytes(row.len()), Relaxed);
         rows.add(row, hash)
     }) as u32
 }

@@ -1,4 +1,5 @@
-//! Chooses the definition after which a step is named for a driver.
+//! Chooses the action name under which a model-based test passes a step to the user's `Driver`, among the definitions (`Call`s) that the
+//! step went through.
 //!
 //! TLC's name is the innermost definition that only disjunctions and `\E` enclose. For `Next == Guard /\ (A \/ B)` that is always `Next`,
 //! which tells a driver nothing. Such a step is named `A` or `B` here.
@@ -7,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::{
     eval::{Call, Step},
     expr::{Expr, Name},
-    translate::{Translated, is_group},
+    translate::{TranslatedModel, has_only_named_alternatives},
 };
 
 pub(super) struct Naming {
@@ -22,8 +23,8 @@ pub(super) struct Naming {
 }
 
 impl Naming {
-    pub(super) fn new(model: &Translated, wanted: &[String]) -> Result<Naming, String> {
-        let titles = model.actions.iter().map(|it| it.title().unwrap_or_default());
+    pub(super) fn new(model: &TranslatedModel, wanted: &[String]) -> Result<Naming, String> {
+        let titles = model.actions.iter().map(|it| it.qualified_name().unwrap_or_default());
         let names = titles.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
         let mut naming = Naming {
             names,
@@ -32,10 +33,10 @@ impl Naming {
             alternatives: BTreeSet::new(),
         };
         for name in wanted {
-            let is_it = |index: &usize| model.actions[*index].title().as_ref() == Some(name);
+            let is_it = |index: &usize| model.actions[*index].qualified_name().as_ref() == Some(name);
             let found: Vec<_> = (0..model.actions.len()).filter(is_it).collect();
             if found.is_empty() {
-                let known: BTreeSet<_> = model.actions.iter().filter_map(|it| it.title()).collect();
+                let known: BTreeSet<_> = model.actions.iter().filter_map(|it| it.qualified_name()).collect();
                 return Err(format!(
                     "there is no action {name}; there are: {}",
                     Vec::from_iter(known).join(", ")
@@ -55,7 +56,9 @@ impl Naming {
             Expr::Action(label, body) if label.is_named => {
                 // Below the first choice, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
                 let is_plain = label.arguments.as_ref().is_some_and(Vec::is_empty);
-                let may_dispatch = !is_choice || is_group(body) || is_plain && has_named_alternative(body);
+                let may_dispatch = !is_choice
+                    || has_only_named_alternatives(body)
+                    || is_plain && has_named_alternative(body);
                 let is_dispatcher = may_dispatch && self.find_dispatchers(body, is_choice);
                 self.dispatchers.extend(is_dispatcher.then_some(label.action));
                 self.alternatives.extend((is_choice && !is_dispatcher).then_some(label.action));

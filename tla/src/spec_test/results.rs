@@ -1,4 +1,4 @@
-//! The results of a test from a spec, and their text.
+//! The results of a model-based test, and their text: the `Coverage` of one that passes, and the `TestError` of one that fails.
 use std::{collections::BTreeMap, fmt};
 
 use thiserror::Error;
@@ -113,8 +113,8 @@ impl fmt::Debug for TestError {
 }
 
 impl From<SpecError> for TestError {
-    fn from(fault: SpecError) -> Self {
-        TestError::Spec(match fault.error(None) {
+    fn from(spec_error: SpecError) -> Self {
+        TestError::Spec(match spec_error.error(None) {
             // The usual remedy for a refusal is TLC, which does not help here.
             TlaError::Refused { refusal, .. } => TlaError::BadModule {
                 path: format!("{}:{}", refusal.file, refusal.line).into(),

@@ -4,7 +4,7 @@ use std::{any::type_name, cell::Cell, fmt, iter};
 use serde::de::DeserializeOwned;
 
 use super::DriverError;
-use crate::{eval::State, expr::Name, json::to_typed, value::Value};
+use crate::{eval::State, expr::Name, json::from_value, value::Value};
 
 /// An action with its arguments. `Display` writes it as TLA+, such as `Promise(n2, 3)`.
 #[derive(Debug)]
@@ -67,7 +67,7 @@ pub(super) fn variable(vars: &[Name], name: &str) -> Result<usize, String> {
 }
 
 fn read<T: DeserializeOwned>(value: &Value) -> Result<T, DriverError> {
-    to_typed(value).map_err(|why| format!("{value} cannot be read as {}: {why}", type_name::<T>()).into())
+    from_value(value).map_err(|why| format!("{value} cannot be read as {}: {why}", type_name::<T>()).into())
 }
 
 impl fmt::Display for Step {

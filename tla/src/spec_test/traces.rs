@@ -1,4 +1,6 @@
-//! Writes paths in the Informal Trace Format (ITF) of Apalache's ADR-015.
+//! Writes the paths of a model-based test as files in the Informal Trace Format (ITF) of Apalache's ADR-015.
+//!
+//! `TraceWriter` stands in for the code under test, the `Subject`, and records each planned edge of the model's state graph.
 use std::{
     fs::{self, File},
     io::{self, Read},
@@ -12,7 +14,7 @@ use tempfile::TempDir;
 use super::{
     SpecTest, TestError,
     graph::Graph,
-    walk::{Fit, Halt, Results, Subject},
+    walk::{AllowedEdges, Halt, MatchingEdges, Subject},
 };
 use crate::{TlaError, json::to_itf};
 
@@ -24,7 +26,7 @@ const ARGUMENTS: &str = "mbt::args";
 const FILE_SIGNATURE: &str = r##"{"#meta":{"format":"ITF","description":"Created by Synod","##;
 const EXTENSION: &str = ".itf.json";
 
-pub(super) struct Traces<'a> {
+pub(super) struct TraceWriter<'a> {
     folder: &'a Path,
     /// New files wait here, so that an error in the model leaves the old ones as they are.
     staging: TempDir,
@@ -35,7 +37,7 @@ pub(super) struct Traces<'a> {
     written: usize,
 }
 
-impl<'a> Traces<'a> {
+impl<'a> TraceWriter<'a> {
     pub(super) fn new(folder: &'a Path, graph: &Graph<'_>, test: &SpecTest) -> Result<Self, TestError> {
         let kind = if test.replay.is_some() { ".counterexample" } else { "" };
         let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
@@ -45,7 +47,7 @@ impl<'a> Traces<'a> {
         let source = json!(test.tla.file_name().unwrap_or_default().to_string_lossy());
         let vars: Json = graph.model.spec.vars.iter().map(|it| &**it).chain([ACTION, ARGUMENTS]).collect();
         let head = format!(r#"{FILE_SIGNATURE}"source":{source}}},"vars":{vars},"states":["#);
-        Ok(Traces { folder, staging, old, prefix, head, states: Vec::new(), written: 0 })
+        Ok(TraceWriter { folder, staging, old, prefix, head, states: Vec::new(), written: 0 })
     }
 
     /// Replaces the old traces with the new ones.
@@ -63,9 +65,14 @@ impl<'a> Traces<'a> {
     }
 }
 
-impl Subject for Traces<'_> {
-    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, _: &Results) -> Result<Fit, Halt> {
-        let step = graph.step(aim);
+impl Subject for TraceWriter<'_> {
+    fn take(
+        &mut self,
+        graph: &mut Graph<'_>,
+        planned_edge: usize,
+        _: &AllowedEdges,
+    ) -> Result<MatchingEdges, Halt> {
+        let step = graph.step(planned_edge);
         let arguments = match &step.arguments {
             Some(all) => all.iter().map(to_itf).collect(),
             None => json!({"#unserializable": "an operator or an infinite set"}),
@@ -74,7 +81,7 @@ impl Subject for Traces<'_> {
         state[ARGUMENTS] = arguments;
         iter::zip(&step.vars, &step.state).for_each(|(name, value)| state[&**name] = to_itf(value));
         self.states.push(state.to_string());
-        Ok(Fit { edges: vec![aim], is_steered: true })
+        Ok(MatchingEdges { edges: vec![planned_edge], has_read_target: true })
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {

@@ -1,7 +1,9 @@
-//! Takes steps on a subject, and tracks the states of the model that it may be in.
+//! Runs the steps of a model-based test on a `Subject`, usually the user's code, and tracks the states of the model that it may be in.
 //!
-//! A node is such a set of states. It has several if an action has several results, and the observed variables do not tell them apart.
-//! An action is applied only if all of them enable it, because correct code may refuse it otherwise.
+//! A node is such a set of states. It has several if an action has several results, and the observed variables do not tell them apart. An
+//! action is applied only if all of them enable it, because correct code may refuse it otherwise.
+//!
+//! Each step plans one edge of the model's `Graph`. The subject may take any edge with the same label: the same action and arguments.
 use std::ops::Range;
 
 use super::{
@@ -18,32 +20,40 @@ use crate::{
 pub(super) const ROOT: usize = 0;
 
 /// For each state of a node, the edges with one label.
-pub(super) type Results = [Range<usize>];
+pub(super) type AllowedEdges = [Range<usize>];
 
 /// The code under test, or the writer of traces.
 pub(super) trait Subject {
-    /// Applies the action of the edge `aim`, which is among the `results`.
-    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, results: &Results) -> Result<Fit, Halt>;
+    /// Applies the action of the edge `planned_edge`, which is among the `results`.
+    fn take(
+        &mut self,
+        graph: &mut Graph<'_>,
+        planned_edge: usize,
+        results: &AllowedEdges,
+    ) -> Result<MatchingEdges, Halt>;
 
     fn end_path(&mut self) -> Result<(), Halt>;
 }
 
-pub(super) struct Fit {
+pub(super) struct MatchingEdges {
     /// The edges that the subject may have taken. There is at least one.
     pub(super) edges: Vec<usize>,
-    /// Whether the subject looked at the state that the step aimed at.
-    pub(super) is_steered: bool,
+    /// Whether the subject looked at the target state of the planned edge.
+    pub(super) has_read_target: bool,
 }
 
+/// Why a path ends early: the subject has left the spec, or the test cannot go on.
 pub(super) enum Halt {
-    Fault(Fault),
+    Deviation(Deviation),
     Error(TestError),
 }
 
-/// The way in which the subject left the spec. `Mismatch` describes the fields.
-pub(super) struct Fault {
+/// The way in which the subject left the spec.
+pub(super) struct Deviation {
     pub(super) differences: Vec<Difference>,
+    /// The number of results that the spec allows for the step.
     pub(super) results: usize,
+    /// The error or panic of the driver.
     pub(super) error: Option<String>,
 }
 
@@ -53,10 +63,10 @@ impl From<TestError> for Halt {
     }
 }
 
-/// The edge that a step aimed at, and one that fits its result.
+/// The edge that a step planned, and one that fits its result.
 #[derive(Clone, Copy)]
 pub(super) struct Move {
-    pub(super) aim: usize,
+    pub(super) planned_edge: usize,
     pub(super) taken: usize,
 }
 
@@ -87,7 +97,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     }
 
     /// Runs one path on a fresh subject.
-    pub(super) fn on_a_path<T>(
+    pub(super) fn run_path<T>(
         &mut self,
         steps: impl FnOnce(&mut Self) -> Result<T, Halt>,
     ) -> Result<T, Halt> {
@@ -99,14 +109,14 @@ impl<'w, 'a> Walk<'w, 'a> {
         result.and_then(|value| end.map(|()| value))
     }
 
-    /// Returns the edges that a step from a node may aim at, sorted by label.
-    pub(super) fn aims(&mut self, node: usize) -> Result<Vec<usize>, TestError> {
+    /// Returns the edges that a step from a node may plan, sorted by label.
+    pub(super) fn candidate_edges(&mut self, node: usize) -> Result<Vec<usize>, TestError> {
         let (states, graph) = (self.nodes.get(node), &mut self.graph);
         let mut all = Vec::new();
         for state in states {
             all.extend(graph.edges_of(*state)?);
         }
-        all.retain(|it| graph.edges[*it].is_inside);
+        all.retain(|it| graph.edges[*it].is_within_constraints);
         let key = |edge: usize| (graph.edges[edge].label, graph.edges[edge].target);
         all.sort_by_key(|it| key(*it));
         all.dedup_by_key(|it| key(*it));
@@ -125,22 +135,23 @@ impl<'w, 'a> Walk<'w, 'a> {
         Ok(Some(all).filter(|all| !all.is_empty() && !all.iter().any(Range::is_empty)))
     }
 
-    /// Takes one of the current node's [aims](Self::aims).
-    pub(super) fn take(&mut self, aim: usize) -> Result<Fit, Halt> {
-        let results = self.results(aim)?.expect("each state of a node enables its aims");
+    /// Takes one of the current node's [candidate edges](Self::candidate_edges).
+    pub(super) fn take(&mut self, planned_edge: usize) -> Result<MatchingEdges, Halt> {
+        let results = self.results(planned_edge)?.expect("each state of a node enables its aims");
         self.coverage.steps += 1;
-        let fit = self.subject.take(&mut self.graph, aim, &results);
-        self.path.push(Move { aim, taken: fit.as_ref().map_or(aim, |it| it.edges[0]) });
-        let fit = fit?;
-        match fit.edges[..] {
+        let matching = self.subject.take(&mut self.graph, planned_edge, &results);
+        self.path
+            .push(Move { planned_edge, taken: matching.as_ref().map_or(planned_edge, |it| it.edges[0]) });
+        let matching = matching?;
+        match matching.edges[..] {
             [only] => self.graph.edges[only].is_taken = true,
             _ => self.coverage.ambiguous += 1,
         }
-        let mut states: Vec<_> = fit.edges.iter().map(|it| self.graph.edges[*it].target).collect();
+        let mut states: Vec<_> = matching.edges.iter().map(|it| self.graph.edges[*it].target).collect();
         states.sort_unstable();
         states.dedup();
         // The spec may be undefined outside its constraints, so the path ends there, in the empty node.
-        if fit.edges.iter().any(|it| !self.graph.edges[*it].is_inside) {
+        if matching.edges.iter().any(|it| !self.graph.edges[*it].is_within_constraints) {
             states.clear();
         }
         let hash = hash_of(&states);
@@ -150,22 +161,26 @@ impl<'w, 'a> Walk<'w, 'a> {
                 self.graph.take_memory(row_bytes(states.len())).map(|()| self.nodes.add(&states, hash))?
             }
         };
-        Ok(fit)
+        Ok(matching)
     }
 
     /// Follows the counterexample of a report.
     fn replay(&mut self, report: &Report) -> Result<Coverage, Halt> {
         let edges = self.counterexample(report)?;
-        self.on_a_path(|walk| {
-            for (step, &aim) in edges.iter().enumerate() {
-                let fit = walk.take(aim)?;
+        self.run_path(|walk| {
+            for (step, &planned_edge) in edges.iter().enumerate() {
+                let matching = walk.take(planned_edge)?;
                 let target = |edge: usize| walk.graph.edges[edge].target;
                 let is_certain = match edges.get(step + 1) {
                     Some(next) => walk.results(*next)?.is_some(),
-                    None => fit.edges.iter().all(|it| target(*it) == target(aim)),
+                    None => matching.edges.iter().all(|it| target(*it) == target(planned_edge)),
                 };
-                if !is_certain || !fit.edges.contains(&aim) {
-                    return Err(TestError::Diverged { step, action: walk.graph.step(aim).to_string() }.into());
+                if !is_certain || !matching.edges.contains(&planned_edge) {
+                    return Err(TestError::Diverged {
+                        step,
+                        action: walk.graph.step(planned_edge).to_string(),
+                    }
+                    .into());
                 }
             }
             Ok(())
@@ -175,21 +190,21 @@ impl<'w, 'a> Walk<'w, 'a> {
     }
 
     fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
-        let story = match &report.outcome.verdict {
+        let trace = match &report.outcome.verdict {
             Verdict::Violated(it) if !it.story.is_empty() => &it.story,
             _ => {
                 return Err(self
                     .test
-                    .unusable("the check found no counterexample, so there is no path to take"));
+                    .model_error("the check found no counterexample, so there is no path to take"));
             }
         };
         // A lasso ends with the step that closes its loop, unless it stutters in its last state.
         let back =
-            report.repeats_from.filter(|it| *it < story.len()).and_then(|it| story.get(it.checked_sub(1)?));
+            report.repeats_from.filter(|it| *it < trace.len()).and_then(|it| trace.get(it.checked_sub(1)?));
         let graph = &mut self.graph;
         let mut path: Vec<usize> = Vec::new();
-        for (index, moment) in story.iter().chain(back).enumerate() {
-            let state = parse_state(&graph.model.spec.vars, moment);
+        for (index, trace_state) in trace.iter().chain(back).enumerate() {
+            let state = parse_state(&graph.model.spec.vars, trace_state);
             let arguments = report
                 .arguments
                 .get(index)
@@ -199,14 +214,16 @@ impl<'w, 'a> Walk<'w, 'a> {
                 .map(|edge| (edge, graph.step(edge)))
                 .filter(|(_, step)| Some(&step.state) == state.as_ref())
                 .min_by_key(|(_, it)| {
-                    (moment.action.as_deref() != Some(it.action()), it.arguments != arguments)
+                    (trace_state.action.as_deref() != Some(it.action()), it.arguments != arguments)
                 });
             match nearest {
                 Some((edge, _)) => path.push(edge),
-                None if index > 0 && story[index - 1].state == moment.state => {}
+                None if index > 0 && trace[index - 1].state == trace_state.state => {}
                 None => {
                     let why = format!("this model has no step to state {} of the counterexample", index + 1);
-                    return Err(self.test.unusable(why + "; use the module and the constants of the report"));
+                    return Err(self
+                        .test
+                        .model_error(why + "; use the module and the constants of the report"));
                 }
             }
         }

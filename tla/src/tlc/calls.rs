@@ -1,4 +1,6 @@
-//! Finds the calls of the steps in a counterexample of TLC, which prints the arguments of some actions or of none.
+//! Adds to each step of TLC's counterexample its calls: the definitions that the step went through, with their arguments.
+//!
+//! TLC itself prints the arguments of some actions or of none.
 use super::parse_state;
 use crate::{
     Module, Options, Report, Verdict,
@@ -13,8 +15,8 @@ const MAX_WORK: u64 = 100_000_000;
 /// Generates each step again with the built-in engine. A step that this engine cannot evaluate keeps what TLC printed.
 pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
     let Verdict::Violated(violation) = &report.outcome.verdict else { return report };
-    let story = &violation.story;
-    report.arguments.resize(story.len(), None);
+    let trace = &violation.story;
+    report.arguments.resize(trace.len(), None);
     let calls = with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
         let limits = Limits { work: MAX_WORK, ..Limits::of_memory(Options::default().memory) };
@@ -23,9 +25,9 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             model.spec.next.as_ref().map(|next| evaluator.compile(|it| it.relation(next, Position::Top)));
         let mut calls_of = |index: usize| {
             let [from, to] =
-                [index.checked_sub(1)?, index].map(|it| parse_state(&model.spec.vars, &story[it]));
+                [index.checked_sub(1)?, index].map(|it| parse_state(&model.spec.vars, &trace[it]));
             let steps = evaluator.steps(next.as_ref()?, &from?).ok()?;
-            let is_named = |it: &&Called| Some(&it.name) == story[index].action.as_ref();
+            let is_named = |it: &&Called| Some(&it.name) == trace[index].action.as_ref();
             let fitting = steps.iter().filter(|it| Some(&it.state) == to.as_ref());
             let calls = fitting
                 .map(|it| Called::all(&model, it))
@@ -35,7 +37,7 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             }
             Some(calls)
         };
-        Ok::<_, SpecError>((0..story.len()).map(|index| calls_of(index).unwrap_or_default()).collect())
+        Ok::<_, SpecError>((0..trace.len()).map(|index| calls_of(index).unwrap_or_default()).collect())
     });
     Report { calls: calls.unwrap_or_default(), ..report }
 }

@@ -2,7 +2,7 @@
 use super::state;
 use crate::{Engine, Outcome, PropertyVerdict, Report, Status, Verdict, Violation};
 
-/// A message of TLC: code, class, text.
+/// A message of TLC. Its code says what it is about, and its class how severe it is.
 struct Message<'a> {
     code: u32,
     class: u32,
@@ -11,10 +11,12 @@ struct Message<'a> {
     has_cause: bool,
 }
 
+// The classes of messages.
 const ERROR: u32 = 1;
 const BUG: u32 = 2;
 const WARNING: u32 = 3;
 
+// The codes of messages.
 const SUCCESS: u32 = 2193;
 const STATISTICS: u32 = 2199;
 const DEPTH: u32 = 2194;
@@ -84,11 +86,11 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
         }
         match message.code {
             code if INVARIANT_VIOLATED.contains(&code) => {
-                violated = Some(subject(message.text, "Invariant ").map(str::to_owned))
+                violated = Some(violated_name(message.text, "Invariant ").map(str::to_owned))
             }
             code if PROPERTY_VIOLATED.contains(&code) => {
                 // "Property … is violated by the initial state" or "Action property … is violated".
-                violated = Some(name(subject(message.text, "roperty ")))
+                violated = Some(name(violated_name(message.text, "roperty ")))
             }
             TEMPORAL_PROPERTIES_VIOLATED => {
                 let names = temporal_properties(message.text);
@@ -132,7 +134,7 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
                 let places = messages[index + 1..].iter().filter(|it| it.code == NESTED_EXPRESSIONS).take(1);
                 let texts: Vec<_> =
                     [message].into_iter().chain(causes).chain(places).map(|it| it.text.trim()).collect();
-                return Err(format!("{} {}", texts.join("\n"), complaints(output)).trim().to_owned());
+                return Err(format!("{} {}", texts.join("\n"), parser_errors(output)).trim().to_owned());
             }
             code if EXPLAINS_THE_VERDICT.contains(&code) => {
                 notes.push(message.text.trim().replace('\n', " "))
@@ -169,7 +171,7 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
 
 /// Returns the mistakes that the parser found. It writes them between the messages, and once for every module that
 /// extends the one with the mistake.
-fn complaints(output: &str) -> String {
+fn parser_errors(output: &str) -> String {
     const PROGRESS: [&str; 3] = ["Parsing file ", "Semantic processing of module ", "Linting of module "];
     let beside = output.split("@!@!@ENDMSG ").skip(1);
     let beside =
@@ -210,7 +212,7 @@ fn temporal_properties(text: &str) -> Vec<&str> {
 }
 
 /// Returns the text between `word` and `is violated`.
-fn subject<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+fn violated_name<'a>(text: &'a str, word: &str) -> Option<&'a str> {
     Some(text.split_once(word)?.1.split_once(" is violated")?.0.trim())
 }
 
@@ -222,7 +224,10 @@ fn number_before(text: &str, after: &str) -> Option<u64> {
 mod tests {
     use super::*;
 
-    fn unknown(_: Option<&str>) -> Option<String> {
+    const INFO_CLASS: u32 = 0;
+    const STATE_CLASS: u32 = 4;
+
+    fn no_property_name(_: Option<&str>) -> Option<String> {
         None
     }
 
@@ -233,11 +238,15 @@ mod tests {
     /// Returns TLC's output for a model that holds, with a warning before the verdict.
     fn with_a_warning(code: u32, text: &str) -> String {
         [
-            message(2262, 0, "TLC2 Version 2.20"),
+            message(2262, INFO_CLASS, "TLC2 Version 2.20"),
             message(code, WARNING, text),
-            message(2193, 0, "Model checking completed. No error has been found."),
-            message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue."),
-            message(2194, 0, "The depth of the complete state graph search is 3."),
+            message(2193, INFO_CLASS, "Model checking completed. No error has been found."),
+            message(
+                2199,
+                INFO_CLASS,
+                "12 states generated, 5 distinct states found, 0 states left on queue.",
+            ),
+            message(2194, INFO_CLASS, "The depth of the complete state graph search is 3."),
         ]
         .concat()
     }
@@ -252,7 +261,7 @@ mod tests {
         ] {
             let holds = Outcome { verdict: Verdict::Holds, distinct: 5, depth: 3 };
             assert_eq!(
-                read(&with_a_warning(code, text), &unknown),
+                read(&with_a_warning(code, text), &no_property_name),
                 Ok(Report::new(Engine::Tlc, holds)),
                 "{text}"
             );
@@ -261,7 +270,8 @@ mod tests {
             (2143, "The variable x was changed while it is specified as UNCHANGED"),
             (2279, "Declaring symmetry during liveness checking is dangerous."),
         ] {
-            let warnings = read(&with_a_warning(code, text), &unknown).expect("it is a verdict").warnings;
+            let warnings =
+                read(&with_a_warning(code, text), &no_property_name).expect("it is a verdict").warnings;
             assert!(warnings.len() == 1 && warnings[0].starts_with(text), "{warnings:?}");
         }
     }
@@ -280,8 +290,12 @@ mod tests {
             (2404, &format!("Postcondition Done at {place} is false."), Some("the POSTCONDITION Done")),
         ] {
             let output = message(code, ERROR, text)
-                + &message(2217, 4, "1: <Initial predicate>\n/\\ x = 1")
-                + &message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue.");
+                + &message(2217, STATE_CLASS, "1: <Initial predicate>\n/\\ x = 1")
+                + &message(
+                    2199,
+                    INFO_CLASS,
+                    "12 states generated, 5 distinct states found, 0 states left on queue.",
+                );
             let found = read(&output, &|expected| expected.map(str::to_owned))
                 .expect("it is a verdict")
                 .outcome
@@ -295,17 +309,17 @@ mod tests {
     fn a_lasso_has_its_properties_its_arguments_and_its_loop() {
         let step = "<Jump(<<1, 2>>) line 5, col 12 to line 5, col 51 of module Hop>";
         for (listed, names, end, repeats_from) in [
-            ("A and B", &["A", "B"][..], message(STUTTERING, 4, "3: Stuttering"), 2),
+            ("A and B", &["A", "B"][..], message(STUTTERING, STATE_CLASS, "3: Stuttering"), 2),
             (
                 "A, B, and C",
                 &["A", "B", "C"],
-                message(BACK_TO_STATE, 4, &format!("1: Back to state: {step}")),
+                message(BACK_TO_STATE, STATE_CLASS, &format!("1: Back to state: {step}")),
                 1,
             ),
         ] {
             let output = message(2116, ERROR, &format!("Temporal properties {listed} were violated.\n"))
-                + &message(STATE, 4, "1: <Initial predicate>\nx = 0")
-                + &message(STATE, 4, &format!("2: {step}\nx = 1"))
+                + &message(STATE, STATE_CLASS, "1: <Initial predicate>\nx = 0")
+                + &message(STATE, STATE_CLASS, &format!("2: {step}\nx = 1"))
                 + &end
                 + &message(POSTCONDITION_FALSE, ERROR, "Postcondition Done at line 1 is false.");
             let report = read(&output, &|name| name.map(str::to_owned)).expect("it is a verdict");
@@ -318,32 +332,35 @@ mod tests {
 
     #[test]
     fn advice_on_a_property_is_a_note() {
-        let report =
-            read(&with_a_warning(2257, "TLC permits\nstuttering."), &unknown).expect("it is a verdict");
+        let report = read(&with_a_warning(2257, "TLC permits\nstuttering."), &no_property_name)
+            .expect("it is a verdict");
         assert_eq!((report.notes, report.warnings), (vec!["TLC permits stuttering.".into()], vec![]));
     }
 
     #[test]
     fn a_failed_evaluation_is_reported_with_its_cause() {
-        let text = format!("Evaluating invariant Inv failed.\n{}", message(2178, 0, "Overflow"));
-        let output = message(2111, ERROR, &text) + &message(2186, 0, "Finished");
-        assert_eq!(read(&output, &unknown).unwrap_err(), "Evaluating invariant Inv failed.\nOverflow");
+        let text = format!("Evaluating invariant Inv failed.\n{}", message(2178, INFO_CLASS, "Overflow"));
+        let output = message(2111, ERROR, &text) + &message(2186, INFO_CLASS, "Finished");
+        assert_eq!(
+            read(&output, &no_property_name).unwrap_err(),
+            "Evaluating invariant Inv failed.\nOverflow"
+        );
     }
 
     #[test]
     fn an_exception_is_a_violation_only_if_an_assertion_failed() {
         let thrown = |code, text| {
-            let cause = format!("TLC threw an unexpected exception.\n: {}", message(code, 0, text));
+            let cause = format!("TLC threw an unexpected exception.\n: {}", message(code, INFO_CLASS, text));
             let output = message(EXCEPTION, ERROR, &cause)
                 + &message(NESTED_EXPRESSIONS, ERROR, "0. Line 5, column 9");
-            read(&output, &unknown).map(|report| report.outcome.verdict)
+            read(&output, &no_property_name).map(|report| report.outcome.verdict)
         };
         let property = Some("the Assert \"too big\"".into());
         let failed = thrown(ASSERTION_FAILED, "The second argument was:\n\"too big\"");
         assert_eq!(failed, Ok(Verdict::Violated(Violation { property, story: Vec::new() })));
-        let cause = message(ASSERTION_FAILED, 0, "The second argument was:\n\"too big\"");
+        let cause = message(ASSERTION_FAILED, INFO_CLASS, "The second argument was:\n\"too big\"");
         let in_invariant = message(2111, ERROR, &format!("Evaluating invariant Inv failed.\n{cause}"));
-        assert_eq!(read(&in_invariant, &unknown).map(|report| report.outcome.verdict), failed);
+        assert_eq!(read(&in_invariant, &no_property_name).map(|report| report.outcome.verdict), failed);
         let error = thrown(2178, "Overflow when computing").unwrap_err();
         assert!(error.contains("Overflow when computing") && error.contains("Line 5"), "{error}");
     }
@@ -357,7 +374,7 @@ mod tests {
              @!@!@STARTMSG 3002:1 @!@!@\nParsing or semantic analysis failed.\n@!@!@ENDMSG 3002 @!@!@\n"
         );
         assert_eq!(
-            read(&output, &unknown).unwrap_err(),
+            read(&output, &no_property_name).unwrap_err(),
             "Parsing or semantic analysis failed. Semantic errors: \
              line 116, col 9 to line 116, col 11 of module Raft Unknown operator: `Foo'."
         );

@@ -23,7 +23,7 @@ pub(super) fn name_of(reported: Option<&str>, cfg: &str, folder: &Path) -> Optio
 
 /// Returns the names below `PROPERTY` or `PROPERTIES`.
 fn properties(cfg: &str) -> Vec<&str> {
-    crate::cfg::checked(cfg)
+    crate::cfg::checked_properties(cfg)
         .filter(|(section, _)| section.starts_with("PROPERT"))
         .map(|(_, name)| name)
         .collect()

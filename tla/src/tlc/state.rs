@@ -21,8 +21,8 @@ pub(super) fn read(text: &str) -> (Moment, Option<Vec<String>>) {
     // The label of the first state may name the initial predicate, which is not an action.
     let label = head.split_once(": <").filter(|(number, _)| *number != "1").map(|(_, label)| label);
     let (action, rest) = label.and_then(|it| Some(it.split_at(it.find(['(', ' ', '>'])?))).unzip();
-    let moment = Moment { action: action.map(str::to_owned), state: variables(&conjuncts.join("\n")) };
-    (moment, rest.and_then(arguments))
+    let trace_state = Moment { action: action.map(str::to_owned), state: variables(&conjuncts.join("\n")) };
+    (trace_state, rest.and_then(arguments))
 }
 
 /// Splits the list in parentheses at the start of `text`. Returns `None` if an argument is not TLA+, such as `<Operator Max>`.
@@ -92,8 +92,11 @@ mod tests {
     #[test]
     fn an_action_has_its_bare_name_and_whole_arguments() {
         let check = |list: &str, expected: Option<&[&str]>| {
-            let (moment, arguments) = read(&format!("2: <Send{list} {PLACE}>\nx = 1\n"));
-            assert_eq!(moment, Moment { action: Some("Send".into()), state: vec![("x".into(), "1".into())] });
+            let (trace_state, arguments) = read(&format!("2: <Send{list} {PLACE}>\nx = 1\n"));
+            assert_eq!(
+                trace_state,
+                Moment { action: Some("Send".into()), state: vec![("x".into(), "1".into())] }
+            );
             assert_eq!(arguments, expected.map(|all| all.iter().map(|it| it.to_string()).collect()));
         };
         let values =

@@ -1,4 +1,4 @@
-//! Parses a value as either engine prints it.
+//! Parses a TLA+ value, or a state of a counterexample (`Moment`), as TLC or the built-in engine prints it.
 use crate::{Moment, eval::State, expr::Name, value::Value};
 
 /// These limits keep the stack and the memory small, whatever the text.
@@ -12,8 +12,8 @@ pub(crate) fn parse_value(text: &str) -> Option<Value> {
 }
 
 /// Returns the values of these variables, which TLC prints in an order of its own.
-pub(crate) fn parse_state(vars: &[Name], moment: &Moment) -> Option<State> {
-    vars.iter().map(|name| parse_value(&moment.state.iter().find(|it| *it.0 == **name)?.1)).collect()
+pub(crate) fn parse_state(vars: &[Name], trace_state: &Moment) -> Option<State> {
+    vars.iter().map(|name| parse_value(&trace_state.state.iter().find(|it| *it.0 == **name)?.1)).collect()
 }
 
 /// The text that is still to be read.

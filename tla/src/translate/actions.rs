@@ -16,7 +16,8 @@ pub(crate) struct Action {
 }
 
 impl Action {
-    pub(crate) fn title(&self) -> Option<String> {
+    /// Returns the name with the path of its instance, such as `R!Send`.
+    pub(crate) fn qualified_name(&self) -> Option<String> {
         self.name.as_ref().map(|name| format!("{}{name}", self.prefix))
     }
 }
@@ -42,10 +43,12 @@ impl Lowering<'_> {
 }
 
 /// Returns whether each alternative of an action has a name of its own.
-pub(crate) fn is_group(action: &Expr) -> bool {
+pub(crate) fn has_only_named_alternatives(action: &Expr) -> bool {
     match action {
-        Expr::Or(one, other) => is_group(one) && is_group(other),
-        Expr::Exists(_, _, body) | Expr::Scope(_, body) | Expr::Quoted(_, body) => is_group(body),
+        Expr::Or(one, other) => has_only_named_alternatives(one) && has_only_named_alternatives(other),
+        Expr::Exists(_, _, body) | Expr::Scope(_, body) | Expr::Quoted(_, body) => {
+            has_only_named_alternatives(body)
+        }
         Expr::Action(label, _) => label.is_named,
         _ => false,
     }

@@ -1,4 +1,6 @@
-//! Keeps a test of membership for each quantifier of an action. A log gives the value of the bound name, so the set need not be built.
+//! Records the `x \in S` of each quantifier in an action, while syntax is lowered to expressions for the validation of a program's log.
+//!
+//! The log may give the value of `x`. A test of membership is then enough, and `S`, which may be infinite, need not be built.
 use super::{
     lower::{Context, Level, Lowered, Lowering, Role},
     syntax::Node,
@@ -14,7 +16,7 @@ pub(crate) struct Bound {
 }
 
 impl<'a> Lowering<'a> {
-    /// Translates the set of a bound name, and returns the kind of its elements.
+    /// Translates the set of a bound name, and returns the inferred type of its elements.
     pub(super) fn bounding_set(&mut self, name: &Name, node: &'a Node, cx: Context) -> Lowered {
         if !self.purpose.is_log() || cx.role == Role::Value {
             return self.lower_set(node, cx);

@@ -10,16 +10,16 @@ pub(super) fn truth(truth: bool) -> Expr {
     Expr::Lit(Literal::Bool(truth))
 }
 
-pub(super) fn call1(operator: fn(Box<Expr>) -> Expr, operand: Expr) -> Expr {
+pub(super) fn unary_op(operator: fn(Box<Expr>) -> Expr, operand: Expr) -> Expr {
     operator(operand.into())
 }
 
-pub(super) fn call2(operator: fn(Box<Expr>, Box<Expr>) -> Expr, left: Expr, right: Expr) -> Expr {
+pub(super) fn binary_op(operator: fn(Box<Expr>, Box<Expr>) -> Expr, left: Expr, right: Expr) -> Expr {
     operator(left.into(), right.into())
 }
 
 pub(super) fn and(conjuncts: impl IntoIterator<Item = Expr>) -> Expr {
-    conjuncts.into_iter().reduce(|all, next| call2(Expr::And, all, next)).unwrap_or(truth(true))
+    conjuncts.into_iter().reduce(|all, next| binary_op(Expr::And, all, next)).unwrap_or(truth(true))
 }
 
 pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
@@ -27,13 +27,13 @@ pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
 }
 
 /// Keeps an expression from being taken for an assignment, or being taken apart.
-pub(super) fn opaque(expr: Expr) -> Expr {
-    call1(Expr::Opaque, expr)
+pub(super) fn value_only(expr: Expr) -> Expr {
+    unary_op(Expr::ValueOnly, expr)
 }
 
-/// Builds an expression with the value of `test`, which fails if any of `needed` cannot be evaluated.
-pub(super) fn after_evaluating(needed: Vec<Expr>, test: Expr) -> Expr {
-    if needed.is_empty() { test } else { and([Expr::Defined(needed), test]) }
+/// Builds an expression with the value of `test`, which fails if any of `operands` cannot be evaluated.
+pub(super) fn after_evaluating(operands: Vec<Expr>, test: Expr) -> Expr {
+    if operands.is_empty() { test } else { and([Expr::Defined(operands), test]) }
 }
 
 /// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this refusal.
@@ -44,9 +44,9 @@ pub(super) fn guarded(condition: Expr, then: Expr, refusal: &SpecError) -> Expr 
 /// Builds `function[key]`. As in TLC, a function constructor is computed only for that key, also behind an argument or a `LET`.
 pub(super) fn applied(function: Expr, key: Expr) -> Expr {
     match function {
-        _ if !matches!(function.unshared(), Expr::FnDef(..)) => call2(Expr::FnApp, function, key),
+        _ if !matches!(function.unshared(), Expr::FnDef(..)) => binary_op(Expr::FnApp, function, key),
         Expr::Shared(_, inner) => applied((*inner).clone(), key),
         Expr::Scope(numbers, inner) => Expr::Scope(numbers, applied(*inner, key).into()),
-        _ => call2(Expr::FnApp, function, key),
+        _ => binary_op(Expr::FnApp, function, key),
     }
 }

@@ -5,7 +5,7 @@ use super::{
     Location, SpecError,
     syntax::{Form, Node, Parser},
     tokens::{self, END, TokenKind},
-    unknown::no_keyword,
+    unknown::misspelled_keyword,
 };
 use crate::cfg::SECTIONS;
 use crate::expr::Literal;
@@ -70,7 +70,9 @@ impl Config {
                     if parser.is("(") {
                         return Err(at.refuse("a value for an operator with these arguments"));
                     }
-                    parser.expect("=").map_err(|fault| misspelled_section(&at, &name).unwrap_or(fault))?;
+                    parser
+                        .expect("=")
+                        .map_err(|spec_error| misspelled_section(&at, &name).unwrap_or(spec_error))?;
                     if parser.is("[") && parser.is_ahead(2, "]") {
                         return Err(at.refuse("a value within one module, `= [Module]`"));
                     }
@@ -129,7 +131,7 @@ impl Config {
 }
 
 fn misspelled_section(at: &Location, word: &str) -> Option<SpecError> {
-    no_keyword(at, word, SECTIONS.iter().copied())
+    misspelled_keyword(at, word, SECTIONS.iter().copied())
 }
 
 /// Returns the name that a node of a cfg calls.

@@ -1,10 +1,10 @@
-//! `ENABLED`, and the fairness conditions that are defined by it.
+//! Lowers `ENABLED`, and the fairness conditions that are defined by it, from syntax nodes to the evaluator's expressions.
 //!
 //! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
 //! Systems, §17.8). With `done <- FALSE`, `ENABLED (done' = TRUE)` is true. Each such variable gets a primed name of its own here.
 use super::{
     SpecError,
-    build::{and, call1, call2},
+    build::{and, binary_op, unary_op},
     lower::{Context, Level, Lowered, Lowering, Role},
     scope::Substitution,
     syntax::Node,
@@ -36,10 +36,10 @@ impl<'a> Lowering<'a> {
         let cx = Context { enabled_scope: Some(enabled_scope), ..cx };
         let mut conjuncts = vec![self.formula(action, cx.with(Role::Next))?];
         if let Some(subscript) = subscript {
-            conjuncts.push(call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
+            conjuncts.push(unary_op(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
         }
         self.level = Level::State;
-        Ok(call1(Expr::Enabled, and(conjuncts)))
+        Ok(unary_op(Expr::Enabled, and(conjuncts)))
     }
 
     /// Translates `WF_v(A)` or `SF_v(A)`. The two operands of the result are `ENABLED <<A>>_v` and `<<A>>_v`.
@@ -52,7 +52,7 @@ impl<'a> Lowering<'a> {
     ) -> Result<Expr, SpecError> {
         let enabled = self.enabled(action, Some(subscript), cx)?;
         let step = Expr::DiamondAction(self.subscripted(action, subscript, cx.with(Role::Value))?);
-        Ok(call2(if is_weak { Expr::WeakFairness } else { Expr::StrongFairness }, enabled, step))
+        Ok(binary_op(if is_weak { Expr::WeakFairness } else { Expr::StrongFairness }, enabled, step))
     }
 
     /// Translates `A`, `v` and `v'` of `[A]_v` or `<<A>>_v`.
@@ -67,7 +67,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
-    pub(super) fn entering(&self, symbol: usize, mut cx: Context) -> Context {
+    pub(super) fn context_for_symbol(&self, symbol: usize, mut cx: Context) -> Context {
         if let Some(enabled_scope) = &mut cx.enabled_scope {
             enabled_scope.is_from_outside |=
                 (self.module_symbols..enabled_scope.first_symbol).contains(&symbol);

@@ -164,11 +164,13 @@ impl<'a> SymbolTable<'a> {
 
     /// A definition of a module without constants and variables means the same, however the module is imported.
     pub(super) fn is_same_definition(&self, one: usize, other: usize) -> bool {
-        let plain = |symbol: usize| match (&self.symbols[symbol].meaning, self.symbols[symbol].instance) {
-            (_, Some(instance)) if self.instances[instance].has_parameters => None,
-            (Meaning::Defined { definition, .. }, _) => Some(std::ptr::from_ref(*definition)),
-            _ => None,
-        };
-        plain(one).is_some() && plain(one) == plain(other)
+        let unparameterised_definition =
+            |symbol: usize| match (&self.symbols[symbol].meaning, self.symbols[symbol].instance) {
+                (_, Some(instance)) if self.instances[instance].has_parameters => None,
+                (Meaning::Defined { definition, .. }, _) => Some(std::ptr::from_ref(*definition)),
+                _ => None,
+            };
+        unparameterised_definition(one).is_some()
+            && unparameterised_definition(one) == unparameterised_definition(other)
     }
 }

@@ -1,4 +1,4 @@
-//! Type inference by unification, which shows that a model never compares values of different kinds.
+//! Type inference by unification, which shows that a model never compares values of different types. These types are called kinds.
 //!
 //! TLC stops with an error at `1 = "one"` or `{1, {2}}`, and the engine would go on. A model value may be compared with anything, so
 //! its kind stays unknown. Where the inference fails, the search checks each comparison instead, which is slower.
@@ -125,7 +125,7 @@ impl Lowering<'_> {
                 let all = self.kinds.unknown();
                 for element in elements.iter() {
                     let kind = self.kind_of(element)?;
-                    if !self.kinds.unify(kind, all) && self.purpose.is_model() {
+                    if !self.kinds.unify(kind, all) && self.purpose.is_model_check() {
                         return Err(self.at.refuse("a set in the cfg with values of different kinds"));
                     }
                 }
@@ -138,7 +138,7 @@ impl Lowering<'_> {
     /// Unifies two kinds, and turns the run-time checks on if they conflict. Trace validation needs none, nor does a line of the bundled
     /// specs, which TLC is known to accept.
     pub(super) fn unify(&mut self, one: Kind, other: Kind) {
-        if !self.kinds.unify(one, other) && self.purpose.is_model() && !self.mixes_kinds {
+        if !self.kinds.unify(one, other) && self.purpose.is_model_check() && !self.mixes_kinds {
             self.mixes_kinds = !self.is_bundled_line();
         }
     }

@@ -12,7 +12,7 @@ use std::{
 
 use super::{
     Action, Bound, Location, Purpose, Ranks, SpecError,
-    build::{and, call2, int, opaque},
+    build::{and, binary_op, int, value_only},
     config::Replacement,
     enabled::EnabledScope,
     kinds::{Kind, Kinds},
@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     expr::{Expr, Literal, Name},
-    spec_dir::packed_lines,
+    spec_dir::bundled_line_flags,
 };
 
 /// TLA+'s levels: an expression depends on no variable, on one state, on a step (it has primes), or on a whole behaviour.
@@ -169,17 +169,17 @@ impl<'a> Lowering<'a> {
                     Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
                         self.call(symbol, &arguments, cx)?
                     }
-                    _ => {
-                        self.sharing(first..first + arguments.len(), |it| it.call(symbol, &arguments, cx))?
-                    }
+                    _ => self.with_shared_symbols(first..first + arguments.len(), |it| {
+                        it.call(symbol, &arguments, cx)
+                    })?,
                 }
             }
-            Form::Builtin(sign, operands) => self.builtin(sign, operands, cx)?,
-            Form::Record(is_set, fields) => self.record(*is_set, fields, cx)?,
-            Form::Binding(sign, binders, body) => self.binding(sign, binders, body, cx)?,
+            Form::Builtin(sign, operands) => self.lower_builtin(sign, operands, cx)?,
+            Form::Record(is_set, fields) => self.lower_record(*is_set, fields, cx)?,
+            Form::Binding(sign, binders, body) => self.lower_binding(sign, binders, body, cx)?,
             Form::Let(units, body) => self.lower_let(units, body, cx)?,
-            Form::Except(function, updates) => self.except(function, updates, cx)?,
-            Form::Unreadable(fault) => return Err(fault.clone()),
+            Form::Except(function, updates) => self.lower_except(function, updates, cx)?,
+            Form::Unreadable(spec_error) => return Err(spec_error.clone()),
             Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
         };
         let expr = self.quoted(node, expr, kind, cx);
@@ -214,7 +214,7 @@ impl<'a> Lowering<'a> {
                 self.primed_bodies.insert(&definition.body);
             }
         }
-        let cx = self.entering(symbol, cx);
+        let cx = self.context_for_symbol(symbol, cx);
         match self.names.symbols[symbol].meaning.clone() {
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
@@ -228,7 +228,7 @@ impl<'a> Lowering<'a> {
             }
             // The caller of a trace spec gives the values of those constants that the cfg leaves open.
             Meaning::Constant(name) => Ok((Expr::Var(Name::from(name)), self.kinds.unknown())),
-            Meaning::Standard(name) => self.standard(name, arguments, cx),
+            Meaning::Standard(name) => self.lower_standard(name, arguments, cx),
             // This name holds a value that was computed in one state, so a prime cannot be pushed into it.
             Meaning::Bound(_, Some(is_primed)) if is_primed != cx.is_primed => {
                 Err(self.at.refuse("a prime on `@`, or on a name that a recursive definition binds"))
@@ -242,7 +242,7 @@ impl<'a> Lowering<'a> {
                 Form::Call(path, _) if !arguments.is_empty() => {
                     self.call(self.names.resolve(&node.at, scope, path)?, arguments, cx)
                 }
-                _ => self.share(symbol, node, cx.within(scope)),
+                _ => self.lower_shared(symbol, node, cx.within(scope)),
             },
             Meaning::Defined { definition, scope, is_recursive } => {
                 let (expr, kind) = match &definition.body.form {
@@ -253,7 +253,9 @@ impl<'a> Lowering<'a> {
                         (Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value))
                     }
                     _ if is_recursive => self.call_recursive(symbol, definition, arguments, cx)?,
-                    _ if arguments.is_empty() => self.share(symbol, &definition.body, cx.within(scope))?,
+                    _ if arguments.is_empty() => {
+                        self.lower_shared(symbol, &definition.body, cx.within(scope))?
+                    }
                     _ => {
                         self.inline(&definition.parameters, arguments, &definition.body, cx.within(scope))?
                     }
@@ -262,9 +264,9 @@ impl<'a> Lowering<'a> {
                     self.level == Level::Constant && arguments.is_empty() && symbol < self.module_symbols;
                 match cx.role {
                     // TLC computes a constant definition before the search, so it does not branch within one.
-                    Role::Init | Role::Next if is_constant && self.purpose.is_model() => {
-                        self.call(symbol, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
-                    }
+                    Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
+                        .call(symbol, &[], cx.with(Role::Value))
+                        .map(|(expr, kind)| (value_only(expr), kind)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || self.purpose.is_log() => {
                         let arguments = self.shown_arguments(definition, arguments, cx);
@@ -337,7 +339,9 @@ impl<'a> Lowering<'a> {
     fn lower_let(&mut self, units: &'a [Unit], body: &'a Node, cx: Context) -> Lowered {
         let first = self.names.symbols.len();
         let scope = units.iter().try_fold(cx.scope, |scope, unit| self.names.define(unit, scope))?;
-        self.sharing(first..self.names.symbols.len(), |it| it.inline(&[], &[], body, cx.within(scope)))
+        self.with_shared_symbols(first..self.names.symbols.len(), |it| {
+            it.inline(&[], &[], body, cx.within(scope))
+        })
     }
 
     /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
@@ -347,15 +351,15 @@ impl<'a> Lowering<'a> {
                 (Expr::TupleLit(after), Expr::TupleLit(before)) => {
                     and(iter::zip(after, before).map(|(a, b)| equal(a, b)))
                 }
-                (after @ Expr::Prime(_), _) => call2(Expr::Eq, after.clone(), before.clone()),
-                _ => opaque(call2(Expr::Eq, after.clone(), before.clone())),
+                (after @ Expr::Prime(_), _) => binary_op(Expr::Eq, after.clone(), before.clone()),
+                _ => value_only(binary_op(Expr::Eq, after.clone(), before.clone())),
             }
         }
         let (after, kind) = self.primed(node, cx)?;
         let before = self.lower_value(node, kind, cx)?;
         // As a value, a tuple is compared whole, which fails if one of its variables has no next value yet.
-        let is_whole = cx.role == Role::Value && self.purpose.is_model();
-        Ok(if is_whole { opaque(call2(Expr::Eq, after, before)) } else { equal(&after, &before) })
+        let is_whole = cx.role == Role::Value && self.purpose.is_model_check();
+        Ok(if is_whole { value_only(binary_op(Expr::Eq, after, before)) } else { equal(&after, &before) })
     }
 
     pub(super) fn primed(&mut self, node: &'a Node, cx: Context) -> Lowered {
@@ -370,7 +374,7 @@ impl<'a> Lowering<'a> {
     /// without an error, so the cautious refusals do not apply there.
     pub(super) fn is_bundled_line(&mut self) -> bool {
         let Location { file, line } = self.at;
-        let lines = self.bundled_lines.entry(file).or_insert_with(|| packed_lines(Path::new(&**file)));
+        let lines = self.bundled_lines.entry(file).or_insert_with(|| bundled_line_flags(Path::new(&**file)));
         lines.get(line - 1) == Some(&true)
     }
 

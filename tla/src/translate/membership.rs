@@ -1,8 +1,9 @@
-//! Tests of membership, which follow the structure of a set so that it need not be built.
+//! Rewrites `x \in S` by the structure of `S`, so that the evaluator need not build the set: `x \in SUBSET T` becomes `x \subseteq T`.
 //!
-//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs.
+//! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That matters most with
+//! `mixes_kinds`, which says that the model may compare values of different types.
 use super::{
-    build::{after_evaluating, and, call1, call2, guarded, int, truth},
+    build::{after_evaluating, and, binary_op, guarded, int, truth, unary_op},
     lower::Lowering,
 };
 use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
@@ -14,7 +15,7 @@ impl Lowering<'_> {
     }
 
     fn member_once(&mut self, element: Expr, set: Expr) -> Expr {
-        if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !is_taken_apart(&set) {
+        if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !is_tested_by_parts(&set) {
             return self.member(&element, set);
         }
         let name = self.fresh("element");
@@ -25,15 +26,15 @@ impl Lowering<'_> {
     /// Returns the parts of a set that TLC computes before it tests membership, and that `member` may skip.
     pub(super) fn operands_of(&self, set: &Expr) -> Vec<Expr> {
         let mut operands = Vec::new();
-        if self.purpose.is_model() && is_taken_apart(set) {
+        if self.purpose.is_model_check() && is_tested_by_parts(set) {
             add_operands(set, self.mixes_kinds, &mut operands);
         }
         operands
     }
 
     pub(super) fn subset(&mut self, part: Expr, whole: Expr) -> Expr {
-        if !has_structure(&whole) {
-            return call2(Expr::Subset, part, whole);
+        if !is_symbolic(&whole) {
+            return binary_op(Expr::Subset, part, whole);
         }
         let name = self.fresh("element");
         let test = self.member(&Expr::Var(name.clone()), whole);
@@ -42,39 +43,39 @@ impl Lowering<'_> {
 
     /// Tests membership by the structure of the set, which may be infinite.
     pub(super) fn member(&mut self, it: &Expr, set: Expr) -> Expr {
-        let is_in = |set: Expr| call2(Expr::In, it.clone(), set);
+        let is_in = |set: Expr| binary_op(Expr::In, it.clone(), set);
         match set {
-            _ if !is_taken_apart(&set) => is_in(set),
+            _ if !is_tested_by_parts(&set) => is_in(set),
             Expr::Shared(_, inner) => self.member(it, (*inner).clone()),
             Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(it, *inner).into()),
             Expr::Implicit(_, set) => self.member_of_implicit(it, *set),
             // TLC looks into an enumerated set first, so `None \in SUBSET S \cup {None}` has a value.
             Expr::Union(one, other) if !is_enumerated_eagerly(&one) && is_enumerated_eagerly(&other) => {
-                call2(Expr::Or, self.member(it, *other), self.member(it, *one))
+                binary_op(Expr::Or, self.member(it, *other), self.member(it, *one))
             }
-            Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
+            Expr::Union(one, other) => binary_op(Expr::Or, self.member(it, *one), self.member(it, *other)),
             // TLC looks up each element of an enumerated set in the other set.
-            Expr::Intersect(listed, other) | Expr::Intersect(other, listed)
-                if self.mixes_kinds && is_enumerated_eagerly(&listed) =>
+            Expr::Intersect(enumerated, other) | Expr::Intersect(other, enumerated)
+                if self.mixes_kinds && is_enumerated_eagerly(&enumerated) =>
             {
-                is_in(self.filtered(*listed, *other, true))
+                is_in(self.filtered(*enumerated, *other, true))
             }
-            Expr::SetMinus(listed, other) if self.mixes_kinds && is_enumerated_eagerly(&listed) => {
-                is_in(self.filtered(*listed, *other, false))
+            Expr::SetMinus(enumerated, other) if self.mixes_kinds && is_enumerated_eagerly(&enumerated) => {
+                is_in(self.filtered(*enumerated, *other, false))
             }
             Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
             Expr::SetMinus(one, other) => {
-                and([self.member(it, *one), call1(Expr::Not, self.member(it, *other))])
+                and([self.member(it, *one), unary_op(Expr::Not, self.member(it, *other))])
             }
             Expr::SetFilter(name, base, test) => {
                 and([self.member(it, *base), Expr::Let(name, it.clone().into(), test)])
             }
             Expr::BigUnion(sets) => match *sets {
-                Expr::SetEnum(sets) => {
-                    sets.into_iter().fold(truth(false), |any, set| call2(Expr::Or, any, self.member(it, set)))
-                }
+                Expr::SetEnum(sets) => sets
+                    .into_iter()
+                    .fold(truth(false), |any, set| binary_op(Expr::Or, any, self.member(it, set))),
                 Expr::SetMap(name, base, set) => Expr::Exists(name, base, self.member(it, *set).into()),
-                other => is_in(call1(Expr::BigUnion, other)),
+                other => is_in(unary_op(Expr::BigUnion, other)),
             },
             other => is_in(other),
         }
@@ -82,17 +83,19 @@ impl Lowering<'_> {
 
     fn member_of_implicit(&mut self, it: &Expr, set: ImplicitSet) -> Expr {
         let is = |shape: Shape| Expr::HasShape(it.clone().into(), shape);
-        let at = |key: Expr| call2(Expr::FnApp, it.clone(), key);
+        let at = |key: Expr| binary_op(Expr::FnApp, it.clone(), key);
         match set {
             ImplicitSet::All(shape) => is(shape),
-            ImplicitSet::Range(low, high) => {
-                and([is(Shape::Int), call2(Expr::Le, low, it.clone()), call2(Expr::Le, it.clone(), high)])
-            }
+            ImplicitSet::Range(low, high) => and([
+                is(Shape::Int),
+                binary_op(Expr::Le, low, it.clone()),
+                binary_op(Expr::Le, it.clone(), high),
+            ]),
             ImplicitSet::Subsets(base) => {
-                and([self.shaped(is(Shape::Set), truth(false), "SUBSET"), self.subset(it.clone(), base)])
+                and([self.shape_test(is(Shape::Set), truth(false), "SUBSET"), self.subset(it.clone(), base)])
             }
             ImplicitSet::Sequences(values) => and([
-                self.shaped(is(Shape::Sequence), is(Shape::Model), "Seq"),
+                self.shape_test(is(Shape::Sequence), is(Shape::Model), "Seq"),
                 self.has_values_in(it, values),
             ]),
             ImplicitSet::Functions(keys, values) => {
@@ -105,8 +108,8 @@ impl Lowering<'_> {
             }
             ImplicitSet::Records(mut fields) => {
                 let shape = is(Shape::Record(fields.iter().map(|(name, _)| name.clone()).collect()));
-                let is_comparable = call2(Expr::Or, is(Shape::AnyRecord), is(Shape::Model));
-                let shape = self.shaped(shape, is_comparable, "a set of records");
+                let is_comparable = binary_op(Expr::Or, is(Shape::AnyRecord), is(Shape::Model));
+                let shape = self.shape_test(shape, is_comparable, "a set of records");
                 if self.mixes_kinds {
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
                     return after_evaluating(vec![shape], self.has_mixed_fields(it, fields));
@@ -118,40 +121,40 @@ impl Lowering<'_> {
     }
 
     /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
-    fn shaped(&mut self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
-        if !self.purpose.is_model() || self.is_bundled_line() {
+    fn shape_test(&mut self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
+        if !self.purpose.is_model_check() || self.is_bundled_line() {
             return shape;
         }
         let refusal = self.at.refuse(format!("a value of another shape in a test of membership in {what}"));
-        call2(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
+        binary_op(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
     }
 
     /// Builds `\A key \in DOMAIN it : it[key] \in values`.
     fn has_values_in(&mut self, it: &Expr, values: Expr) -> Expr {
         let key = self.fresh("key");
-        let test = self.member_once(call2(Expr::FnApp, it.clone(), Expr::Var(key.clone())), values);
-        Expr::Forall(key, call1(Expr::Domain, it.clone()).into(), test.into())
+        let test = self.member_once(binary_op(Expr::FnApp, it.clone(), Expr::Var(key.clone())), values);
+        Expr::Forall(key, unary_op(Expr::Domain, it.clone()).into(), test.into())
     }
 
-    /// Builds `{x \in listed : x \in other}`, or the same with `\notin` if `keeps_members` is false.
-    fn filtered(&mut self, listed: Expr, other: Expr, keeps_members: bool) -> Expr {
+    /// Builds `{x \in enumerated : x \in other}`, or the same with `\notin` if `keeps_members` is false.
+    fn filtered(&mut self, enumerated: Expr, other: Expr, keeps_members: bool) -> Expr {
         let name = self.fresh("element");
-        let test = call2(Expr::Eq, self.member(&Expr::Var(name.clone()), other), truth(keeps_members));
-        Expr::SetFilter(name, listed.into(), test.into())
+        let test = binary_op(Expr::Eq, self.member(&Expr::Var(name.clone()), other), truth(keeps_members));
+        Expr::SetFilter(name, enumerated.into(), test.into())
     }
 
     /// TLC tests a record of the right size field by field, and stops at the first that does not fit. Only the fields up to that one can
     /// have a value of the wrong kind, so a tag guards those that follow it.
     fn has_mixed_fields(&mut self, it: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
-        let names = || call1(Expr::Domain, it.clone());
-        let is_record = call1(Expr::Not, Expr::HasShape(it.clone().into(), Shape::Model));
-        let has_size = call2(Expr::Eq, call1(Expr::Cardinality, names()), int(fields.len() as i64));
+        let names = || unary_op(Expr::Domain, it.clone());
+        let is_record = unary_op(Expr::Not, Expr::HasShape(it.clone().into(), Shape::Model));
+        let has_size = binary_op(Expr::Eq, unary_op(Expr::Cardinality, names()), int(fields.len() as i64));
         let is_ordered = fields.iter().all(|(name, _)| self.ranks.get(name).is_some());
         let test = |(name, set)| {
             let name = Expr::Lit(Literal::Str(name));
             and([
-                call2(Expr::In, name.clone(), names()),
-                self.member_once(call2(Expr::FnApp, it.clone(), name), set),
+                binary_op(Expr::In, name.clone(), names()),
+                self.member_once(binary_op(Expr::FnApp, it.clone(), name), set),
             ])
         };
         let tests: Vec<_> = fields.into_iter().map(test).collect();
@@ -164,20 +167,20 @@ impl Lowering<'_> {
 }
 
 /// Returns whether `member` tests membership in the parts of a set.
-fn is_taken_apart(set: &Expr) -> bool {
-    matches!(set, Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)) || has_structure(set)
+fn is_tested_by_parts(set: &Expr) -> bool {
+    matches!(set, Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)) || is_symbolic(set)
 }
 
 /// Returns whether a set may be too large to build.
-pub(super) fn has_structure(set: &Expr) -> bool {
+pub(super) fn is_symbolic(set: &Expr) -> bool {
     match set {
         // An argument that TLC builds anyway is computed once, and not again for each test.
         Expr::Shared(_, inner) => {
             matches!(inner.unshared(), Expr::Implicit(..)) || !is_enumerated_eagerly(inner)
         }
-        Expr::Scope(_, inner) => has_structure(inner),
+        Expr::Scope(_, inner) => is_symbolic(inner),
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
-            has_structure(one) || has_structure(other)
+            is_symbolic(one) || is_symbolic(other)
         }
         Expr::Implicit(..) | Expr::SetFilter(..) => true,
         Expr::BigUnion(_) => !is_enumerated_eagerly(set),
@@ -205,7 +208,7 @@ fn is_enumerated_eagerly(base: &Expr) -> bool {
 fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
     let parts: Vec<&Expr> = match set {
         Expr::Lit(_) | Expr::Var(_) => return,
-        Expr::Shared(..) | Expr::Scope(..) if has_structure(set) => vec![set.unshared()],
+        Expr::Shared(..) | Expr::Scope(..) if is_symbolic(set) => vec![set.unshared()],
         // TLC combines two enumerated sets at once, and so compares their elements.
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other)
             if !(mixes_kinds && is_enumerated_eagerly(set)) =>
@@ -213,7 +216,7 @@ fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
             vec![one, other]
         }
         Expr::SetFilter(_, base, _) if !is_enumerated_eagerly(base) => vec![base],
-        Expr::BigUnion(sets) if has_structure(set) => match &**sets {
+        Expr::BigUnion(sets) if is_symbolic(set) => match &**sets {
             Expr::SetEnum(sets) => sets.iter().collect(),
             _ => return,
         },

@@ -11,9 +11,9 @@ use std::{
 };
 
 use super::{
-    Modules, Purpose, SpecError, Translated, behaviour,
+    Modules, Purpose, SpecError, TranslatedModel,
     config::Config,
-    read, read_module,
+    model, read, read_module,
     syntax::{Form, Module, Node, Parser, UnitKind},
     tokens::{self, Token, TokenKind},
 };
@@ -46,22 +46,22 @@ pub struct Mutant {
 
 /// The modules of one folder, each parsed once.
 #[derive(Clone, Default)]
-pub(crate) struct Parsed(Modules);
+pub(crate) struct ParsedModules(Modules);
 
-impl Parsed {
+impl ParsedModules {
     /// Adds the modules of a model.
     pub(crate) fn read(&mut self, model: &crate::Module) -> Result<(), SpecError> {
         read_module(&model.tla, read(&model.tla)?, &mut self.0, &mut Vec::new()).map(drop)
     }
 
-    pub(crate) fn translate(&self, model: &crate::Module) -> Result<Translated, SpecError> {
+    pub(crate) fn translate(&self, model: &crate::Module) -> Result<TranslatedModel, SpecError> {
         let root = model.tla.file_stem().unwrap_or_default();
         let (file, text) = read(&model.cfg)?;
         let root = &self.0[&*root.to_string_lossy()];
-        behaviour::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
+        model::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
     }
 
-    pub(crate) fn with(&self, mutant: &Mutant) -> Result<Parsed, SpecError> {
+    pub(crate) fn with(&self, mutant: &Mutant) -> Result<ParsedModules, SpecError> {
         let mut tokens = self.0[&mutant.module].tokens.clone();
         let mut copy = self.clone();
         let Token { line, column, .. } = tokens[mutant.replaced.start];
@@ -244,8 +244,8 @@ impl<'a> MutantFinder<'a, '_> {
     fn source_text(&self, span: Range<usize>) -> String {
         let tokens = &self.module.tokens;
         let part = |at: usize| {
-            let is_apart = at > span.start && tokens[at - 1].bytes.end < tokens[at].bytes.start;
-            [if is_apart { " " } else { "" }, &self.text[tokens[at].bytes.clone()]]
+            let has_space_before = at > span.start && tokens[at - 1].bytes.end < tokens[at].bytes.start;
+            [if has_space_before { " " } else { "" }, &self.text[tokens[at].bytes.clone()]]
         };
         span.clone().flat_map(part).collect()
     }

@@ -1,11 +1,13 @@
 //! Translates the operators of TLA+ and of its standard modules, and refuses those that the engine does not support.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`), and `opaque` keeps the evaluator
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`), and `value_only` keeps the evaluator
 //! from taking an expression for an assignment. A model check must fail wherever TLC does, so it gets more guards than trace validation.
+//!
+//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword.
 use super::{
     SpecError,
-    actions::is_group,
-    build::{after_evaluating, and, applied, call1, call2, guarded, if_else, int, opaque, truth},
+    actions::has_only_named_alternatives,
+    build::{after_evaluating, and, applied, binary_op, guarded, if_else, int, truth, unary_op, value_only},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
@@ -25,10 +27,10 @@ impl<'a> Lowering<'a> {
 
     /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An error in any ends its run.
     pub(super) fn evaluates_all_disjuncts(&self, cx: Context) -> bool {
-        cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model()
+        cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model_check()
     }
 
-    pub(super) fn builtin(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Lowered {
+    pub(super) fn lower_builtin(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Lowered {
         match (sign, operands) {
             ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
             ("::", [inner]) => match self.lower(inner, cx)? {
@@ -43,9 +45,9 @@ impl<'a> Lowering<'a> {
                 self.unify(then.kind, otherwise.kind);
                 // The liveness checker has no `IF`, so this becomes `(c /\ then) \/ (~c /\ otherwise)`.
                 if cx.role == Role::Value && self.level == Level::Temporal {
-                    let negation = call1(Expr::Not, condition.clone());
+                    let negation = unary_op(Expr::Not, condition.clone());
                     return Ok((
-                        call2(Expr::Or, and([condition, then.expr]), and([negation, otherwise.expr])),
+                        binary_op(Expr::Or, and([condition, then.expr]), and([negation, otherwise.expr])),
                         then.kind,
                     ));
                 }
@@ -99,7 +101,7 @@ impl<'a> Lowering<'a> {
                 };
                 let (one, element) = self.lower_set(one, cx)?;
                 let kind = self.kinds.set(element);
-                Ok((call2(operator, one, self.lower_value(other, kind, cx)?), kind))
+                Ok((binary_op(operator, one, self.lower_value(other, kind, cx)?), kind))
             }
             ("SUBSET", [base]) => {
                 let (base, element) = self.lower_set(base, cx)?;
@@ -111,17 +113,17 @@ impl<'a> Lowering<'a> {
                 let element = self.kinds.unknown();
                 let kind = self.kinds.set(element);
                 self.unify(set, kind);
-                Ok((call1(Expr::BigUnion, sets), kind))
+                Ok((unary_op(Expr::BigUnion, sets), kind))
             }
             ("DOMAIN", [function]) => {
                 let key = self.kinds.unknown();
                 let kind = self.kinds.fields(key, []);
                 // TLC computes the values of a function that is not recursive, also if only its domain is needed.
                 let is_computed =
-                    self.purpose.is_model() && self.recursive_function(function, cx.scope).is_none();
+                    self.purpose.is_model_check() && self.recursive_function(function, cx.scope).is_none();
                 let function = self.lower_value(function, kind, cx)?;
-                let function = if is_computed { opaque(function) } else { function };
-                Ok((call1(Expr::Domain, function), self.kinds.set(key)))
+                let function = if is_computed { value_only(function) } else { function };
+                Ok((unary_op(Expr::Domain, function), self.kinds.set(key)))
             }
             ("apply" | ".", [function, key]) => {
                 if let Some(symbol) = self.recursive_function(function, cx.scope) {
@@ -132,46 +134,46 @@ impl<'a> Lowering<'a> {
                 let (key, kind) = self.lower_key(kind, key, cx)?;
                 Ok((applied(function, key), kind))
             }
-            _ => Ok((self.logic(sign, operands, cx)?, Kind::BOOLEAN)),
+            _ => Ok((self.lower_boolean(sign, operands, cx)?, Kind::BOOLEAN)),
         }
     }
 
-    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
+    fn lower_boolean(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
                 let has_labels = sign == r"\/"
                     && cx.role == Role::Next
-                    && (self.purpose.is_model() || self.purpose.is_log());
+                    && (self.purpose.is_model_check() || self.purpose.is_log());
                 let mut items = Vec::new();
                 for node in operands {
                     let Term { expr, kind, level } = self.lower(node, cx)?;
                     self.unify(kind, Kind::BOOLEAN);
                     let is_unnamed = has_labels
                         && level == Level::Action
-                        && !is_group(&expr)
+                        && !has_only_named_alternatives(&expr)
                         && !matches!(expr.unshared(), Expr::Or(..));
                     items.push(if is_unnamed { self.label(None, None, node, cx.scope, expr) } else { expr });
                 }
                 match sign {
                     r"/\" => and(items),
-                    _ if self.evaluates_all_disjuncts(cx) => Expr::Branches(items),
+                    _ if self.evaluates_all_disjuncts(cx) => Expr::StrictOr(items),
                     _ => items
                         .into_iter()
-                        .reduce(|all, next| call2(Expr::Or, all, next))
+                        .reduce(|all, next| binary_op(Expr::Or, all, next))
                         .unwrap_or(truth(false)),
                 }
             }
-            ("~", [inner]) => call1(Expr::Not, self.lower_value(inner, Kind::BOOLEAN, cx)?),
+            ("~", [inner]) => unary_op(Expr::Not, self.lower_value(inner, Kind::BOOLEAN, cx)?),
             ("=>", [when, then]) => {
                 let when = self.lower_value(when, Kind::BOOLEAN, cx)?;
                 let then = self.formula(then, cx)?;
                 if cx.role == Role::Value {
-                    call2(Expr::Implies, when, then)
+                    binary_op(Expr::Implies, when, then)
                 } else {
                     if_else(when, then, truth(true))
                 }
             }
-            ("<=>", [one, other]) => call2(
+            ("<=>", [one, other]) => binary_op(
                 Expr::Equiv,
                 self.lower_value(one, Kind::BOOLEAN, cx)?,
                 self.lower_value(other, Kind::BOOLEAN, cx)?,
@@ -186,48 +188,48 @@ impl<'a> Lowering<'a> {
                     _ => false,
                 };
                 let test = match sign {
-                    "=" if assigns => return Ok(call2(Expr::Eq, left, opaque(right))),
+                    "=" if assigns => return Ok(binary_op(Expr::Eq, left, value_only(right))),
                     r"\in" if assigns => {
                         let test = self.membership(left.clone(), right.clone());
-                        return Ok(Expr::Pick([left, right, test].into()));
+                        return Ok(Expr::AssignFromSet([left, right, test].into()));
                     }
-                    "=" => call2(Expr::Eq, left, right),
-                    "#" => call2(Expr::Neq, left, right),
+                    "=" => binary_op(Expr::Eq, left, right),
+                    "#" => binary_op(Expr::Neq, left, right),
                     // The test hides its operands, whose values explain a rejection.
                     r"\in" if self.purpose.has_quotes() => {
                         let test = self.membership(left.clone(), right.clone());
-                        opaque(Expr::Pick([left, right, test].into()))
+                        value_only(Expr::AssignFromSet([left, right, test].into()))
                     }
                     r"\in" => self.membership(left, right),
-                    _ => call1(Expr::Not, self.membership(left, right)),
+                    _ => unary_op(Expr::Not, self.membership(left, right)),
                 };
-                if cx.role == Role::Init || self.level == Level::Action { opaque(test) } else { test }
+                if cx.role == Role::Init || self.level == Level::Action { value_only(test) } else { test }
             }
             (r"\subseteq", [part, whole]) => {
                 let (part, element) = self.lower_set(part, cx)?;
                 let kind = self.kinds.set(element);
                 let whole = self.lower_value(whole, kind, cx)?;
                 let operands = self.operands_of(&whole);
-                opaque(after_evaluating(operands, self.subset(part, whole)))
+                value_only(after_evaluating(operands, self.subset(part, whole)))
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
-                call2(Expr::Or, self.formula(action, cx)?, self.unchanged(subscript, cx)?)
+                binary_op(Expr::Or, self.formula(action, cx)?, self.unchanged(subscript, cx)?)
             }
             ("<<A>>_v", [action, subscript]) => {
                 let action = self.formula(action, cx)?;
-                and([action, call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?)])
+                and([action, unary_op(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?)])
             }
             ("ENABLED", [action]) if !cx.is_primed => self.enabled(action, None, cx)?,
             _ => {
-                let formula = self.temporal(sign, operands, cx)?;
+                let formula = self.lower_temporal(sign, operands, cx)?;
                 self.level = Level::Temporal;
                 formula
             }
         })
     }
 
-    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
+    fn lower_temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         let inner = operands.first().and_then(Node::as_builtin);
         match (sign, operands, inner) {
             ("WF_" | "SF_", [action, subscript], _) => self.fairness(sign == "WF_", action, subscript, cx),
@@ -238,13 +240,15 @@ impl<'a> Lowering<'a> {
             }
             ("<>", _, Some(("<<A>>_v", [action, subscript]))) => {
                 let parts = self.subscripted(action, subscript, cx.with(Role::Value))?;
-                Ok(call1(Expr::Eventually, Expr::DiamondAction(parts)))
+                Ok(unary_op(Expr::Eventually, Expr::DiamondAction(parts)))
             }
-            ("[]", [inner], _) => Ok(call1(Expr::Always, self.temporal_operand(inner, cx)?)),
-            ("<>", [inner], _) => Ok(call1(Expr::Eventually, self.temporal_operand(inner, cx)?)),
-            ("~>", [one, other], _) => {
-                Ok(call2(Expr::LeadsTo, self.temporal_operand(one, cx)?, self.temporal_operand(other, cx)?))
-            }
+            ("[]", [inner], _) => Ok(unary_op(Expr::Always, self.temporal_operand(inner, cx)?)),
+            ("<>", [inner], _) => Ok(unary_op(Expr::Eventually, self.temporal_operand(inner, cx)?)),
+            ("~>", [one, other], _) => Ok(binary_op(
+                Expr::LeadsTo,
+                self.temporal_operand(one, cx)?,
+                self.temporal_operand(other, cx)?,
+            )),
             _ => Err(self.at.refuse(format!("`{sign}` in this place"))),
         }
     }
@@ -259,7 +263,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates an operator of a standard module.
-    pub(super) fn standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
+    pub(super) fn lower_standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
         let cx = cx.with(Role::Value);
         let number = Kind::NUMBER;
         let item = self.kinds.unknown();
@@ -291,12 +295,12 @@ impl<'a> Lowering<'a> {
             "IsFiniteSet" => (&[set], Kind::BOOLEAN),
             ":>" => (&[key, item], function),
             "@@" => (&[function, function], function),
-            "Assert" if !self.purpose.is_model() => (&[Kind::BOOLEAN], Kind::BOOLEAN),
+            "Assert" if !self.purpose.is_model_check() => (&[Kind::BOOLEAN], Kind::BOOLEAN),
             "Assert" => (&[Kind::BOOLEAN, item], Kind::BOOLEAN),
             "TLCEval" => (&[item], item),
             "Print" => (&[key, item], item),
             "PrintT" => (&[item], Kind::BOOLEAN),
-            "ToString" if self.purpose.is_model() || self.purpose.is_log() => (&[item], Kind::TEXT),
+            "ToString" if self.purpose.is_model_check() || self.purpose.is_log() => (&[item], Kind::TEXT),
             _ => return Err(self.at.refuse(format!("the operator {name}"))),
         };
         let mut values = Vec::new();
@@ -307,7 +311,7 @@ impl<'a> Lowering<'a> {
         }
         // `Assert(FALSE, …)` has no value, so it may stand for one of any kind.
         if name == "Assert" && values[0] == truth(false) {
-            return Ok((self.of_standard(name, values), key));
+            return Ok((self.build_standard(name, values), key));
         }
         // `\o` joins two sequences or two strings.
         if name == r"\o" && !self.kinds.is(key, Kind::TEXT) {
@@ -320,11 +324,11 @@ impl<'a> Lowering<'a> {
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
         }
-        Ok((self.of_standard(name, values), result))
+        Ok((self.build_standard(name, values), result))
     }
 
     /// Builds the expression for a standard operator from its translated arguments. The last two arms are for `Assert`.
-    fn of_standard(&self, name: &str, values: Vec<Expr>) -> Expr {
+    fn build_standard(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
         let mut next = || values.next().unwrap_or(truth(false));
         let a = next();
@@ -339,43 +343,46 @@ impl<'a> Lowering<'a> {
             "Seq" => self.implicit(ImplicitSet::Sequences(a)),
             ".." => self.implicit(ImplicitSet::Range(a, b)),
             "-." if let Expr::Lit(Literal::Int(number)) = a => int(-number),
-            "-." => call2(Expr::Sub, int(0), a),
-            "+" => call2(Expr::Add, a, b),
-            "-" => call2(Expr::Sub, a, b),
-            "*" => call2(Expr::Mul, a, b),
-            r"\div" => call2(Expr::Div, a, b),
+            "-." => binary_op(Expr::Sub, int(0), a),
+            "+" => binary_op(Expr::Add, a, b),
+            "-" => binary_op(Expr::Sub, a, b),
+            "*" => binary_op(Expr::Mul, a, b),
+            r"\div" => binary_op(Expr::Div, a, b),
             "^" => {
                 // `{a, b} # {0}` is false only for `0^0`.
-                let is_defined =
-                    call2(Expr::Neq, Expr::SetEnum(vec![a.clone(), b.clone()]), Expr::SetEnum(vec![int(0)]));
-                guarded(is_defined, call2(Expr::Exp, a, b), &self.at.refuse("0^0"))
+                let is_defined = binary_op(
+                    Expr::Neq,
+                    Expr::SetEnum(vec![a.clone(), b.clone()]),
+                    Expr::SetEnum(vec![int(0)]),
+                );
+                guarded(is_defined, binary_op(Expr::Exp, a, b), &self.at.refuse("0^0"))
             }
-            "%" if is_positive(&b) => call2(Expr::Mod, a, b),
+            "%" if is_positive(&b) => binary_op(Expr::Mod, a, b),
             "%" => {
                 let refusal = self
                     .at
                     .mistake("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
-                guarded(call2(Expr::Gt, b.clone(), int(0)), call2(Expr::Mod, a, b), &refusal)
+                guarded(binary_op(Expr::Gt, b.clone(), int(0)), binary_op(Expr::Mod, a, b), &refusal)
             }
-            "<" => call2(Expr::Lt, a, b),
-            ">" => call2(Expr::Gt, a, b),
-            "<=" => call2(Expr::Le, a, b),
-            ">=" => call2(Expr::Ge, a, b),
-            "Len" => call1(Expr::Len, a),
-            "Head" => call1(Expr::Head, a),
-            "Tail" => call1(Expr::Tail, a),
-            "Append" => call2(Expr::Append, a, b),
-            r"\o" => call2(Expr::Concat, a, b),
+            "<" => binary_op(Expr::Lt, a, b),
+            ">" => binary_op(Expr::Gt, a, b),
+            "<=" => binary_op(Expr::Le, a, b),
+            ">=" => binary_op(Expr::Ge, a, b),
+            "Len" => unary_op(Expr::Len, a),
+            "Head" => unary_op(Expr::Head, a),
+            "Tail" => unary_op(Expr::Tail, a),
+            "Append" => binary_op(Expr::Append, a, b),
+            r"\o" => binary_op(Expr::Concat, a, b),
             "SubSeq" => Expr::SubSeq(a.into(), b.into(), c.into()),
-            "Cardinality" => call1(Expr::Cardinality, a),
-            "IsFiniteSet" => call1(Expr::IsFiniteSet, a),
-            ":>" => call2(Expr::SingleFn, a, b),
-            "@@" => call2(Expr::FnMerge, a, b),
-            "TLCEval" => opaque(a),
-            "Print" => call2(Expr::Print, a, b),
-            "PrintT" => call2(Expr::Print, a, truth(true)),
-            "ToString" => call1(Expr::ToString, a),
-            _ if self.purpose.is_model() => Expr::Assert(self.at.clone(), a.into(), b.into()),
+            "Cardinality" => unary_op(Expr::Cardinality, a),
+            "IsFiniteSet" => unary_op(Expr::IsFiniteSet, a),
+            ":>" => binary_op(Expr::SingleFn, a, b),
+            "@@" => binary_op(Expr::FnMerge, a, b),
+            "TLCEval" => value_only(a),
+            "Print" => binary_op(Expr::Print, a, b),
+            "PrintT" => binary_op(Expr::Print, a, truth(true)),
+            "ToString" => unary_op(Expr::ToString, a),
+            _ if self.purpose.is_model_check() => Expr::Assert(self.at.clone(), a.into(), b.into()),
             _ => guarded(a, truth(true), &self.at.refuse("an Assert that fails")),
         }
     }

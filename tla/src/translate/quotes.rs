@@ -1,4 +1,4 @@
-//! Labels conditions with their source text, so that a rejected trace is explained in the words of its spec.
+//! Attaches its source text, a `Quote`, to each condition, so that a rejected trace is explained in the words of its spec.
 //!
 //! The translation inlines definitions and renames bound variables, so its own expressions mean little to the spec's author.
 use std::path::Path;

@@ -2,15 +2,15 @@
 //!
 //! A definition that is skipped stays defined, and any use of it is refused. Theorems and proofs say nothing to a model checker.
 //!
-//! A unit is a top-level declaration or definition.
+//! A unit is a top-level declaration or definition, and a sign is an operator, bracket or keyword.
 use super::{
     Location, SpecError, did_you_mean,
     syntax::{Definition, Form, Node, Parser, Unit, UnitKind},
     tokens::{self, END, Token, TokenKind},
-    unknown::no_keyword,
+    unknown::misspelled_keyword,
 };
 
-const OF_PROOFS: &str = "BY PROOF OBVIOUS OMITTED USE HIDE PROVE NEW";
+const PROOF_KEYWORDS: &str = "BY PROOF OBVIOUS OMITTED USE HIDE PROVE NEW";
 
 /// These tokens are valid TLA+ in places where the parser does not support them.
 const UNSUPPORTED: &str = r"\EE \AA \cdot -+-> :: _ MODULE INSTANCE ASSUME AXIOM";
@@ -33,7 +33,7 @@ impl Parser<'_> {
         let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
         if *kind == TokenKind::Unsupported {
             return at.refuse(text);
-        } else if is_one_of(OF_PROOFS, token) {
+        } else if is_one_of(PROOF_KEYWORDS, token) {
             return at.refuse("a proof");
         } else if is_not_equal {
             return at.mistake("`!=` is not a TLA+ operator; did you mean `#`?");
@@ -56,7 +56,11 @@ impl Parser<'_> {
                 && it.text.chars().filter(char::is_ascii_uppercase).count() > 1
         };
         let misspelled = before.iter().chain([token]).filter(is_like_a_keyword).find_map(|it| {
-            no_keyword(&Location { line: it.line, ..at.clone() }, &it.text, tokens::RESERVED.split(' '))
+            misspelled_keyword(
+                &Location { line: it.line, ..at.clone() },
+                &it.text,
+                tokens::RESERVED.split(' '),
+            )
         });
         misspelled.unwrap_or_else(|| {
             let found = if text == END { "the end".into() } else { format!("`{text}` in column {column}") };
@@ -84,7 +88,7 @@ impl Parser<'_> {
             _ => Err(self.unexpected("")),
         });
         // After an error, the parser rewinds to the start of the unit and tries to skip it.
-        let Err(fault) = read else { return Ok(()) };
+        let Err(spec_error) = read else { return Ok(()) };
         self.next = start;
         self.bullet_column = 0;
         self.depth = 0;
@@ -92,17 +96,20 @@ impl Parser<'_> {
         let at = self.place();
         let is_local = self.take("LOCAL");
         let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
-        let end = self.end_of_unit(is_proof).filter(|_| !fault.is_mistake).ok_or_else(|| fault.clone())?;
+        let end = self
+            .end_of_unit(is_proof)
+            .filter(|_| !spec_error.is_mistake)
+            .ok_or_else(|| spec_error.clone())?;
         self.next += usize::from(is_proof);
         match self.head() {
             Ok((name, parameters, _)) => {
-                let body = Node::new(fault.at.clone(), Form::Unreadable(fault));
+                let body = Node::new(spec_error.at.clone(), Form::Unreadable(spec_error));
                 let what =
                     UnitKind::Definition(Definition { name, parameters, body, is_recursive_function: false });
                 units.push(Unit { at, is_local, what });
             }
             Err(_) if is_proof => {}
-            Err(_) => return Err(fault),
+            Err(_) => return Err(spec_error),
         }
         self.next = end;
         Ok(())

@@ -1,4 +1,5 @@
-//! Recursive operators, functions and actions, which are the only definitions that are not inlined.
+//! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only definitions that are not inlined. A
+//! symbol is an index into the symbol table, and a `Kind` an inferred type.
 //!
 //! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
 //! must pass it on unchanged.
@@ -6,7 +7,7 @@ use std::iter;
 
 use super::{
     SpecError,
-    build::{guarded, opaque},
+    build::{guarded, value_only},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::{Meaning, Scope},
@@ -16,7 +17,7 @@ use crate::expr::{Expr, Name, Operator};
 
 /// A recursive definition whose body is being translated.
 pub(super) struct Recursion {
-    variant: Variant,
+    specialisation: Specialisation,
     pub(super) name: Name,
     parameters: Vec<Kind>,
     result: Kind,
@@ -24,7 +25,7 @@ pub(super) struct Recursion {
 
 /// Calls that agree in all this share one translation of the body.
 #[derive(PartialEq)]
-struct Variant {
+struct Specialisation {
     symbol: usize,
     is_primed: bool,
     role: Role,
@@ -33,25 +34,25 @@ struct Variant {
     operators: Vec<usize>,
 }
 
-/// A definition that needs more variants than this within itself makes a new operator in each call.
-const MAX_VARIANTS: usize = 6;
+/// A definition that needs more specialisations than this within itself makes a new operator in each call.
+const MAX_SPECIALISATIONS: usize = 6;
 
 impl<'a> Lowering<'a> {
     /// Returns the symbol of the recursive function that this node names, if it names one.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
         let Form::Call(path, _) = &node.form else { return None };
-        let symbol = self.passed(self.names.resolve(&node.at, scope, path).ok()?);
+        let symbol = self.resolve_alias(self.names.resolve(&node.at, scope, path).ok()?);
         let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning else { return None };
         (definition.is_recursive_function && matches!(self.replacement(symbol), Ok(None))).then_some(symbol)
     }
 
     /// Follows an argument that is only a name to the symbol of that name.
-    fn passed(&self, symbol: usize) -> usize {
+    fn resolve_alias(&self, symbol: usize) -> usize {
         match &self.names.symbols[symbol].meaning {
             Meaning::Argument(Node { at, form: Form::Call(path, arguments), .. }, scope)
                 if arguments.is_empty() =>
             {
-                self.names.resolve(at, *scope, path).map_or(symbol, |it| self.passed(it))
+                self.names.resolve(at, *scope, path).map_or(symbol, |it| self.resolve_alias(it))
             }
             _ => symbol,
         }
@@ -73,7 +74,7 @@ impl<'a> Lowering<'a> {
         for (parameter, argument) in iter::zip(&definition.parameters, arguments) {
             match parameter.arity {
                 0 => values.push(self.call(*argument, &[], cx.with(Role::Value))?),
-                _ => operators.push(self.passed(*argument)),
+                _ => operators.push(self.resolve_alias(*argument)),
             }
         }
         self.recurse(symbol, values, operators, cx)
@@ -88,10 +89,10 @@ impl<'a> Lowering<'a> {
     ) -> Lowered {
         let (values, kinds): (Vec<_>, Vec<_>) = values.into_iter().unzip();
         let Context { is_primed, role, .. } = cx;
-        let variant =
-            Variant { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        let finished = |call| if role == Role::Value { opaque(call) } else { call };
-        if let Some(outer) = self.recursions.iter().find(|it| it.variant == variant) {
+        let specialisation =
+            Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
+        let finished = |call| if role == Role::Value { value_only(call) } else { call };
+        if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result = outer.result;
             iter::zip(outer.parameters.clone(), kinds).for_each(|(one, other)| self.unify(one, other));
@@ -105,13 +106,20 @@ impl<'a> Lowering<'a> {
             return Err(self.at.refuse("a name without a value"));
         };
         let at = definition.body.at.clone();
-        if self.recursions.iter().filter(|it| it.variant.symbol == symbol).count() >= MAX_VARIANTS {
+        if self.recursions.iter().filter(|it| it.specialisation.symbol == symbol).count()
+            >= MAX_SPECIALISATIONS
+        {
             return Err(at.refuse("a recursive operator that passes a new operator to each call"));
         }
         let name = self.fresh(&definition.name);
         let result = self.kinds.unknown();
-        let operators = variant.operators.clone();
-        self.recursions.push(Recursion { variant, name: name.clone(), parameters: kinds.clone(), result });
+        let operators = specialisation.operators.clone();
+        self.recursions.push(Recursion {
+            specialisation,
+            name: name.clone(),
+            parameters: kinds.clone(),
+            result,
+        });
         let (parameters, body) = self.recursive_body(definition, &kinds, &operators, cx.within(scope))?;
         self.unify(body.kind, result);
         self.recursions.pop();

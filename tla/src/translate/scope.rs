@@ -37,11 +37,13 @@ pub(super) fn is_standard(module: &str) -> bool {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Scope(Option<usize>);
 
+/// What a name refers to.
 #[derive(Clone)]
 pub(super) enum Meaning<'a> {
     Variable(&'a str),
     Constant(&'a str),
     Substituted(Substitution<'a>),
+    /// An operator of a standard module, or a predefined name such as `TRUE`.
     Standard(&'static str),
     Defined {
         definition: &'a Definition,
@@ -56,6 +58,7 @@ pub(super) enum Meaning<'a> {
     Bound(Term, Option<bool>),
     /// A parameter or bound name of a definition that is only being checked.
     Formal,
+    /// The `I` of `I == INSTANCE M`, with the definitions that `I!` selects from.
     Instance(Scope),
 }
 
@@ -398,7 +401,7 @@ impl<'a> SymbolTable<'a> {
     }
 
     pub(super) fn find(&self, at: &Location, scope: Scope, name: &str) -> Result<usize, SpecError> {
-        self.lookup(scope, name).ok_or_else(|| self.unknown(at, scope, name))
+        self.lookup(scope, name).ok_or_else(|| self.unknown_name_error(at, scope, name))
     }
 
     pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {

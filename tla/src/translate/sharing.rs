@@ -21,7 +21,7 @@ pub(super) struct Usage {
 
 impl<'a> Lowering<'a> {
     /// Translates a call or a `LET`, within which the values of these symbols are computed at most once.
-    pub(super) fn sharing(
+    pub(super) fn with_shared_symbols(
         &mut self,
         symbols: Range<usize>,
         body: impl FnOnce(&mut Self) -> Lowered,
@@ -39,7 +39,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates the expression that a symbol without parameters stands for.
-    pub(super) fn share(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
+    pub(super) fn lower_shared(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
         let Some(known) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
             return self.lower(node, cx).map(|term| (term.expr, term.kind));
         };

@@ -1,4 +1,6 @@
 //! The syntax tree of a module, and the parser of its declarations and definitions.
+//!
+//! A sign is an operator, bracket or keyword.
 use std::{ops::Range, sync::Arc};
 
 use super::{

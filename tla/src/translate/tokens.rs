@@ -1,4 +1,4 @@
-//! Splits a module or a cfg into tokens, as SANY does.
+//! Splits a TLA+ module or a cfg into tokens, as TLC's parser SANY does.
 use std::{
     collections::HashSet,
     ops::Range,
@@ -11,6 +11,7 @@ use super::{Location, SpecError};
 pub(super) enum TokenKind {
     Name,
     Number,
+    /// A string literal.
     Text,
     /// An operator, a bracket or a reserved word, in one of its spellings.
     Sign,
@@ -46,6 +47,7 @@ static KNOWN: LazyLock<HashSet<&str>> =
     LazyLock::new(|| RESERVED.split(' ').chain(SIGNS.split_whitespace()).collect());
 const MAX_SIGN: usize = 4;
 
+/// The synonyms among the signs, each with the spelling that its token gets.
 pub(super) const SPELLINGS: &[(&str, &str)] = &[
     ("/=", "#"),
     ("=<", "<="),
@@ -113,7 +115,7 @@ pub(crate) struct Lexeme {
     /// Counts from 1.
     pub(crate) column: usize,
     /// Whether whitespace or a comment precedes the token.
-    pub(crate) is_apart: bool,
+    pub(crate) has_space_before: bool,
     pub(crate) bytes: Range<usize>,
 }
 
@@ -133,12 +135,12 @@ pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
         let Token { kind, column, bytes, .. } =
             token.unwrap_or_else(|| lexer.take(TokenKind::Unsupported, first.len_utf8(), ""));
         if !first.is_whitespace() {
-            let is_apart = all.last().is_none_or(|last| last.bytes.end < bytes.start);
+            let has_space_before = all.last().is_none_or(|last| last.bytes.end < bytes.start);
             all.push(Lexeme {
                 text: text[bytes.clone()].into(),
                 is_name: kind == TokenKind::Name,
                 column,
-                is_apart,
+                has_space_before,
                 bytes,
             });
         }

@@ -9,15 +9,15 @@ use super::{
 use crate::{cfg::SECTIONS, module::folder_of};
 
 /// Operators of programming languages, and what TLA+ has for them.
-const FOREIGN: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
+const FOREIGN_OPERATORS: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
 
 /// Modules that come with TLC, its proof system or the community modules, apart from those whose names end in `Ext`.
-const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics \
+const EXTERNAL_MODULES: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics \
     UndirectedGraphs GraphViz HTML DyadicRationals DifferentialEquations Statistics VectorClocks ShiViz Apalache Variants \
     NaturalsInduction WellFoundedInduction";
 
 impl SymbolTable<'_> {
-    pub(super) fn unknown(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
+    pub(super) fn unknown_name_error(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
         let has_it =
             |list: &&str| list.split(' ').any(|it| it.split_once('/').is_some_and(|(it, _)| it == name));
         let standard = STANDARD.iter().find(|(_, lists)| lists.iter().any(has_it));
@@ -31,7 +31,7 @@ impl SymbolTable<'_> {
             format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
         } else if let Some((module, _)) = standard {
             format!("; add {module} to EXTENDS")
-        } else if let Some((_, default)) = FOREIGN.iter().find(|(foreign, _)| *foreign == name) {
+        } else if let Some((_, default)) = FOREIGN_OPERATORS.iter().find(|(foreign, _)| *foreign == name) {
             format!("; did you mean `{default}`?")
         } else {
             // In a cfg, a misspelled keyword is read as one more name of the section before it.
@@ -43,7 +43,7 @@ impl SymbolTable<'_> {
 }
 
 /// Returns an error if the word looks like a misspelled keyword.
-pub(super) fn no_keyword<'a>(
+pub(super) fn misspelled_keyword<'a>(
     at: &Location,
     word: &str,
     keywords: impl Iterator<Item = &'a str>,
@@ -61,7 +61,7 @@ pub(super) fn module(at: &Location, name: &str, beside: &Path) -> SpecError {
     match did_you_mean(name, own.iter().map(String::as_str).chain(standard)) {
         _ if name.ends_with("Ext")
             || name.ends_with("Theorems")
-            || OF_TLC.split(' ').any(|it| it == name) =>
+            || EXTERNAL_MODULES.split(' ').any(|it| it == name) =>
         {
             at.refuse(format!("the module {name}, which is not in this folder"))
         }

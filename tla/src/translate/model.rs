@@ -1,10 +1,11 @@
-//! Puts a model together from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check.
+//! Builds the `TranslatedModel` from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check. `Lowering`
+//! turns the syntax of each formula into an expression, and infers its type, or kind.
 //!
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
 use std::{mem, sync::Arc};
 
 use super::{
-    Modules, Purpose, Ranks, Spec, SpecError, Translated,
+    Modules, Purpose, Ranks, Spec, SpecError, TranslatedModel,
     build::and,
     config::{Config, Replacement, name_of},
     did_you_mean,
@@ -19,7 +20,7 @@ pub(super) fn translate(
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
-) -> Result<Translated, SpecError> {
+) -> Result<TranslatedModel, SpecError> {
     let model = translate_once(modules, root, config, purpose, false)?;
     // This engine ignores `SYMMETRY` and `VIEW`, so it cannot check the comparisons that TLC makes for them.
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
@@ -40,14 +41,14 @@ fn translate_once(
     config: &Config,
     purpose: Purpose<'_>,
     are_mixed: bool,
-) -> Result<Translated, SpecError> {
+) -> Result<TranslatedModel, SpecError> {
     let (names, scope) = SymbolTable::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
     lowering.mixes_kinds = are_mixed;
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
     let cx = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
-    let mut model = Translated::empty(
+    let mut model = TranslatedModel::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
         purpose,
         &root.at,
@@ -73,16 +74,16 @@ fn translate_once(
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
-    // A property that shares an action with the specification is listed in `about_actions`, so that mutation testing changes both
+    // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
     // together.
     let own = mem::take(&mut lowering.primed_bodies);
-    let about_actions = |lowering: &mut Lowering<'_>, node| {
+    let properties_using_actions = |lowering: &mut Lowering<'_>, node| {
         (!mem::take(&mut lowering.primed_bodies).is_disjoint(&own)).then(|| name_of(node).into())
     };
     for node in &config.invariants {
         let name = name_of(node);
         let invariant = lowering.formula_up_to(Level::State, node, cx);
-        model.about_actions.extend(about_actions(&mut lowering, node));
+        model.properties_using_actions.extend(properties_using_actions(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.symbols[it].level_info.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
             return Err(node.at.mistake(format!(
@@ -110,7 +111,7 @@ fn translate_once(
     for node in &config.properties {
         lowering.primed_bodies.clear();
         let formula = lowering.formula(node, cx)?;
-        model.about_actions.extend(about_actions(&mut lowering, node));
+        model.properties_using_actions.extend(properties_using_actions(&mut lowering, node));
         if !is_property(&formula) {
             return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
         }
@@ -158,7 +159,7 @@ fn translate_once(
             }
         }
     }
-    Ok(Translated { mixes_kinds: lowering.mixes_kinds, ranks: lowering.ranks, ..model })
+    Ok(TranslatedModel { mixes_kinds: lowering.mixes_kinds, ranks: lowering.ranks, ..model })
 }
 
 const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
@@ -252,11 +253,11 @@ fn add_property(spec: &mut Spec, name: Arc<str>, formula: Expr) {
         return spec.invariants.push((name, predicate));
     }
     match formula {
-        predicate if !is_temporal(&predicate) => spec.of_initial_states.push((name, predicate)),
+        predicate if !is_temporal(&predicate) => spec.initial_properties.push((name, predicate)),
         Expr::And(one, other) => {
             [one, other].into_iter().for_each(|it| add_property(spec, name.clone(), *it))
         }
-        Expr::BoxAction(..) => spec.of_steps.push((name, formula)),
+        Expr::BoxAction(..) => spec.action_properties.push((name, formula)),
         _ => spec.liveness.push((name, formula)),
     }
 }

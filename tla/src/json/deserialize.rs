@@ -1,4 +1,4 @@
-//! Reads a value into a user's type.
+//! A serde `Deserializer` for TLA+ values, by which a test driver reads arguments and variables into its own Rust types.
 //!
 //! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key may be a tuple. Here the type
 //! decides.
@@ -14,7 +14,7 @@ use serde::{
 use super::read::is_null;
 use crate::value::{Value, View};
 
-pub(crate) fn to_typed<T: DeserializeOwned>(value: &Value) -> Result<T, Error> {
+pub(crate) fn from_value<T: DeserializeOwned>(value: &Value) -> Result<T, Error> {
     T::deserialize(Reader(value.clone()))
 }
 

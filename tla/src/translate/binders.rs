@@ -1,19 +1,22 @@
-//! The constructs that bind names, or build sets, records and functions.
+//! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function constructors, and `EXCEPT`.
+//! Records are lowered here too.
+//!
+//! Most methods return `Lowered`: an expression with its `Kind`, which is its inferred type.
 use std::sync::Arc;
 
 use super::{
     SpecError,
-    build::{call1, call2, guarded, int},
+    build::{binary_op, guarded, int, unary_op},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
-    membership::has_structure,
+    membership::is_symbolic,
     scope::{Meaning, Scope},
     syntax::{Binder, Node},
 };
 use crate::expr::{Choice, Expr, ImplicitSet, Literal, Name, Update, Visits};
 
 /// A bound name, its set, and the kind of its values.
-type Bound = (Arc<str>, Expr, Kind);
+type BoundName = (Arc<str>, Expr, Kind);
 
 impl<'a> Lowering<'a> {
     /// Translates a node that is a set, and returns the kind of its elements.
@@ -27,7 +30,12 @@ impl<'a> Lowering<'a> {
         Expr::Implicit(self.at.clone(), set.into())
     }
 
-    pub(super) fn record(&mut self, is_set: bool, fields: &'a [(String, Node)], cx: Context) -> Lowered {
+    pub(super) fn lower_record(
+        &mut self,
+        is_set: bool,
+        fields: &'a [(String, Node)],
+        cx: Context,
+    ) -> Lowered {
         let mut values = Vec::new();
         let mut kinds = Vec::new();
         for (name, node) in fields {
@@ -51,17 +59,17 @@ impl<'a> Lowering<'a> {
     pub(super) fn lower_key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
         let (key, kind) = self.lower_any(node, cx)?;
         let value = self.kinds.unknown();
-        let needed = match &key {
+        let expected_kind = match &key {
             Expr::Lit(literal @ (Literal::Int(_) | Literal::Str(_))) => {
                 self.kinds.fields(kind, [(literal.clone(), value)])
             }
             _ => self.kinds.function(kind, value),
         };
-        self.unify(function, needed);
+        self.unify(function, expected_kind);
         Ok((key, value))
     }
 
-    pub(super) fn except(
+    pub(super) fn lower_except(
         &mut self,
         function: &'a Node,
         updates: &'a [(Vec<Node>, Node)],
@@ -86,7 +94,7 @@ impl<'a> Lowering<'a> {
         Ok((Expr::Except(function.into(), all), whole))
     }
 
-    pub(super) fn binding(
+    pub(super) fn lower_binding(
         &mut self,
         sign: &str,
         binders: &'a [Binder],
@@ -103,9 +111,10 @@ impl<'a> Lowering<'a> {
         if sign == "map" {
             let (body, kind) = self.lower_any(body, cx)?;
             // `{e : x \in S, y \in T}` becomes `UNION {{e : y \in T} : x \in S}`.
-            let map = |body: Expr, (name, set, _): Bound| Expr::SetMap(name, set.into(), body.into());
+            let map = |body: Expr, (name, set, _): BoundName| Expr::SetMap(name, set.into(), body.into());
             let innermost = bound.pop().into_iter().fold(body, map);
-            let all = bound.into_iter().rfold(innermost, |inner, it| call1(Expr::BigUnion, map(inner, it)));
+            let all =
+                bound.into_iter().rfold(innermost, |inner, it| unary_op(Expr::BigUnion, map(inner, it)));
             return Ok((all, self.kinds.set(kind)));
         }
         if sign == r"\A" || sign == r"\E" {
@@ -118,19 +127,20 @@ impl<'a> Lowering<'a> {
             }
             let is_guard = self.evaluates_all_disjuncts(cx);
             let is_exists = sign == r"\E";
-            let is_value = cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model();
+            let is_value =
+                cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model_check();
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
             // deciding one.
             let is_unordered = (is_guard || is_value)
                 && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
                 && !self.is_bundled_line();
-            let quantify = |body: Expr, (name, set, _): Bound| {
+            let quantify = |body: Expr, (name, set, _): BoundName| {
                 let make = if is_exists { Expr::Exists } else { Expr::Forall };
                 let quantifier = make(name, set.into(), body.into());
                 if is_guard && is_exists {
-                    Expr::Thorough(Visits::AllBranches, quantifier.into())
+                    Expr::StrictQuantifier(Visits::AllBranches, quantifier.into())
                 } else if is_unordered {
-                    Expr::Thorough(Visits::InItsOrder, quantifier.into())
+                    Expr::StrictQuantifier(Visits::InTlcOrder, quantifier.into())
                 } else {
                     quantifier
                 }
@@ -145,7 +155,7 @@ impl<'a> Lowering<'a> {
             return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.kinds.set(kind)));
         }
         // The strings of a trace have no place in TLC's order, and the bundled trace specs do not depend on one.
-        let is_free = !self.purpose.is_model() && self.is_bundled_line();
+        let is_free = !self.purpose.is_model_check() && self.is_bundled_line();
         Ok((Expr::Choose(Choice { at: self.at.clone(), name, set, condition, is_free }.into()), kind))
     }
 
@@ -158,7 +168,7 @@ impl<'a> Lowering<'a> {
     ) -> Result<(Arc<str>, Expr, Kind, Scope), SpecError> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
         let whole = self.fresh("key");
-        let part = |index: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(index as i64 + 1));
+        let part = |index: usize| binary_op(Expr::FnApp, Expr::Var(whole.clone()), int(index as i64 + 1));
         let (mut bound, scope) =
             self.bind_to(binders, cx, &|index, name| if count == 1 { name } else { part(index) })?;
         if count == 1 {
@@ -169,7 +179,7 @@ impl<'a> Lowering<'a> {
         Ok((whole.clone(), self.implicit(ImplicitSet::Tuples(sets)), self.kinds.tuple(&kinds), scope))
     }
 
-    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), SpecError> {
+    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<BoundName>, Scope), SpecError> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
@@ -179,7 +189,7 @@ impl<'a> Lowering<'a> {
         binders: &'a [Binder],
         cx: Context,
         value: &dyn Fn(usize, Expr) -> Expr,
-    ) -> Result<(Vec<Bound>, Scope), SpecError> {
+    ) -> Result<(Vec<BoundName>, Scope), SpecError> {
         let mut bound = Vec::new();
         let mut scope = cx.scope;
         for Binder { names, is_tuple, set } in binders {
@@ -192,21 +202,23 @@ impl<'a> Lowering<'a> {
                 let whole = value(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(whole.clone(), kind)];
                 if *is_tuple {
-                    let fits = |it: Expr| call2(Expr::Eq, call1(Expr::Len, it), int(group.len() as i64));
+                    let fits =
+                        |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
                     let refusal = self.at.refuse("a tuple of names for a tuple of another length");
                     // TLC also fails if the body uses none of the names.
-                    if self.purpose.is_model() && !has_structure(&set) {
+                    if self.purpose.is_model_check() && !is_symbolic(&set) {
                         let each = fits(Expr::Var(name.clone()));
                         let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
                         set = guarded(all_fit, set, &refusal);
                     }
                     let tuple = guarded(fits(whole.clone()), whole, &refusal);
                     let part = |index: usize| {
-                        (call2(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
+                        (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
                     };
                     parts = (1..=group.len()).map(part).collect();
-                    let needed = self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());
-                    self.unify(kind, needed);
+                    let expected_kind =
+                        self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());
+                    self.unify(kind, expected_kind);
                 }
                 for (name, (expr, kind)) in group.iter().zip(parts) {
                     scope = self.names.bind(

@@ -1,4 +1,6 @@
-//! Finds a shortest path that fails.
+//! Shrinks the failing path of a model-based test to a shortest one, and describes it as a `Mismatch`.
+//!
+//! A path is a list of planned edges of the model's state graph, and a node is the set of states that the code may be in.
 //!
 //! The code may have state that the spec lacks, so another route to the same state of the model need not fail. Therefore each candidate
 //! runs on a fresh object. There are three phases, each with a limit of steps:
@@ -10,7 +12,7 @@ use std::{collections::BTreeSet, iter};
 
 use super::{
     Mismatch, TestError,
-    walk::{Fault, Halt, Move, ROOT, Walk},
+    walk::{Deviation, Halt, Move, ROOT, Walk},
 };
 
 /// The number of all paths grows exponentially, so the last phase gets only this many steps.
@@ -18,22 +20,22 @@ const STEPS_FOR_ALL_PATHS: usize = 20_000;
 
 struct Failure {
     path: Vec<Move>,
-    fault: Fault,
+    deviation: Deviation,
 }
 
 impl Failure {
-    fn aims(&self) -> Vec<usize> {
-        self.path.iter().map(|it| it.aim).collect()
+    fn planned_edges(&self) -> Vec<usize> {
+        self.path.iter().map(|it| it.planned_edge).collect()
     }
 }
 
 impl Walk<'_, '_> {
     /// Shortens and describes the path that has just failed.
-    pub(super) fn mismatch(&mut self, fault: Fault) -> Result<Mismatch, TestError> {
-        let mut best = Failure { path: self.path.clone(), fault };
+    pub(super) fn mismatch(&mut self, deviation: Deviation) -> Result<Mismatch, TestError> {
+        let mut best = Failure { path: self.path.clone(), deviation };
         // An error on another path, such as the memory limit, must not hide the failure.
-        let mut is_shortest = self.test.replay.is_none() && self.shorten(&mut best).unwrap_or(false);
-        let reproduces = self.attempt(&best.aims())?.is_some();
+        let mut is_shortest = self.test.replay.is_none() && self.shrink(&mut best).unwrap_or(false);
+        let reproduces = self.attempt(&best.planned_edges())?.is_some();
         let (mut path, mut changes, mut before) = (Vec::new(), Vec::new(), Vec::new());
         for step in best.path.iter().map(|it| self.graph.step(it.taken)) {
             let state = step.state_text();
@@ -46,7 +48,7 @@ impl Walk<'_, '_> {
             path.push(step.to_string());
             before = state;
         }
-        let Fault { differences, results, error } = best.fault;
+        let Deviation { differences, results, error } = best.deviation;
         is_shortest &= reproduces;
         Ok(Mismatch {
             path: path.split_off(1),
@@ -61,7 +63,7 @@ impl Walk<'_, '_> {
     }
 
     /// Returns whether the path has proved to be a shortest one.
-    fn shorten(&mut self, best: &mut Failure) -> Result<bool, TestError> {
+    fn shrink(&mut self, best: &mut Failure) -> Result<bool, TestError> {
         let steps = self.test.max_steps;
         self.cut(best, steps)?;
         self.search(best, steps, true)?;
@@ -69,24 +71,25 @@ impl Walk<'_, '_> {
     }
 
     /// Applies the actions of these edges to a fresh object, for as long as the spec enables them.
-    fn attempt(&mut self, aims: &[usize]) -> Result<Option<Failure>, TestError> {
-        let result = self.on_a_path(|walk| {
-            for &aim in aims {
-                let Some(results) = walk.results(aim)? else { break };
+    fn attempt(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
+        let result = self.run_path(|walk| {
+            for &planned_edge in planned_edges {
+                let Some(results) = walk.results(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
                 let similar = || {
-                    let inside = results.iter().cloned().flatten().filter(|it| edges[*it].is_inside);
-                    inside.min_by_key(|it| edges[*it].target != edges[aim].target)
+                    let inside =
+                        results.iter().cloned().flatten().filter(|it| edges[*it].is_within_constraints);
+                    inside.min_by_key(|it| edges[*it].target != edges[planned_edge].target)
                 };
-                let same = results.iter().any(|it| it.contains(&aim)).then_some(aim);
-                let Some(aim) = same.or_else(similar) else { break };
-                walk.take(aim)?;
+                let same = results.iter().any(|it| it.contains(&planned_edge)).then_some(planned_edge);
+                let Some(planned_edge) = same.or_else(similar) else { break };
+                walk.take(planned_edge)?;
             }
             Ok(())
         });
         match result {
             Ok(()) => Ok(None),
-            Err(Halt::Fault(fault)) => Ok(Some(Failure { path: self.path.clone(), fault })),
+            Err(Halt::Deviation(deviation)) => Ok(Some(Failure { path: self.path.clone(), deviation })),
             Err(Halt::Error(error)) => Err(error),
         }
     }
@@ -97,9 +100,9 @@ impl Walk<'_, '_> {
         while size > 0 {
             let (mut start, length) = (1, best.path.len());
             while start + size < best.path.len() && self.coverage.steps < limit {
-                let mut aims = best.aims();
-                aims.drain(start..start + size);
-                match self.attempt(&aims)? {
+                let mut planned_edges = best.planned_edges();
+                planned_edges.drain(start..start + size);
+                match self.attempt(&planned_edges)? {
                     Some(shorter) => *best = shorter,
                     None => start += size.div_ceil(2),
                 }
@@ -116,11 +119,11 @@ impl Walk<'_, '_> {
         let mut seen = BTreeSet::new();
         for _ in 1..best.path.len() {
             for (node, route) in std::mem::take(&mut level) {
-                for aim in self.aims(node)? {
+                for planned_edge in self.candidate_edges(node)? {
                     if self.coverage.steps >= limit {
                         return Ok(false);
                     }
-                    let path: Vec<_> = route.iter().copied().chain(iter::once(aim)).collect();
+                    let path: Vec<_> = route.iter().copied().chain(iter::once(planned_edge)).collect();
                     if let Some(shorter) = self.attempt(&path)? {
                         *best = shorter;
                         return Ok(true);

@@ -1,6 +1,5 @@
-//! Why a module has no translation: it has a mistake, or a construct that the built-in engine does not support.
-//!
-//! A guard is a run-time check that the translation inserts into an expression, and that raises such an error during the search.
+//! A `SpecError` says why the built-in engine has no verdict on a module: it has a mistake, or a construct that the engine refuses because
+//! it does not support it. A `Refusal` is the public form of the latter.
 use std::{fmt, sync::Arc};
 
 use crate::TlaError;

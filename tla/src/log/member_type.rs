@@ -1,0 +1,165 @@
+//! Decodes a JSON value from a program's log as a member of a TLA+ set that may be infinite.
+//!
+//! The `MemberType` of the set says whether an array is a set or a sequence, and whether a string is a model value. If it allows both, the
+//! JSON has several decodings.
+use std::iter;
+
+use serde_json::Value as Json;
+
+use crate::{
+    eval::{Code, EvalResult, Machine, undefined},
+    expr::{Expr, ImplicitSet, Shape},
+    json::{
+        read::{Form, entries},
+        stands_for,
+    },
+    value::{Value, View},
+};
+
+/// Each ambiguous part of a value multiplies the number of its decodings.
+const MAX_DECODINGS: usize = 10_000;
+
+/// The structure of a set without its ranges and filters. The type may have more values, so a test of membership must follow.
+pub(super) enum MemberType {
+    /// The index of a set that has to be computed.
+    Explicit(usize),
+    Numbers,
+    Strings,
+    Union(Box<[MemberType; 2]>),
+    Subsets(Box<MemberType>),
+    Sequences(Box<MemberType>),
+    /// The index of the domain, and the type of the range.
+    Functions(usize, Box<MemberType>),
+    /// Records or tuples: the set of keys, and a type for each key.
+    Fields(Value, Vec<MemberType>),
+}
+
+impl MemberType {
+    /// Adds the sets that have to be computed to `explicit_sets`.
+    pub(super) fn of(set: &Expr, explicit_sets: &mut Vec<Expr>) -> MemberType {
+        match set.unshared() {
+            Expr::Union(one, other) => {
+                MemberType::Union([one, other].map(|it| MemberType::of(it, explicit_sets)).into())
+            }
+            Expr::SetFilter(_, base, _) | Expr::SetMinus(base, _) | Expr::Intersect(base, _) => {
+                MemberType::of(base, explicit_sets)
+            }
+            Expr::Implicit(_, implicit) => match &**implicit {
+                ImplicitSet::All(Shape::String) => MemberType::Strings,
+                ImplicitSet::All(_) | ImplicitSet::Range(..) => MemberType::Numbers,
+                ImplicitSet::Subsets(base) => MemberType::Subsets(MemberType::of(base, explicit_sets).into()),
+                ImplicitSet::Sequences(base) => {
+                    MemberType::Sequences(MemberType::of(base, explicit_sets).into())
+                }
+                ImplicitSet::Functions(keys, range) => {
+                    explicit_sets.push(keys.clone());
+                    MemberType::Functions(
+                        explicit_sets.len() - 1,
+                        MemberType::of(range, explicit_sets).into(),
+                    )
+                }
+                ImplicitSet::Tuples(sets) => {
+                    MemberType::of_fields((1..).map(Value::int).zip(sets).collect(), explicit_sets)
+                }
+                ImplicitSet::Records(fields) => MemberType::of_fields(
+                    fields.iter().map(|(name, it)| (Value::string(name), it)).collect(),
+                    explicit_sets,
+                ),
+            },
+            _ => {
+                explicit_sets.push(set.clone());
+                MemberType::Explicit(explicit_sets.len() - 1)
+            }
+        }
+    }
+
+    fn of_fields(mut fields: Vec<(Value, &Expr)>, explicit_sets: &mut Vec<Expr>) -> MemberType {
+        fields.sort_by(|one, other| one.0.cmp(&other.0));
+        let (keys, member_types) =
+            fields.into_iter().map(|(key, it)| (key, MemberType::of(it, explicit_sets))).unzip();
+        MemberType::Fields(Value::sorted_set(keys), member_types)
+    }
+
+    /// Returns the members that the JSON may stand for.
+    pub(super) fn decode(
+        &self,
+        json: &Json,
+        explicit_sets: &[Code],
+        m: &mut Machine,
+    ) -> EvalResult<Vec<Value>> {
+        let functions = |keys: &Value, ranges: &mut dyn Iterator<Item = &MemberType>, m: &mut Machine| {
+            let Some(all) = entries(json, keys.items()) else { return Ok(Vec::new()) };
+            Ok(combinations(ranges.zip(all), explicit_sets, m)?
+                .into_iter()
+                .map(|row| Value::function(keys, row))
+                .collect())
+        };
+        let indices = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
+        match (self, Form::of(json)) {
+            (MemberType::Explicit(index), _) => {
+                Ok(members(json, finite_set(&explicit_sets[*index], m)?.items()))
+            }
+            (MemberType::Numbers, Form::Int(number)) => Ok(vec![Value::int(number)]),
+            (MemberType::Strings, Form::Text(text)) => Ok(vec![Value::string(text)]),
+            (MemberType::Union(both), _) => {
+                let all = [both[0].decode(json, explicit_sets, m)?, both[1].decode(json, explicit_sets, m)?];
+                Ok(Value::set(all.concat()).items().to_vec())
+            }
+            (MemberType::Subsets(base), Form::Array(all) | Form::Set(all)) => {
+                Ok(combinations(iter::repeat(&**base).zip(all), explicit_sets, m)?
+                    .into_iter()
+                    .map(Value::set)
+                    .collect())
+            }
+            (MemberType::Sequences(base), Form::Array(all) | Form::Tuple(all) | Form::Map(all)) => {
+                functions(&indices(all.len()), &mut iter::repeat(&**base), m)
+            }
+            (MemberType::Sequences(base), Form::Object(all)) => {
+                functions(&indices(all.len()), &mut iter::repeat(&**base), m)
+            }
+            (MemberType::Functions(keys, range), _) => {
+                functions(&finite_set(&explicit_sets[*keys], m)?, &mut iter::repeat(&**range), m)
+            }
+            (MemberType::Fields(keys, ranges), _) => functions(keys, &mut ranges.iter(), m),
+            _ => Ok(Vec::new()),
+        }
+    }
+}
+
+fn finite_set(code: &Code, m: &mut Machine) -> EvalResult<Value> {
+    let set = code.run(m)?;
+    if matches!(set.view(), View::Set(_)) { Ok(set) } else { undefined(format!("{set} is not a set")) }
+}
+
+fn members(json: &Json, elements: &[Value]) -> Vec<Value> {
+    let atoms = match Form::of(json) {
+        Form::Int(number) => vec![Value::int(number)],
+        Form::Text(text) => vec![Value::string(text), Value::model(text)],
+        _ => return elements.iter().filter(|it| stands_for(json, it)).cloned().collect(),
+    };
+    atoms.iter().filter_map(|it| Some(elements[it.position_in(elements)?].clone())).collect()
+}
+
+/// Returns each combination of one decoding for each part.
+fn combinations<'a, 'j>(
+    parts: impl Iterator<Item = (&'a MemberType, &'j Json)>,
+    explicit_sets: &[Code],
+    m: &mut Machine,
+) -> EvalResult<Vec<Vec<Value>>> {
+    let mut rows = vec![Vec::new()];
+    for (member_type, json) in parts {
+        match &member_type.decode(json, explicit_sets, m)?[..] {
+            [only] => rows.iter_mut().for_each(|row| row.push(only.clone())),
+            all if all.len() * rows.len() > MAX_DECODINGS => {
+                return undefined(
+                    "a logged value has too many readings; write it with `#set` and `#tup`".into(),
+                );
+            }
+            all => {
+                rows =
+                    rows.iter().flat_map(|row| all.chunks(1).map(|last| [&row[..], last].concat())).collect()
+            }
+        }
+    }
+    Ok(rows)
+}

@@ -1,0 +1,118 @@
+//! Lets a compiled action read the current line of a program's log, so that each action is compiled only once.
+//!
+//! `narrow` registers each `Query` with `LogQueries`, and puts an `Expr::HostQuery` into the formula. The evaluator calls back for the
+//! answer through its `Host` trait, by which it also reports each `CHOOSE` with several candidates.
+use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
+
+use serde_json::Value as Json;
+
+use super::{folds::harmless_choices, line::LogLine, member_type::MemberType};
+use crate::{
+    eval::{Code, EvalResult, Host, Machine},
+    expr::{Expr, Name},
+    json::{read::entries, stands_for},
+    translate::{Location, Spec},
+    value::Value,
+};
+
+pub(super) enum Query {
+    /// Are the operands the logged arguments? An operand without a value is an error only in the final comparison.
+    HasArguments { is_final: bool },
+    /// Does the line have all these fields?
+    IsLogged(Vec<LogField>),
+    /// Which values of this type may the JSON in these fields stand for? The operands are the type's explicit sets.
+    Decode(Vec<LogField>, MemberType),
+}
+
+/// The place of a value in a line of the log. Arguments and variables are given by their indices.
+#[derive(Clone)]
+pub(super) enum LogField {
+    Argument(usize),
+    Variable(usize),
+    /// The value of `keys[index]` in a record or tuple with these keys.
+    Part {
+        whole: Box<LogField>,
+        keys: Vec<Value>,
+        index: usize,
+    },
+}
+
+impl LogField {
+    /// Returns the whole argument or variable, if the line has it.
+    fn root<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
+        match self {
+            LogField::Argument(index) => line.arguments.as_ref()?.get(*index),
+            LogField::Variable(index) => line.state.get(index),
+            LogField::Part { whole, .. } => whole.root(line),
+        }
+    }
+
+    fn read<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
+        match self {
+            LogField::Part { whole, keys, index } => Some(entries(whole.read(line)?, keys)?[*index]),
+            _ => self.root(line),
+        }
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct LogQueries {
+    all: RefCell<Vec<Query>>,
+    pub(super) line: RefCell<Rc<LogLine>>,
+    /// The place of the first `CHOOSE` that had several candidates, and may affect a result.
+    pub(crate) open_choice: RefCell<Option<Location>>,
+    harmless_choices: BTreeSet<Name>,
+}
+
+impl LogQueries {
+    pub(crate) fn new(spec: &Spec) -> Self {
+        LogQueries { harmless_choices: harmless_choices(spec), ..LogQueries::default() }
+    }
+
+    /// Returns an expression whose value is the answer.
+    pub(super) fn register(&self, query: Query, operands: Vec<Expr>) -> Expr {
+        let mut all = self.all.borrow_mut();
+        all.push(query);
+        Expr::HostQuery(all.len() - 1, operands)
+    }
+
+    /// Returns the part of the line that a [`Query::IsLogged`] is about, if the answer is yes.
+    pub(super) fn logged_json<'a>(&self, query: usize, line: &'a LogLine) -> Option<&'a Json> {
+        let Query::IsLogged(log_fields) = &self.all.borrow()[query] else { return None };
+        let first = log_fields.first().filter(|_| log_fields.iter().all(|it| it.root(line).is_some()))?;
+        first.read(line).or(first.root(line))
+    }
+}
+
+impl Host for LogQueries {
+    fn answer(&self, query: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value> {
+        let line = self.line.borrow();
+        match &self.all.borrow()[query] {
+            Query::HasArguments { is_final } => {
+                let Some(logged) = &line.arguments else { return Ok(Value::bool(true)) };
+                for (json, operand) in iter::zip(logged, operands) {
+                    match operand.run(m) {
+                        Ok(value) if !stands_for(json, &value) => return Ok(Value::bool(false)),
+                        Err(stop) if *is_final => return Err(stop),
+                        _ => {}
+                    }
+                }
+                Ok(Value::bool(logged.len() == operands.len()))
+            }
+            Query::IsLogged(_) => Ok(Value::bool(self.logged_json(query, &line).is_some())),
+            Query::Decode(log_fields, member_type) => {
+                let mut all = Vec::new();
+                for json in log_fields.iter().filter_map(|it| it.read(&line)) {
+                    all.extend(member_type.decode(json, operands, m)?);
+                }
+                Ok(Value::set(all))
+            }
+        }
+    }
+
+    fn note_open_choice(&self, name: &Name, at: &Location) {
+        if !self.harmless_choices.contains(name) {
+            self.open_choice.borrow_mut().get_or_insert_with(|| at.clone());
+        }
+    }
+}
