@@ -35,7 +35,7 @@ pub use source::Source;
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// A node has this long to answer its read. Then the next node is asked.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
-const PAUSE: Duration = Duration::from_millis(100);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Takes any content, so that only the files and their checksums are checked.
 pub(crate) struct DiscardRecords;
@@ -63,30 +63,34 @@ pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> R
         )));
     }
     let mut temp = TempFile::create(path)?;
-    let (id, bytes) = crate::block_on::Blocking::new()?.block_on(async {
-        let (id, mut pieces) = begin(config, read, time_limit).await?;
-        let broken = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
+    let (id, bytes) = crate::block_on::BlockingRuntime::new()?.block_on(async {
+        let (id, mut pieces) = open_stream(config, read, time_limit).await?;
+        let transfer_error =
+            |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
         let mut length = 0;
         loop {
-            let piece =
-                timeout(IDLE_TIMEOUT, pieces.message()).await.map_err(|_| broken("it is silent".into()))?;
-            let Some(Piece { bytes }) = piece.map_err(|status| broken(reason(&status)))? else {
+            let piece = timeout(IDLE_TIMEOUT, pieces.message())
+                .await
+                .map_err(|_| transfer_error("it is silent".into()))?;
+            let Some(Piece { bytes }) = piece.map_err(|status| transfer_error(reason(&status)))? else {
                 return Ok::<_, Error>((id, length));
             };
             temp.file.write_all(&bytes).map_err(Error::file(path))?;
             length += bytes.len() as u64;
         }
     })?;
-    let unsound = |error| {
+    let verification_error = |error| {
         Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
     };
-    Source::open(&temp.path).and_then(|source| source.replay(&mut DiscardRecords)).map_err(unsound)?;
+    Source::open(&temp.path)
+        .and_then(|source| source.replay(&mut DiscardRecords))
+        .map_err(verification_error)?;
     temp.replace(path).map_err(Error::file(path))?;
     Ok((id, bytes))
 }
 
 /// Asks the nodes in turn, until one begins to send.
-async fn begin(
+async fn open_stream(
     config: &Config,
     read: &str,
     time_limit: Duration,
@@ -123,7 +127,7 @@ async fn begin(
                  data folder of a stopped node.{failures}"
             )));
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_PAUSE).await;
     }
 }
 

@@ -6,11 +6,11 @@ use tokio::runtime::{Handle, Runtime};
 use crate::Error;
 
 /// The runtime is `None` only during the drop.
-pub(crate) struct Blocking(Option<Runtime>);
+pub(crate) struct BlockingRuntime(Option<Runtime>);
 
-impl Blocking {
-    pub(crate) fn new() -> Result<Blocking, Error> {
-        crate::runtime().map(|runtime| Blocking(Some(runtime)))
+impl BlockingRuntime {
+    pub(crate) fn new() -> Result<BlockingRuntime, Error> {
+        crate::runtime().map(|runtime| BlockingRuntime(Some(runtime)))
     }
 
     /// tokio panics if a task blocks on a future, so a task waits for another thread that does.
@@ -23,7 +23,7 @@ impl Blocking {
     }
 }
 
-impl Drop for Blocking {
+impl Drop for BlockingRuntime {
     /// A plain drop waits for the runtime's threads, which a task must not do.
     fn drop(&mut self) {
         self.0.take().into_iter().for_each(Runtime::shutdown_background);

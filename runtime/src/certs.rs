@@ -39,8 +39,8 @@ pub fn write(config: &Config, expires: SystemTime) -> Result<PathBuf, Error> {
         params.use_authority_key_identifier_extension = true;
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         params.extended_key_usages.extend((file != CLIENT).then_some(ExtendedKeyUsagePurpose::ServerAuth));
-        let key = KeyPair::generate().map_err(unmade)?;
-        let certificate = params.signed_by(&key, &authority).map_err(unmade)?;
+        let key = KeyPair::generate().map_err(generation_error)?;
+        let certificate = params.signed_by(&key, &authority).map_err(generation_error)?;
         // The files of a cluster that works must not be replaced by ones that its nodes refuse.
         tls::verify(&folder.join("ca.pem"), certificate.der(), SystemTime::now().min(expires - DAY / 2)).map_err(|why| {
             Error::Setup(format!(
@@ -68,8 +68,8 @@ fn authority(folder: &Path, cluster: &str) -> Result<Issuer<'static, KeyPair>, E
                 path.display()
             )));
         }
-        let key = KeyPair::generate().map_err(unmade)?;
-        save(folder, "ca", &params.self_signed(&key).map_err(unmade)?.pem(), &key)?;
+        let key = KeyPair::generate().map_err(generation_error)?;
+        save(folder, "ca", &params.self_signed(&key).map_err(generation_error)?.pem(), &key)?;
     }
     let unusable = |why: String| {
         Error::Setup(format!("{}: {why}; for a new authority, move the folder away", path.display()))
@@ -82,7 +82,7 @@ fn params(subject: &str, names: Vec<String>, expires: SystemTime) -> Result<Cert
     let date = |moment: SystemTime| {
         rcgen::date_time_ymd(1970, 1, 1) + moment.duration_since(UNIX_EPOCH).unwrap_or_default()
     };
-    let mut params = CertificateParams::new(names).map_err(unmade)?;
+    let mut params = CertificateParams::new(names).map_err(generation_error)?;
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, subject);
     // The clock of another machine may be behind.
@@ -102,6 +102,6 @@ fn save(folder: &Path, name: &str, certificate: &str, key: &KeyPair) -> Result<(
     fs::write(&path, certificate).map_err(Error::file(&path))
 }
 
-fn unmade(error: rcgen::Error) -> Error {
+fn generation_error(error: rcgen::Error) -> Error {
     Error::Setup(format!("a certificate cannot be made: {error}"))
 }

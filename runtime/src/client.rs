@@ -1,4 +1,5 @@
-//! A client of a cluster. It finds the leader, and repeats a call under its session until it is answered, so that it takes effect once.
+//! `Connections`, the core of both `Client` and `TypedClient`. It finds the leader of a cluster, and repeats a call under its session
+//! until it is answered, so that it takes effect once.
 //!
 //! A session is a client id and a call number, by which the cluster recognizes a retry. A higher number of the same client *outdates* it.
 use std::{
@@ -20,8 +21,8 @@ use tonic_types::StatusExt;
 use crate::{
     Config, Error, certs, compat,
     error::reason,
+    error_reason::Reason,
     proto::{self, Session, admin_client::AdminClient, calls_client::CallsClient},
-    store::Reason,
     tls::{self, Tls},
 };
 
@@ -41,11 +42,11 @@ use pacing::Pacing;
 /// request gets through a slow link.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Before a change of members, the leader waits at most this long for the nodes to answer.
-pub(crate) const MAX_PROBE: Duration = Duration::from_secs(4);
+pub(crate) const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 /// This is the failure of a node that is slow or frozen. A node that is down refuses the connection instead.
 const NO_ANSWER: &str = "it does not answer";
 /// The deadline that a try carries is this much later than its end, so that the client's own timer ends the try.
-const GRACE: Duration = Duration::from_millis(20);
+const DEADLINE_MARGIN: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
 pub(crate) const CLUSTER: &str = "synod-cluster";
@@ -55,7 +56,7 @@ pub(crate) const NEVER: &str = "never";
 /// A change of members with this metadata is made even if it leaves no live majority.
 pub(crate) const FORCE: &str = "synod-force";
 /// A call with this metadata is a command, and its client also takes an answer that JSON cannot express.
-pub(crate) const TYPED: &str = "synod-typed";
+pub(crate) const TYPED_CLIENT: &str = "synod-typed";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
@@ -69,7 +70,9 @@ pub(crate) const REFUSED_BY: &str = "node_id";
 struct CallMetadata {
     cluster: AsciiMetadataValue,
     follows_leader: bool,
+    /// Whether a change of members is made even if it leaves no live majority.
     forces: bool,
+    /// Whether the calls are those of a `TypedClient`.
     is_typed: bool,
     /// The node refuses a call at once if it cannot answer within this time.
     timeout: Option<Duration>,
@@ -85,7 +88,7 @@ impl Interceptor for CallMetadata {
             request.metadata_mut().insert(FORCE, AsciiMetadataValue::from_static("true"));
         }
         if self.is_typed {
-            request.metadata_mut().insert(TYPED, AsciiMetadataValue::from_static("true"));
+            request.metadata_mut().insert(TYPED_CLIENT, AsciiMetadataValue::from_static("true"));
         }
         if let Some(timeout) = self.timeout {
             request.set_timeout(timeout);
@@ -221,7 +224,7 @@ impl Connections {
     }
 
     /// Makes the next call start at the node with this index, modulo the number of nodes.
-    pub(crate) fn turn_to(&mut self, index: usize) {
+    pub(crate) fn start_next_at(&mut self, index: usize) {
         self.next = index % self.channels.len();
     }
 
@@ -271,12 +274,12 @@ impl Connections {
     ) -> Result<T, CallError> {
         let opened = self.open_session(deadline).await?;
         // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be refused for certain.
-        let told = |name| opened.metadata().get(name)?.to_str().ok();
+        let header = |name| opened.metadata().get(name)?.to_str().ok();
         if may_write
             && !self.is_pinned
-            && let Some(index) = self.find_leader(told(LEADER), told(LEADER_ADDRESS), &BTreeMap::new())
+            && let Some(index) = self.find_leader(header(LEADER), header(LEADER_ADDRESS), &BTreeMap::new())
         {
-            self.turn_to(index);
+            self.start_next_at(index);
         }
         let session = &Mutex::new(opened.into_inner());
         let attempt = &attempt;
@@ -330,7 +333,7 @@ impl Connections {
         {
             let Target { id, address, .. } = &self.channels[self.next];
             let time = left.min(*timeouts.get(&self.next).unwrap_or(&first_timeout));
-            let channel = self.channel(self.next, Some(time + GRACE));
+            let channel = self.channel(self.next, Some(time + DEADLINE_MARGIN));
             let (status, has_timed_out) = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(status)) => (status, false),
@@ -362,34 +365,34 @@ impl Connections {
 
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
-            let facts = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
+            let details = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
             // Only an overload refusal by the node that was asked proves that nothing was written. A follower of an earlier release
             // relays the leader's refusal unchanged, although it may have logged the call itself while it led.
-            let was_forwarded = self.is_pinned && facts.get(REFUSED_BY) != Some(&id.0.to_string());
+            let was_forwarded = self.is_pinned && details.get(REFUSED_BY) != Some(&id.0.to_string());
             may_have_written |= may_write && (cause != Some(Reason::Overloaded) || was_forwarded);
             may_start_over = is_overload && !may_have_written;
             *tries.entry(self.next).or_default() += 1;
-            let fact = |name| facts.get(name).map(String::as_str);
+            let detail = |name| details.get(name).map(String::as_str);
             let leader = if self.is_pinned {
                 None
             } else {
-                self.find_leader(fact("leader_id"), fact("leader_address"), &tries)
+                self.find_leader(detail("leader_id"), detail("leader_address"), &tries)
             };
             // Stay with an overloaded node that reports an expected wait, because it still answers calls. Otherwise try the leader that
             // it names, or the next node.
-            if !self.is_pinned && !facts.contains_key(EXPECTED_WAIT) {
-                self.turn_to(leader.unwrap_or(self.next + 1));
+            if !self.is_pinned && !details.contains_key(EXPECTED_WAIT) {
+                self.start_next_at(leader.unwrap_or(self.next + 1));
             }
             if is_overload {
-                let wait = self.pacing.overloaded();
+                let wait = self.pacing.overload_delay();
                 // A last try that the deadline cuts short would turn a certain refusal into an unknown outcome.
-                if Instant::now() + wait + GRACE >= deadline {
+                if Instant::now() + wait + DEADLINE_MARGIN >= deadline {
                     break;
                 }
                 sleep(wait).await;
             } else if leader.is_none() || was_redirected {
                 // Two nodes may name each other for a while.
-                sleep_until(deadline.min(Instant::now() + self.pacing.search())).await;
+                sleep_until(deadline.min(Instant::now() + self.pacing.leader_search_delay())).await;
             }
             was_redirected = leader.is_some();
         }

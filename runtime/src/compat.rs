@@ -1,5 +1,6 @@
-//! The facts that released errors, and nodes of earlier releases, carry only as text. These texts are formats, and no other module knows
-//! them.
+//! Writes and recognizes the two refusals of a client's call that only their text identifies: overload, and a node of another cluster.
+//!
+//! The released `CallError` can get no further variant, and earlier nodes send only the text. So the texts must not change.
 use crate::{CallError, error::printable};
 
 /// A refusal for overload begins with this text, because `CallError::Refused` has room for nothing else.

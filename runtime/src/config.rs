@@ -113,28 +113,28 @@ impl ConfigFile {
     /// # Errors
     /// The file cannot be read, or describes no cluster.
     pub fn read(path: &Path) -> Result<ConfigFile, ConfigError> {
-        let whole = |why| ConfigError { place: path.display().to_string(), why };
+        let file_error = |why| ConfigError { place: path.display().to_string(), why };
         let mut bytes = Vec::new();
         let read = File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes));
-        read.map_err(|error| whole(format!("{error}; `synod cluster` writes such a file. If the cluster exists, name its folder with --config")))?;
+        read.map_err(|error| file_error(format!("{error}; `synod cluster` writes such a file. If the cluster exists, name its folder with --config")))?;
         if bytes.len() as u64 > MAX_BYTES {
-            return Err(whole("it has more than 1 MiB, so it cannot be a cluster's config".into()));
+            return Err(file_error("it has more than 1 MiB, so it cannot be a cluster's config".into()));
         }
-        ConfigFile::parse(&text_of(&bytes), path)
+        ConfigFile::parse(&decode_text(&bytes), path)
     }
 
     fn parse(text: &str, path: &Path) -> Result<ConfigFile, ConfigError> {
-        let misread =
+        let syntax_error =
             |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
-        let written = toml::from_str::<RawConfig>(text).map_err(misread);
-        let validate = |written: RawConfig| {
-            let begin_with_all = written.begin_with_all;
-            let plaintext = written.plaintext;
-            let store_limit = written.store_limit.as_ref().map(store_limit).transpose()?;
-            let config = written.validate(path.parent().unwrap_or(Path::new("")))?;
+        let raw = toml::from_str::<RawConfig>(text).map_err(syntax_error);
+        let validate = |raw: RawConfig| {
+            let begin_with_all = raw.begin_with_all;
+            let plaintext = raw.plaintext;
+            let store_limit = raw.store_limit.as_ref().map(store_limit).transpose()?;
+            let config = raw.validate(path.parent().unwrap_or(Path::new("")))?;
             Ok(ConfigFile { path: path.to_owned(), config, begin_with_all, store_limit, plaintext })
         };
-        written.and_then(validate).map_err(|(at, why)| {
+        raw.and_then(validate).map_err(|(at, why)| {
             let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
             let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
             let hint = if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
@@ -228,22 +228,25 @@ impl Config {
 }
 
 /// Decodes a file. Windows editors may write a byte order mark, or UTF-16.
-fn text_of(bytes: &[u8]) -> String {
-    let wide = |rest: &[u8], word: fn([u8; 2]) -> u16| {
+fn decode_text(bytes: &[u8]) -> String {
+    let utf16 = |rest: &[u8], word: fn([u8; 2]) -> u16| {
         String::from_utf16_lossy(&rest.as_chunks().0.iter().map(|pair| word(*pair)).collect::<Vec<_>>())
     };
     match bytes {
-        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8_lossy(rest).into_owned(),
     }
 }
 
 impl RawConfig {
     fn validate(self, folder: &Path) -> Result<Config, ErrorAtOffset> {
-        let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let name = self.name.get_ref();
-        if !(1..=63).contains(&name.len()) || !name.chars().all(is_plain) || name.trim_matches('-') != name {
+        if !(1..=63).contains(&name.len())
+            || !name.chars().all(is_name_char)
+            || name.trim_matches('-') != name
+        {
             let why = "the name is part of certificates: write up to 63 lowercase letters, digits and inner hyphens";
             return Err((self.name.span().start, why.into()));
         }
@@ -292,25 +295,25 @@ impl RawNode {
             true => Ok(NodeId(id)),
             false => Err((at, format!("the id of a node is a number from 1 to {MOST_NODES}"))),
         };
-        let guarded = |written: &Spanned<String>| {
-            let address = address(written)?;
+        let permitted_address = |raw: &Spanned<String>| {
+            let address = address(raw)?;
             if !may_leave_loopback && !is_loopback(&address) {
                 let why = format!(
                     "{address} is not on loopback. Write `certs = \"certs\"` at the top and run `synod certs`, or write \
                      `plaintext = true` if anybody who reaches it may read and change everything"
                 );
-                return Err((written.span().start, why));
+                return Err((raw.span().start, why));
             }
             Ok(address)
         };
         let route = |(to, by): (&String, &Spanned<String>)| {
-            Ok((node(to.parse().unwrap_or(0), by.span().start)?, guarded(by)?))
+            Ok((node(to.parse().unwrap_or(0), by.span().start)?, permitted_address(by)?))
         };
         let id = node(*self.id.get_ref(), self.id.span().start)?;
         Ok(Member {
             id,
-            address: guarded(&self.address)?,
-            listen: guarded(self.listen.as_ref().unwrap_or(&self.address))?,
+            address: permitted_address(&self.address)?,
+            listen: permitted_address(self.listen.as_ref().unwrap_or(&self.address))?,
             metrics: self.metrics.as_ref().map(address).transpose()?,
             data: self.data.as_ref().map_or(Ok(folder.join(id.to_string())), |data| path(folder, data))?,
             routes: self.routes.iter().map(route).collect::<Result<_, ErrorAtOffset>>()?,
@@ -318,27 +321,24 @@ impl RawNode {
     }
 }
 
-fn store_limit(written: &Spanned<toml::Value>) -> Result<u64, ErrorAtOffset> {
-    let bytes = written.get_ref().as_str().and_then(|text| text.parse::<bytesize::ByteSize>().ok());
+fn store_limit(raw: &Spanned<toml::Value>) -> Result<u64, ErrorAtOffset> {
+    let bytes = raw.get_ref().as_str().and_then(|text| text.parse::<bytesize::ByteSize>().ok());
     let why = "write a size from \"1KiB\" to \"2GiB\", in quotes";
-    bytes
-        .map(|it| it.0)
-        .filter(|it| (1 << 10..=2 << 30).contains(it))
-        .ok_or((written.span().start, why.into()))
+    bytes.map(|it| it.0).filter(|it| (1 << 10..=2 << 30).contains(it)).ok_or((raw.span().start, why.into()))
 }
 
-fn path(folder: &Path, written: &Spanned<PathBuf>) -> Result<PathBuf, ErrorAtOffset> {
-    match written.get_ref().starts_with("~") {
-        true => Err((written.span().start, "~ is not expanded: write the whole path".into())),
-        false => Ok(folder.join(written.get_ref())),
+fn path(folder: &Path, raw: &Spanned<PathBuf>) -> Result<PathBuf, ErrorAtOffset> {
+    match raw.get_ref().starts_with("~") {
+        true => Err((raw.span().start, "~ is not expanded: write the whole path".into())),
+        false => Ok(folder.join(raw.get_ref())),
     }
 }
 
-fn address(written: &Spanned<String>) -> Result<String, ErrorAtOffset> {
-    let text = written.get_ref().trim();
+fn address(raw: &Spanned<String>) -> Result<String, ErrorAtOffset> {
+    let text = raw.get_ref().trim();
     host(text)
         .map(|_| text.to_owned())
-        .ok_or((written.span().start, "write HOST:PORT, such as 127.0.0.1:7001".into()))
+        .ok_or((raw.span().start, "write HOST:PORT, such as 127.0.0.1:7001".into()))
 }
 
 /// Returns the host of `HOST:PORT`, without the brackets of IPv6, or `None` if the text is not such an address.

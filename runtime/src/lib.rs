@@ -23,7 +23,8 @@ mod unary_codec;
 pub mod certs;
 pub mod signing;
 
-mod store;
+mod kv_json;
+mod error_reason;
 pub mod backup;
 mod client;
 pub use client::{CallError, Client, CommandError, Discovery, Operation, Outcome, TypedClient};

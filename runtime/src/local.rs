@@ -1,4 +1,4 @@
-//! A cluster whose nodes are child processes of this one.
+//! [`Local`]: a cluster whose nodes are child processes of this one, as `synod cluster` and the torture test run it.
 use std::{
     ffi::OsString,
     fs::{self, OpenOptions},
@@ -18,8 +18,8 @@ use synod_protocol::NodeId;
 use crate::{Client, Config, Error, markers::LISTENS};
 
 /// A node that has not shut down after this time is killed.
-const SHUTDOWN: Duration = Duration::from_secs(5);
-const STARTUP: Duration = Duration::from_secs(60);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The command that starts a node.
 #[derive(Clone, Debug)]
@@ -58,7 +58,7 @@ impl Local {
                 return Err(Error::Machine(format!("{id} cannot start: {}", local.last_words(*id))));
             }
             let Some(silent) = statuses.iter().position(Result::is_err) else { return Ok(local) };
-            if began.elapsed() > STARTUP {
+            if began.elapsed() > STARTUP_TIMEOUT {
                 let id = config.nodes[silent].id;
                 return Err(Error::Machine(format!("{id} does not answer; see {}", local.log(id).display())));
             }
@@ -80,15 +80,18 @@ impl Local {
     /// # Errors
     /// No process can be started.
     pub fn restart(&mut self, id: NodeId) -> Result<(), Error> {
-        self.restart_with(id, self.launch.replaced_disk.filter(|(node, _)| *node == id).map(|(_, disk)| disk))
+        self.restart_with_disk(
+            id,
+            self.launch.replaced_disk.filter(|(node, _)| *node == id).map(|(_, disk)| disk),
+        )
     }
 
-    pub(crate) fn restart_with(&mut self, id: NodeId, replaced_disk: Option<u64>) -> Result<(), Error> {
-        self.restart_in(id, replaced_disk, None, None)
+    pub(crate) fn restart_with_disk(&mut self, id: NodeId, replaced_disk: Option<u64>) -> Result<(), Error> {
+        self.restart_constrained(id, replaced_disk, None, None)
     }
 
     /// Starts a node with a limit on its open files, or with another stderr than its log.
-    pub(crate) fn restart_in(
+    pub(crate) fn restart_constrained(
         &mut self,
         id: NodeId,
         replaced_disk: Option<u64>,
@@ -143,11 +146,14 @@ impl Local {
 
     /// Returns the nodes that have ended since the last call, other than by [`Local::kill`].
     pub fn ended(&mut self) -> Vec<(NodeId, ExitStatus)> {
-        (1..=self.children.len() as u32).map(NodeId).filter_map(|id| Some((id, self.end_of(id)?))).collect()
+        (1..=self.children.len() as u32)
+            .map(NodeId)
+            .filter_map(|id| Some((id, self.exit_status(id)?)))
+            .collect()
     }
 
     /// Returns the exit status of one node, if it has ended.
-    pub(crate) fn end_of(&mut self, id: NodeId) -> Option<ExitStatus> {
+    pub(crate) fn exit_status(&mut self, id: NodeId) -> Option<ExitStatus> {
         let child = &mut self.children[id.0 as usize - 1];
         let status = child.as_mut()?.try_wait().ok()??;
         *child = None;
@@ -164,13 +170,13 @@ impl Local {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
         let last_run = log.rsplit(LISTENS).next().unwrap_or_default();
         let reason = last_run.rsplit_once("error: ").or_else(|| last_run.rsplit_once("panicked at "));
-        let hint = match reason.is_some_and(|(_, words)| words.contains("--replaced-disk")) {
+        let hint = match reason.is_some_and(|(_, message)| message.contains("--replaced-disk")) {
             true => format!(". For `synod cluster`, that is --replace-disk-of {}", id.0),
             false => String::new(),
         };
         reason.map_or_else(
             || format!("see {}", self.log(id).display()),
-            |(_, words)| words.lines().take(2).collect::<Vec<_>>().join(" ") + &hint,
+            |(_, message)| message.lines().take(2).collect::<Vec<_>>().join(" ") + &hint,
         )
     }
 }
@@ -183,7 +189,7 @@ impl Drop for Local {
             self.signal(id, Signal::SIGTERM);
         }
         let began = Instant::now();
-        while self.children.iter().any(Option::is_some) && began.elapsed() < SHUTDOWN {
+        while self.children.iter().any(Option::is_some) && began.elapsed() < SHUTDOWN_TIMEOUT {
             thread::sleep(Duration::from_millis(10));
             self.ended();
         }

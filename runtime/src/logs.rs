@@ -26,10 +26,10 @@ pub(crate) static DROPPED: AtomicU64 = AtomicU64::new(0);
 
 /// Sends each line to a thread that writes to stderr.
 #[derive(Clone)]
-struct Lines(mpsc::Sender<Vec<u8>>);
+struct StderrQueue(mpsc::Sender<Vec<u8>>);
 
-impl Lines {
-    fn start() -> Lines {
+impl StderrQueue {
+    fn start() -> StderrQueue {
         let (lines, queue) = mpsc::channel::<Vec<u8>>();
         thread::spawn(move || {
             let mut reported = 0;
@@ -44,11 +44,11 @@ impl Lines {
                 WAITING.fetch_sub(1, Relaxed);
             }
         });
-        Lines(lines)
+        StderrQueue(lines)
     }
 }
 
-impl Write for Lines {
+impl Write for StderrQueue {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         if WAITING.fetch_add(1, Relaxed) >= MAX_WAITING || self.0.send(line.into()).is_err() {
             WAITING.fetch_sub(1, Relaxed);
@@ -82,7 +82,7 @@ pub fn log_to_stderr() {
         .with_target(false)
         .with_span_events(FmtSpan::CLOSE)
         .log_internal_errors(false);
-    let writer = Lines::start();
+    let writer = StderrQueue::start();
     // A program that has a subscriber of its own keeps it.
     let _ = tracing_subscriber::registry()
         .with(lines.with_writer(move || writer.clone()))
@@ -92,11 +92,11 @@ pub fn log_to_stderr() {
 
 /// Logs a warning, unless the same one was logged in the last half minute. A peer that tries again and again must not fill the disk.
 pub fn warn(text: &str) {
-    const QUIET: Duration = Duration::from_secs(30);
+    const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
     const MAX_RECENT: usize = 100;
     static RECENT: LazyLock<Mutex<HashMap<String, Instant>>> = LazyLock::new(Mutex::default);
     let Ok(mut logged) = RECENT.lock() else { return };
-    logged.retain(|_, at| at.elapsed() < QUIET);
+    logged.retain(|_, at| at.elapsed() < REPEAT_INTERVAL);
     if logged.len() < MAX_RECENT && !logged.contains_key(text) {
         logged.insert(text.to_owned(), Instant::now());
         tracing::warn!("{text}");

@@ -1,5 +1,5 @@
-//! The parts of a node's messages that another process looks for. A log and the text of a status have no typed fields, so the node and
-//! the reader share these constants.
+//! Phrases of a node's log lines, errors and status that another process searches for, such as the torture test. These texts have no
+//! fields, so the node and the reader share the constants.
 
 /// In the line that a node logs once per boot, when it begins to serve.
 pub(crate) const LISTENS: &str = " listens on ";

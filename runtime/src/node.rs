@@ -1,4 +1,4 @@
-//! One node as a process.
+//! Runs one node as a process: [`serve`] opens its data folder, boots the algorithm (the `Machine`), and connects these parts.
 //!
 //! ```text
 //!   peers ── inbound ──┐                   ┌── outbound ── peers          one thread: tokio
@@ -56,7 +56,7 @@ mod router;
 mod services;
 mod report;
 mod slots;
-mod gate;
+mod client_limits;
 mod readiness;
 mod health;
 mod hand_over;
@@ -73,10 +73,10 @@ use members::FirstMembers;
 pub use members::{LAYOUT, stored_first_members};
 use reload::LiveConfig;
 use slots::Slots;
-use start::{Start, Started};
+use start::{OpenedFolder, Startup};
 
 /// The queues from the sockets to the node hold this many inputs each. When they are full, the sockets are not read.
-const QUEUE: usize = 1_024;
+const QUEUE_CAPACITY: usize = 1_024;
 const SEGMENT_BYTES: usize = 16 << 20;
 
 /// The settings with which [`serve`] runs one node.
@@ -152,7 +152,7 @@ impl NodeInfo {
 }
 
 /// Returns the incarnation number, which grows with each boot, even across a disk replacement.
-fn life(disk: u64, boots: u64) -> u64 {
+fn incarnation(disk: u64, boots: u64) -> u64 {
     (disk << 20).wrapping_add(boots)
 }
 
@@ -260,7 +260,7 @@ fn run(
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, time_limit))
     };
     let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
-    let start = Start {
+    let start = Startup {
         options: &options,
         data,
         folder,
@@ -272,17 +272,21 @@ fn run(
         begins_with_all,
         has_names: booting.has_names(),
     };
-    let mut started = start.open(&mut *booting)?;
+    let mut data_folder = start.open(&mut *booting)?;
     let mut announce = || listens.take().into_iter().for_each(|listens| _ = listens.send(()));
-    if begins_with_all && started.meta.first_members.is_none() {
+    if begins_with_all && data_folder.meta.first_members.is_none() {
         // The program that embeds this node may start its peers next.
         announce();
     }
     // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
-    if !runtime.block_on(start.wait_for_all(&mut started, live_config.get().tls.as_ref(), &mut controls))? {
+    if !runtime.block_on(start.wait_for_all(
+        &mut data_folder,
+        live_config.get().tls.as_ref(),
+        &mut controls,
+    ))? {
         return Ok(());
     }
-    let Started { opened, meta, greeting, session_numbers } = started;
+    let OpenedFolder { opened, meta, greeting, session_numbers } = data_folder;
     let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
     if let Some(parts) = booting.converted() {
         snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
@@ -291,7 +295,7 @@ fn run(
     let disk = identity.disk;
     let boots = identity.boots;
     let records = log.records();
-    let life = life(disk, boots);
+    let life = incarnation(disk, boots);
     let node_config = node_config.clone();
     let mut clock = clock::Clock::start(booting.clock_bound());
     // Tests create this file to put the clock a day ahead.
@@ -335,7 +339,7 @@ fn run(
     let mut outputs = Outputs {
         calls: calls::Calls::new(id, disk, session_numbers),
         peers,
-        long_answers: gate::LongAnswerBudget::new(),
+        long_answers: client_limits::LongAnswerBudget::new(),
     };
     let seed = RandomState::new().hash_one(life);
     let machine =
@@ -344,8 +348,8 @@ fn run(
         crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
     }
 
-    let (to_node, from_peers) = mpsc::channel(QUEUE);
-    let (call_queue, from_clients) = mpsc::channel(QUEUE);
+    let (to_node, from_peers) = mpsc::channel(QUEUE_CAPACITY);
+    let (call_queue, from_clients) = mpsc::channel(QUEUE_CAPACITY);
     let peer_service = inbound::Service {
         info: info.clone(),
         to_node,

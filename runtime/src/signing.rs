@@ -20,20 +20,20 @@ use crate::{Config, Error};
 /// Returns the folder of the keys: that of the certificates, or `keys` beside the config file of a plaintext cluster. A cluster
 /// that turns TLS on later keeps `keys`, because new keys would make the signatures in its logs invalid.
 pub fn folder(config: &Config, file: &Path) -> PathBuf {
-    let plain = file.with_file_name("keys");
-    let has_keys = |folder: &Path| public(folder, NodeId(1)).exists();
+    let default_folder = file.with_file_name("keys");
+    let has_keys = |folder: &Path| public_key_path(folder, NodeId(1)).exists();
     config
         .certs
         .clone()
-        .filter(|certs| has_keys(certs.as_path()) || !has_keys(plain.as_path()))
-        .unwrap_or(plain)
+        .filter(|certs| has_keys(certs.as_path()) || !has_keys(default_folder.as_path()))
+        .unwrap_or(default_folder)
 }
 
-fn secret(folder: &Path, id: NodeId) -> PathBuf {
+fn secret_key_path(folder: &Path, id: NodeId) -> PathBuf {
     folder.join(format!("{id}.sign.key"))
 }
 
-fn public(folder: &Path, id: NodeId) -> PathBuf {
+fn public_key_path(folder: &Path, id: NodeId) -> PathBuf {
     folder.join(format!("{id}.sign.pub"))
 }
 
@@ -44,8 +44,8 @@ fn public(folder: &Path, id: NodeId) -> PathBuf {
 /// The folder cannot be written.
 pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
     fs::create_dir_all(folder).map_err(Error::file(folder))?;
-    for id in (1..=nodes).map(NodeId).filter(|id| !public(folder, *id).exists()) {
-        let path = secret(folder, id);
+    for id in (1..=nodes).map(NodeId).filter(|id| !public_key_path(folder, *id).exists()) {
+        let path = secret_key_path(folder, id);
         let mut seed = [0; 32];
         if !path.exists() {
             SystemRandom::new()
@@ -58,8 +58,8 @@ pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
             file.and_then(|mut file| file.write_all(&seed).and_then(|()| file.sync_all()))
                 .map_err(Error::file(&path))?;
         }
-        let pair = pair(&path)?;
-        let path = public(folder, id);
+        let pair = read_key_pair(&path)?;
+        let path = public_key_path(folder, id);
         fs::write(&path, pair.public_key()).map_err(Error::file(&path))?;
     }
     Ok(())
@@ -70,26 +70,27 @@ pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
 /// # Errors
 /// A key is missing or damaged, or the node's two keys do not belong together.
 pub fn read(folder: &Path, nodes: u32, id: NodeId) -> Result<Arc<dyn Keys>, Error> {
-    let own = pair(&secret(folder, id))?;
-    let all: Vec<_> = (1..=nodes).map(|node| key(&public(folder, NodeId(node)))).collect::<Result<_, _>>()?;
+    let own = read_key_pair(&secret_key_path(folder, id))?;
+    let all: Vec<_> =
+        (1..=nodes).map(|node| read_key(&public_key_path(folder, NodeId(node)))).collect::<Result<_, _>>()?;
     if !all.iter().zip(1..).any(|(key, node)| node == id.0 && key == own.public_key().as_ref()) {
-        let secret = secret(folder, id);
-        let public = public(folder, id);
-        return Err(unusable(&secret, &format!("it does not belong to {}", public.display())));
+        let secret = secret_key_path(folder, id);
+        let public = public_key_path(folder, id);
+        return Err(key_error(&secret, &format!("it does not belong to {}", public.display())));
     }
     Ok(Arc::new(Ed25519 { own, all, verified: Mutex::default() }))
 }
 
-fn key(path: &Path) -> Result<[u8; 32], Error> {
-    let bytes = fs::read(path).map_err(|error| unusable(path, &error.to_string()))?;
-    bytes.try_into().map_err(|_| unusable(path, "a key has 32 bytes"))
+fn read_key(path: &Path) -> Result<[u8; 32], Error> {
+    let bytes = fs::read(path).map_err(|error| key_error(path, &error.to_string()))?;
+    bytes.try_into().map_err(|_| key_error(path, "a key has 32 bytes"))
 }
 
-fn pair(path: &Path) -> Result<Ed25519KeyPair, Error> {
-    Ed25519KeyPair::from_seed_unchecked(&key(path)?).map_err(|error| unusable(path, &error.to_string()))
+fn read_key_pair(path: &Path) -> Result<Ed25519KeyPair, Error> {
+    Ed25519KeyPair::from_seed_unchecked(&read_key(path)?).map_err(|error| key_error(path, &error.to_string()))
 }
 
-fn unusable(path: &Path, why: &str) -> Error {
+fn key_error(path: &Path, why: &str) -> Error {
     Error::Setup(format!(
         "{}: {why}; these nodes need signing keys. For a new cluster, name the algorithm in the config and run `synod certs`. \
          That command replaces no key, so restore a lost or damaged one from a copy",
@@ -98,7 +99,7 @@ fn unusable(path: &Path, why: &str) -> Error {
 }
 
 /// A node remembers this many valid signatures. The requests that PBFT's gateway signs at once all have the same one.
-const REMEMBERED: usize = 16;
+const CACHED_SIGNATURES: usize = 16;
 
 #[derive(Debug)]
 struct Ed25519 {
@@ -124,7 +125,7 @@ impl Keys for Ed25519 {
         let is_valid =
             key.is_some_and(|key| UnparsedPublicKey::new(&ED25519, key).verify(statement, signature).is_ok());
         if is_valid {
-            verified.truncate(REMEMBERED - 1);
+            verified.truncate(CACHED_SIGNATURES - 1);
             verified.push_front(entry);
         }
         is_valid

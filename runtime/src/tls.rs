@@ -37,7 +37,7 @@ pub(crate) struct Tls {
 #[derive(Clone)]
 pub(crate) struct Validity {
     /// `node` or `authority`.
-    pub(crate) of: &'static str,
+    pub(crate) holder: &'static str,
     pub(crate) path: PathBuf,
     pub(crate) begins: SystemTime,
     pub(crate) ends: SystemTime,
@@ -46,7 +46,7 @@ pub(crate) struct Validity {
 impl Validity {
     /// rustls exposes the dates of a certificate only in its errors. Asking it about the two ends of time saves a second parser of X.509.
     fn of(
-        of: &'static str,
+        holder: &'static str,
         path: &Path,
         certificates: &[CertificateDer<'_>],
         verifier: &dyn ClientCertVerifier,
@@ -63,7 +63,7 @@ impl Validity {
         };
         let times = certificates.iter().filter_map(|it| Some((limit(it, u64::MAX)?, limit(it, 0))));
         let (ends, begins) = times.min()?;
-        Some(Validity { of, path: path.to_owned(), begins: begins.unwrap_or(UNIX_EPOCH), ends })
+        Some(Validity { holder, path: path.to_owned(), begins: begins.unwrap_or(UNIX_EPOCH), ends })
     }
 }
 
@@ -74,29 +74,29 @@ impl Tls {
         let paths =
             ["ca.pem".to_owned(), format!("{name}.pem"), format!("{name}.key")].map(|it| folder.join(it));
         let [ca_path, own_path, key_path] = &paths;
-        let read = |path| fs::read(path).map_err(|error| unusable(path, &error.to_string()));
+        let read = |path| fs::read(path).map_err(|error| file_error(path, &error.to_string()));
         let ca = read(ca_path)?;
         let own = read(own_path)?;
         let key = read(key_path)?;
 
         let authorities = certificates(ca_path, &ca)?;
-        let verifier = verifier(&authorities).map_err(|why| unusable(ca_path, &why))?;
+        let verifier = verifier(&authorities).map_err(|why| file_error(ca_path, &why))?;
         let chain = certificates(own_path, &own)?;
         let verified = verifier.verify_client_cert(&chain[0], &chain[1..], UnixTime::now());
-        verified.map_err(|error| unusable(own_path, &explained(&error)))?;
+        verified.map_err(|error| file_error(own_path, &describe_error(&error)))?;
         let validities = [("node", own_path, &chain), ("authority", ca_path, &authorities)]
             .into_iter()
-            .filter_map(|(of, path, certificates)| Validity::of(of, path, certificates, &*verifier))
+            .filter_map(|(holder, path, certificates)| Validity::of(holder, path, certificates, &*verifier))
             .collect();
 
         // The parser's error could quote the key.
         let private =
-            PrivateKeyDer::from_pem_slice(&key).map_err(|_| unusable(key_path, "it has no private key"))?;
+            PrivateKeyDer::from_pem_slice(&key).map_err(|_| file_error(key_path, "it has no private key"))?;
         let server = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let server = server
             .and_then(|it| it.with_client_cert_verifier(verifier).with_single_cert(chain.clone(), private));
         let mut server = server
-            .map_err(|error| unusable(key_path, &format!("it is not the certificate's key ({error})")))?;
+            .map_err(|error| file_error(key_path, &format!("it is not the certificate's key ({error})")))?;
         server.alpn_protocols = vec![b"h2".to_vec()];
         let client = ClientTlsConfig::new()
             .ca_certificate(Certificate::from_pem(&ca))
@@ -106,7 +106,7 @@ impl Tls {
     }
 
     /// Says whether the files are still as they were read.
-    pub(crate) fn is_on_disk(&self) -> bool {
+    pub(crate) fn matches_files(&self) -> bool {
         self.files.iter().all(|(path, content)| fs::read(path).is_ok_and(|now| now == *content))
     }
 
@@ -115,7 +115,7 @@ impl Tls {
         let tls = Tls::read(config, &id.to_string())?;
         let name = config.certified_name(id);
         match (&tls, &config.certs) {
-            (Some(tls), Some(folder)) if !is_for(&tls.own, &name) => Err(unusable(
+            (Some(tls), Some(folder)) if !is_valid_for(&tls.own, &name) => Err(file_error(
                 &folder.join(format!("{id}.pem")),
                 &format!("the certificate is not for {name}"),
             )),
@@ -165,13 +165,13 @@ pub(crate) fn endpoint(
         .map_err(refused)
 }
 
-pub(crate) fn is_for(certificate: &CertificateDer<'_>, name: &str) -> bool {
+pub(crate) fn is_valid_for(certificate: &CertificateDer<'_>, name: &str) -> bool {
     let both = webpki::EndEntityCert::try_from(certificate).ok().zip(ServerName::try_from(name).ok());
     both.is_some_and(|(certificate, name)| certificate.verify_is_valid_for_subject_name(&name).is_ok())
 }
 
 /// Says why a certificate or a handshake was refused.
-pub(crate) fn explained(error: &rustls::Error) -> String {
+pub(crate) fn describe_error(error: &rustls::Error) -> String {
     use CertificateError::{
         BadSignature, Expired, ExpiredContext, NotValidYet, NotValidYetContext, UnknownIssuer,
     };
@@ -192,9 +192,9 @@ pub(crate) fn explained(error: &rustls::Error) -> String {
 
 fn certificates(path: &Path, pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
-    all.ok().filter(|all| !all.is_empty()).ok_or_else(|| unusable(path, "it has no certificate in PEM"))
+    all.ok().filter(|all| !all.is_empty()).ok_or_else(|| file_error(path, "it has no certificate in PEM"))
 }
 
-fn unusable(path: &Path, why: &str) -> Error {
+fn file_error(path: &Path, why: &str) -> Error {
     Error::Setup(format!("{}: {why}; `synod certs` makes and renews these files", path.display()))
 }

@@ -25,10 +25,10 @@ use crate::{Config, Error, Launch, Local, client::Connections};
 mod clients;
 mod nemesis;
 mod mistakes;
-mod added;
+mod added_nodes;
 mod old_disk;
 mod changes;
-mod machine;
+mod machine_faults;
 mod proxy;
 
 pub use nemesis::Fault;
@@ -168,10 +168,10 @@ pub fn run_with(
         let time_limit = if report.missing.is_empty() { RECOVERY_TIMEOUT } else { RECOVERY_TIMEOUT / 30 };
         let healed = Instant::now();
         let deadline = Instant::now() + time_limit;
-        // `serves` says whether every client got a response after the faults.
-        let (calls, serves) = clients.finish(deadline).await;
+        // `is_serving` says whether every client got a response after the faults.
+        let (calls, is_serving) = clients.finish(deadline).await;
         report.calls = calls.calls;
-        report.serves_after = serves.then(|| healed.elapsed());
+        report.serves_after = is_serving.then(|| healed.elapsed());
         report.missing.extend(
             wait_for_recovery(
                 &connections,
@@ -181,8 +181,8 @@ pub fn run_with(
             .await,
         );
         // Read back each key that the witness has put.
-        if let Some(puts) = calls.witnessed {
-            report.witness = Some(clients::read_back(&connections, puts, serves).await);
+        if let Some(puts) = calls.witness_puts {
+            report.witness = Some(clients::read_back(&connections, puts, is_serving).await);
         }
         if let Some(nemesis) = &mut nemesis {
             nemesis.observe(&mut report).await;

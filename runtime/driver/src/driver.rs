@@ -1,4 +1,5 @@
-//! The driver of one node: its packets, and its outputs that wait for the disk. It does not depend on the algorithm's types.
+//! The driver of one real node: it feeds the node its inputs, and sends the outputs. It implements `Machine` for the server, and sees the
+//! algorithm's node only as the type-erased `Hosted`.
 //!
 //! An output leaves only when the records written before it are durable, unless the node has marked it as *early*. A `Parcel` is an
 //! encoded output, and `Wire` is the transport. To *emit* a step is to pass it to the recorder and the tracer.
@@ -11,7 +12,7 @@ use synod_runtime_log::frame;
 use crate::{
     Boot, Context, Encode, EncodeParts, Machine, Parcel, Status, Wire,
     fragments::{self, Fragments},
-    hosted::{AnyAnswer, AnyMessage, Booting, DriverStep, Effects, Hosted, Input, StepLog},
+    hosted::{AnyAnswer, AnyMessage, BootInputs, DriverStep, Effects, Hosted, Input, StepLog},
     packet,
 };
 
@@ -22,7 +23,7 @@ pub(crate) struct Driver {
     /// The incarnation number, which differs between any two boots.
     life: u64,
     /// The reading of the node's clock at its boot.
-    origin: Time,
+    clock_at_boot: Time,
     node: Box<dyn Hosted>,
     /// Whether the node was leader after its last step.
     was_leader: bool,
@@ -56,7 +57,7 @@ struct CollectedEffects {
     /// How many records the node has ever written, durable or not.
     written: u64,
     /// Why a record could not be encoded. The next flush fails, and so nothing that depends on the record leaves.
-    unwritable: Option<String>,
+    encoding_error: Option<String>,
     events: Vec<(&'static str, u64)>,
     /// Draws the delays of timers.
     rng: Xoshiro256PlusPlus,
@@ -68,10 +69,10 @@ struct Output {
     index: u32,
     /// The output is sent once this number of records is durable.
     after_records: u64,
-    content: Content,
+    content: OutputContent,
 }
 
-enum Content {
+enum OutputContent {
     Message(NodeId, Box<dyn AnyMessage>),
     Answer(Caller, AnyAnswer),
 }
@@ -79,12 +80,12 @@ enum Content {
 impl Effects for CollectedEffects {
     fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
         let after_records = if is_early { 0 } else { self.written };
-        let content = Content::Message(to, message);
+        let content = OutputContent::Message(to, message);
         self.outputs.push_back(Output { cause: self.cause, index, after_records, content });
     }
 
     fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer) {
-        let content = Content::Answer(caller, answer);
+        let content = OutputContent::Answer(caller, answer);
         self.outputs.push_back(Output { cause: self.cause, index, after_records: self.written, content });
     }
 
@@ -92,7 +93,7 @@ impl Effects for CollectedEffects {
         let before = self.frames.len();
         frame::append(&mut self.frames, self.written, |bytes| {
             if let Err(why) = encode(bytes) {
-                self.unwritable = Some(why);
+                self.encoding_error = Some(why);
             }
         });
         self.written += 1;
@@ -103,7 +104,7 @@ impl Effects for CollectedEffects {
         if range.is_empty() { range.start } else { self.rng.random_range(range) }
     }
 
-    fn note(&mut self, event: &'static str) {
+    fn count_event(&mut self, event: &'static str) {
         match self.events.iter_mut().find(|(name, _)| *name == event) {
             Some((_, count)) => *count += 1,
             None => self.events.push((event, 1)),
@@ -115,26 +116,26 @@ impl Driver {
     /// Boots a node by calling `host`, and carries out its first effects.
     pub(crate) fn boot(
         Boot { id, life, disk, records, seed, recorder }: Boot,
-        origin: Time,
+        clock_at_boot: Time,
         wire: &mut dyn Wire,
-        host: &mut dyn FnMut(Booting, &mut StepLog) -> Box<dyn Hosted>,
+        host: &mut dyn FnMut(BootInputs, &mut StepLog) -> Box<dyn Hosted>,
     ) -> Box<dyn Machine> {
         // The seed is inverted, so that choices and timer delays come from different streams.
         let mut choice_rng = Xoshiro256PlusPlus::seed_from_u64(!seed);
         let mut steps = StepLog { id, next: 0, now: Time::ZERO, recorder };
-        let node = host(Booting { disk, records, choices: choice_rng.random() }, &mut steps);
+        let node = host(BootInputs { disk, records, choices: choice_rng.random() }, &mut steps);
         let effects = CollectedEffects {
             cause: 0,
             outputs: VecDeque::new(),
             frames: Vec::new(),
             written: records,
-            unwritable: None,
+            encoding_error: None,
             events: Vec::new(),
             rng: Xoshiro256PlusPlus::seed_from_u64(seed),
         };
         let mut driver = Driver {
             life,
-            origin,
+            clock_at_boot,
             node,
             was_leader: false,
             elections_won: 0,
@@ -152,7 +153,7 @@ impl Driver {
     }
 
     fn handle(&mut self, input: Input, parent: Option<Context>, wire: &mut dyn Wire) {
-        let clock = self.origin.after(self.steps.now - Time::ZERO);
+        let clock = self.clock_at_boot.after(self.steps.now - Time::ZERO);
         self.node.step(&mut self.steps, clock, self.choice_rng.random(), input, parent);
         self.execute_effects(wire);
     }
@@ -178,14 +179,14 @@ impl Driver {
         packet(self.steps.id, self.life, self.sequence)
     }
 
-    fn dropped(&mut self, packet: PacketId, why: Loss) {
+    fn emit_dropped(&mut self, packet: PacketId, why: Loss) {
         self.node.emit(&mut self.steps, DriverStep::Dropped { packet, why });
     }
 
     fn send_output(&mut self, Output { cause, index, content, .. }: Output, wire: &mut dyn Wire) {
         let to = match &content {
-            Content::Message(to, _) => Place::Node(*to),
-            Content::Answer(caller, _) => Place::Client(caller.client),
+            OutputContent::Message(to, _) => Place::Node(*to),
+            OutputContent::Answer(caller, _) => Place::Client(caller.client),
         };
         let packet = self.next_packet();
         let context = self.node.emit(&mut self.steps, DriverStep::Sent { packet, to, cause, effect: index });
@@ -194,28 +195,28 @@ impl Driver {
         let parcel =
             move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
         let sent = match content {
-            Content::Message(to, message) if to == self.steps.id => {
+            OutputContent::Message(to, message) if to == self.steps.id => {
                 return self.to_itself.push_back((packet, context, message));
             }
-            Content::Message(to, message) if message.is_long() => {
+            OutputContent::Message(to, message) if message.is_long() => {
                 let with_names = wire.reads_names(to);
                 let encode = move || parcel(message.kind(), message.encode(with_names));
                 self.fragments.send(self.steps.now, to, Box::new(encode))
             }
-            Content::Message(to, message) => {
+            OutputContent::Message(to, message) => {
                 wire.send(to, parcel(message.kind(), message.encode(wire.reads_names(to))))
             }
             // `via` is the node to which the client is connected. If that is another node, it relays the answer.
-            Content::Answer(caller, answer) if caller.via == self.steps.id => {
+            OutputContent::Answer(caller, answer) if caller.via == self.steps.id => {
                 return self.answer(packet, caller, &answer, wire);
             }
-            Content::Answer(caller, answer) => {
+            OutputContent::Answer(caller, answer) => {
                 let payload = self.node.encode_answer(caller, &answer, wire.reads_names(caller.via));
                 wire.send(caller.via, parcel(Parcel::ANSWER, payload))
             }
         };
         if let Err(why) = sent {
-            self.dropped(packet, why);
+            self.emit_dropped(packet, why);
         }
     }
 
@@ -223,7 +224,7 @@ impl Driver {
         if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
             self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
         } else {
-            self.dropped(packet, Loss::Down);
+            self.emit_dropped(packet, Loss::Down);
         }
     }
 
@@ -239,7 +240,7 @@ impl Driver {
                 payload,
             };
             if wire.send(to, parcel).is_err() && kind == fragments::FRAGMENT {
-                self.fragments.give_up(to);
+                self.fragments.end_transfer(to);
             }
         }
     }
@@ -272,7 +273,7 @@ impl Driver {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
         if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
-            self.dropped(packet, Loss::Lost);
+            self.emit_dropped(packet, Loss::Lost);
         } else {
             self.handle(Input::Message(packet, from, message), parcel.context, wire);
         }
@@ -355,7 +356,7 @@ impl Machine for Driver {
     }
 
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)> {
-        if let Some(why) = &self.effects.unwritable {
+        if let Some(why) = &self.effects.encoding_error {
             let why = format!("a record cannot be encoded, so the node stops before it acts on it: {why}");
             return Err(io::Error::new(io::ErrorKind::InvalidData, why));
         }

@@ -1,10 +1,12 @@
-//! The two ways in which a real node encodes its values. It is a type, so that each algorithm compiles only the one that it uses.
+//! The two encodings of a real node's records and messages: `Compact` and `Named`. The choice is a type parameter, so that each algorithm
+//! compiles only the one that it uses.
 use synod_protocol::Data;
 use synod_runtime_log::codec;
 
-use crate::fragments::LONG;
+use crate::fragments::MAX_UNFRAGMENTED_BYTES;
 
 pub(crate) trait Encoding: Send + 'static {
+    /// Whether the bytes include the names of fields and variants.
     const HAS_NAMES: bool;
 
     /// Appends a record or a message to `bytes`.
@@ -51,7 +53,7 @@ impl Encoding for Compact {
     }
 
     fn is_long<T: Data>(message: &T) -> bool {
-        codec::rough_length(message, LONG) > LONG
+        codec::rough_length(message, MAX_UNFRAGMENTED_BYTES) > MAX_UNFRAGMENTED_BYTES
     }
 
     fn to_text<T: Data>(value: &T) -> Option<String> {
@@ -87,7 +89,7 @@ impl Encoding for Named {
 
     /// A binary form with names may be some times longer than the JSON.
     fn is_long<T: Data>(message: &T) -> bool {
-        codec::json_length(message) > LONG / 4
+        codec::json_length(message) > MAX_UNFRAGMENTED_BYTES / 4
     }
 
     fn to_text<T: Data>(value: &T) -> Option<String> {

@@ -18,7 +18,7 @@ pub(crate) const FRAGMENT: &str = "a fragment";
 pub(crate) const RECEIPT: &str = "a receipt";
 
 /// A message is long if its [`codec::rough_length`] exceeds this. A parcel may have 64 MiB.
-pub(crate) const LONG: u64 = 48 << 20;
+pub(crate) const MAX_UNFRAGMENTED_BYTES: u64 = 48 << 20;
 /// The maximum size of a record. No receiver could store a longer message.
 const MAX_BYTES: u64 = u32::MAX as u64;
 const FRAGMENT_BYTES: usize = 2 << 20;
@@ -29,7 +29,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A fragment begins with a frame of this: the message's sequence, kind, `traceparent` and length, and the fragment's offset.
-type Label = (u64, String, String, u64, usize);
+type FragmentHeader = (u64, String, String, u64, usize);
 
 /// The transfers by peer, each with the time of its last progress.
 #[derive(Default)]
@@ -67,7 +67,7 @@ impl Fragments {
         Ok(())
     }
 
-    pub(crate) fn give_up(&mut self, to: NodeId) {
+    pub(crate) fn end_transfer(&mut self, to: NodeId) {
         self.outgoing.remove(&to);
     }
 
@@ -110,10 +110,11 @@ impl Fragments {
                 .map(|receipt| self.on_receipt(now, from, receipt))
                 .map(|()| None);
         }
-        // The label is a log frame at offset 0 with the number 0, and its checksum is verified.
-        let label = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
-        let (sequence, kind, traceparent, length, offset): Label = codec::read_compact(label.payload)?;
-        let data = &parcel.payload[label.end..];
+        // The header is a log frame at offset 0 with the number 0, and its checksum is verified.
+        let header = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
+        let (sequence, kind, traceparent, length, offset): FragmentHeader =
+            codec::read_compact(header.payload)?;
+        let data = &parcel.payload[header.end..];
         let end = (offset as u64).saturating_add(data.len() as u64);
         if length > MAX_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
             return Err("the fragment is not part of a message".to_owned());
@@ -153,7 +154,7 @@ impl Fragments {
         }
         // The transfer ends if the peer has lost its earlier fragments, or has the whole message.
         if received != *sent || received == parcel.payload.len() {
-            return self.give_up(from);
+            return self.end_transfer(from);
         }
         let (next, end) = fragment(parcel, received);
         *last_progress = now;
@@ -166,10 +167,10 @@ impl Fragments {
 fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
     let Parcel { sequence, kind, context, payload, .. } = parcel;
     let traceparent = context.as_ref().map(ToString::to_string).unwrap_or_default();
-    let label: Label = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
+    let header: FragmentHeader = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
     let mut bytes = Vec::new();
     let end = payload.len().min(offset + FRAGMENT_BYTES);
-    frame::append(&mut bytes, 0, |bytes| codec::write_compact(bytes, &label));
+    frame::append(&mut bytes, 0, |bytes| codec::write_compact(bytes, &header));
     bytes.extend_from_slice(&payload[offset..end]);
     (bytes, end)
 }

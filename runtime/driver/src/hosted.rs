@@ -27,6 +27,7 @@ pub(crate) trait Hosted {
     /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
     fn emit(&mut self, steps: &mut StepLog, what: DriverStep<'_>) -> Option<Context>;
     fn flush_spans(&mut self, now: Time);
+    /// Tells the tracer the gRPC method of the next request.
     fn set_method(&mut self, method: crate::Method);
 
     fn begin_tick(&mut self);
@@ -41,8 +42,9 @@ pub(crate) trait Hosted {
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
     /// A response that cannot be encoded is the empty text.
-    fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String>;
+    fn answer_in_json(&self, answer: &AnyAnswer, needs_exact_value: bool) -> Answer<String>;
 
+    /// Says whether the node ignores this message, because its sender's disk is not the admitted one.
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool;
     fn leads(&self) -> bool;
     fn report(&self) -> Option<Report>;
@@ -60,7 +62,7 @@ pub(crate) trait Effects {
     fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>) -> Result<(), String>) -> usize;
     /// Draws the delay of a timer. An empty range gives its start.
     fn delay(&mut self, range: Range<Duration>) -> Duration;
-    fn note(&mut self, event: &'static str);
+    fn count_event(&mut self, event: &'static str);
 }
 
 /// A message stays unencoded until it leaves, because a long one is encoded by another thread.
@@ -136,7 +138,7 @@ pub(crate) struct StepLog {
     pub(crate) recorder: Option<Recorder>,
 }
 
-pub(crate) struct Booting {
+pub(crate) struct BootInputs {
     /// How often the node's disk was replaced.
     pub(crate) disk: u64,
     pub(crate) records: u64,
@@ -144,6 +146,7 @@ pub(crate) struct Booting {
     pub(crate) choices: u64,
 }
 
+/// An algorithm's node with its timers. `E` is the encoding of its messages and records.
 pub(crate) struct TypedNode<N: Node, E> {
     node: N,
     config: N::Config,
@@ -158,13 +161,13 @@ pub(crate) struct TypedNode<N: Node, E> {
     timers: Vec<(N::Timer, Time)>,
     /// The timers that were taken in this tick.
     fired: Vec<N::Timer>,
-    spans: Spans<N>,
+    emitter: StepEmitter<N>,
     encoding: PhantomData<E>,
 }
 
-struct Spans<N: Node>(Option<Box<dyn Tracer<N>>>);
+struct StepEmitter<N: Node>(Option<Box<dyn Tracer<N>>>);
 
-impl<N: Node> Spans<N> {
+impl<N: Node> StepEmitter<N> {
     /// Counts a step, and builds it only if it is recorded or traced.
     fn emit<'a>(
         &mut self,
@@ -188,14 +191,14 @@ impl<N: Node> Spans<N> {
 impl<N: Node, E: Encoding> TypedNode<N, E> {
     pub(crate) fn boot(
         replaying: Replaying<N, E>,
-        Booting { disk, records, choices }: Booting,
+        BootInputs { disk, records, choices }: BootInputs,
         steps: &mut StepLog,
     ) -> Self {
         let Replaying {
             setup: Setup { config, leads, tracer },
             deployment,
             durable,
-            origin: clock,
+            clock_at_boot: clock,
             keys,
             disk_nonce,
             ..
@@ -208,7 +211,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
         let snapshot_worker = SnapshotWorker::start(durable);
-        let spans = Spans(tracer);
+        let emitter = StepEmitter(tracer);
         let mut it = TypedNode {
             node,
             config,
@@ -219,11 +222,11 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             snapshot_worker,
             timers: Vec::new(),
             fired: Vec::new(),
-            spans,
+            emitter,
             encoding: PhantomData,
         };
         it.report_choices(steps);
-        it.spans.emit(steps, Place::Node(steps.id), None, &mut || {
+        it.emitter.emit(steps, Place::Node(steps.id), None, &mut || {
             let effects = it.effects.as_slice().into();
             StepKind::Booted { clock, records, effects, view: it.node.view(), durable: None }
         });
@@ -234,19 +237,19 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
     fn report_choices(&mut self, steps: &mut StepLog) {
         let choices = self.effects.choices();
         if !choices.is_empty() {
-            self.spans.emit(steps, Place::Node(steps.id), None, &mut || StepKind::Chose {
+            self.emitter.emit(steps, Place::Node(steps.id), None, &mut || StepKind::Chose {
                 choices: choices.into(),
             });
         }
     }
 
-    fn typed(answer: &AnyAnswer) -> &Answer<N::Response> {
+    fn downcast_answer(answer: &AnyAnswer) -> &Answer<N::Response> {
         answer.value.downcast_ref().expect(OWN_TYPE)
     }
 }
 
 /// Arms a timer, or disarms it if it is not `due` at any time.
-fn set<T: Ord>(timers: &mut Vec<(T, Time)>, timer: T, due: Option<Time>) {
+fn set_timer<T: Ord>(timers: &mut Vec<(T, Time)>, timer: T, due: Option<Time>) {
     match (timers.binary_search_by(|(other, _)| other.cmp(&timer)), due) {
         (Ok(index), Some(due)) => timers[index].1 = due,
         (Ok(index), None) => drop(timers.remove(index)),
@@ -278,7 +281,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         self.effects.seed_choices(choices);
         self.effects.step(clock, &mut self.node, &input);
         self.report_choices(steps);
-        self.spans.emit(steps, Place::Node(steps.id), parent, &mut || {
+        self.emitter.emit(steps, Place::Node(steps.id), parent, &mut || {
             let input = Cow::Borrowed(&input);
             let effects = self.effects.as_slice().into();
             StepKind::Handled { clock, packet, input, effects, view: self.node.view() }
@@ -302,14 +305,14 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
                     self.snapshot_worker.apply(record, length);
                 }
                 Effect::SetTimer(timer, after) => {
-                    set(&mut self.timers, timer, Some(now.after(to.delay(after))))
+                    set_timer(&mut self.timers, timer, Some(now.after(to.delay(after))))
                 }
-                Effect::CancelTimer(timer) => set(&mut self.timers, timer, None),
-                Effect::Event(event) => to.note(event.name()),
+                Effect::CancelTimer(timer) => set_timer(&mut self.timers, timer, None),
+                Effect::Event(event) => to.count_event(event.name()),
             }
         }
         drop(is_early);
-        self.snapshot_worker.free(self.effects.take_garbage());
+        self.snapshot_worker.end_step(self.effects.take_garbage());
     }
 
     fn emit(&mut self, steps: &mut StepLog, what: DriverStep<'_>) -> Option<Context> {
@@ -319,7 +322,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             DriverStep::Called { caller, parent, .. } => (Place::Client(caller.client), parent),
             DriverStep::Returned { caller, .. } => (Place::Client(caller.client), None),
         };
-        self.spans.emit(steps, place, parent, &mut || match what {
+        self.emitter.emit(steps, place, parent, &mut || match what {
             DriverStep::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
             DriverStep::Dropped { packet, why } => StepKind::Dropped { packet, why },
             DriverStep::Synced { records } => StepKind::Synced { records },
@@ -329,19 +332,19 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
                 request: Cow::Borrowed(request.0.downcast_ref().expect(OWN_TYPE)),
             },
             DriverStep::Returned { packet, caller, answer } => {
-                StepKind::Returned { packet, caller, answer: Cow::Borrowed(Self::typed(answer)) }
+                StepKind::Returned { packet, caller, answer: Cow::Borrowed(Self::downcast_answer(answer)) }
             }
         })
     }
 
     fn flush_spans(&mut self, now: Time) {
-        if let Some(tracer) = &mut self.spans.0 {
+        if let Some(tracer) = &mut self.emitter.0 {
             tracer.flush(now);
         }
     }
 
     fn set_method(&mut self, method: crate::Method) {
-        self.spans.0.iter_mut().for_each(|tracer| tracer.set_method(method));
+        self.emitter.0.iter_mut().for_each(|tracer| tracer.set_method(method));
     }
 
     fn begin_tick(&mut self) {
@@ -356,7 +359,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             }
         }
         let Some((timer, _)) = first else { return false };
-        set(&mut self.timers, timer, None);
+        set_timer(&mut self.timers, timer, None);
         self.fired.push(timer);
         true
     }
@@ -378,7 +381,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8> {
-        let answer = Self::typed(answer);
+        let answer = Self::downcast_answer(answer);
         let json = || serde_json::to_vec(&(caller, answer)).unwrap_or_default();
         if !(E::HAS_NAMES && with_names) {
             return json();
@@ -393,10 +396,12 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         Ok((caller, AnyAnswer { value: Box::new(answer), is_inexact: inexact.is_some() }))
     }
 
-    fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String> {
-        match Self::typed(answer) {
-            Answer::Done(_) if is_typed && answer.is_inexact => Answer::Done(String::new()),
-            Answer::Done(response) if is_typed => Answer::Done(E::to_text(response).unwrap_or_default()),
+    fn answer_in_json(&self, answer: &AnyAnswer, needs_exact_value: bool) -> Answer<String> {
+        match Self::downcast_answer(answer) {
+            Answer::Done(_) if needs_exact_value && answer.is_inexact => Answer::Done(String::new()),
+            Answer::Done(response) if needs_exact_value => {
+                Answer::Done(E::to_text(response).unwrap_or_default())
+            }
             Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
             Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
         }
@@ -420,10 +425,10 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn snapshot(&self) -> Encode {
-        self.snapshot_worker.whole::<E>()
+        self.snapshot_worker.encode_whole::<E>()
     }
 
     fn snapshot_in_parts(&self) -> EncodeParts {
-        self.snapshot_worker.in_parts::<E>()
+        self.snapshot_worker.encode_in_parts::<E>()
     }
 }

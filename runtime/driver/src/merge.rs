@@ -15,16 +15,16 @@ use std::{
 
 use serde_json::{Value as Json, json};
 
-use crate::recorder::{ENDING, FAULTS, SCHEMA};
+use crate::recorder::{FAULTS_FILE, RECORDING_SUFFIX, SCHEMA};
 
 mod calls;
-use calls::Calls;
+use calls::CallOrder;
 
 /// A node counts as crashed if the others continue for this many nanoseconds after its last step. A packet counts as lost if it was sent
 /// this long before the end.
-const GRACE: u64 = 1_000_000_000;
+const GRACE_NANOS: u64 = 1_000_000_000;
 /// A damaged header must not make the trace endless.
-const MAX_DISK: u64 = 10_000;
+const MAX_DISK_REPLACEMENTS: u64 = 10_000;
 
 /// A summary of the trace that [`merge`] has written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,20 +71,20 @@ fn io_error_at(path: &Path) -> impl Fn(io::Error) -> MergeError {
     move |source| MergeError::Files { path: path.to_owned(), source }
 }
 
-fn refused(path: &Path, why: impl Into<String>) -> MergeError {
+fn recording_error(path: &Path, why: impl Into<String>) -> MergeError {
     MergeError::Recordings { place: path.display().to_string(), why: why.into() }
 }
 
 /// The lines of one file as JSON.
-struct Lines {
+struct JsonLines {
     path: PathBuf,
     file: BufReader<File>,
     number: u64,
 }
 
-impl Lines {
-    fn open(path: &Path) -> Result<Lines, MergeError> {
-        Ok(Lines {
+impl JsonLines {
+    fn open(path: &Path) -> Result<JsonLines, MergeError> {
+        Ok(JsonLines {
             path: path.to_owned(),
             file: BufReader::new(File::open(path).map_err(io_error_at(path))?),
             number: 0,
@@ -103,7 +103,7 @@ impl Lines {
         match serde_json::from_slice::<Json>(line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&line)) {
             Ok(json) if json.is_object() => Ok(Some(json)),
             _ if !line.ends_with(b"\n") => Ok(None),
-            _ => Err(self.refused("this is not a line of a recording")),
+            _ => Err(self.recording_error("this is not a line of a recording")),
         }
     }
 
@@ -115,10 +115,14 @@ impl Lines {
             let has_caller = step["what"].get("called").is_none_or(|called| called["caller"].is_object());
             what.is_some() && has_caller && step["at"].is_u64()
         };
-        if step.as_ref().is_none_or(is_step) { Ok(step) } else { Err(self.refused("this is not a step")) }
+        if step.as_ref().is_none_or(is_step) {
+            Ok(step)
+        } else {
+            Err(self.recording_error("this is not a step"))
+        }
     }
 
-    fn refused(&self, why: &str) -> MergeError {
+    fn recording_error(&self, why: &str) -> MergeError {
         MergeError::Recordings {
             place: format!("{}, line {}", self.path.display(), self.number),
             why: why.to_owned(),
@@ -160,14 +164,13 @@ fn consumed_packet(step: &Json) -> Option<u64> {
 fn scan(
     path: &Path,
     consumed: &mut HashSet<u64>,
-    calls: &mut Calls,
+    calls: &mut CallOrder,
 ) -> Result<Option<Recording>, MergeError> {
-    let mut lines = Lines::open(path)?;
+    let mut lines = JsonLines::open(path)?;
     let Some(head) = lines.next()? else { return Ok(None) };
     if head["schema"] != SCHEMA {
-        return Err(
-            lines.refused(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\""))
-        );
+        return Err(lines
+            .recording_error(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\"")));
     }
     let mut incarnation = Recording { path: path.to_owned(), head, records_at_boot: 0, synced: 0, ends: 0 };
     while let Some(step) = lines.step()? {
@@ -187,7 +190,7 @@ fn scan(
 #[derive(Default)]
 struct StepQueue {
     incarnations: VecDeque<Recording>,
-    reading: Option<(Recording, Lines)>,
+    reading: Option<(Recording, JsonLines)>,
     ready: VecDeque<(u64, Json)>,
     /// The number of the disk that the steps so far have used.
     disk: u64,
@@ -201,12 +204,12 @@ impl StepQueue {
         while self.ready.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
                 let Some(incarnation) = self.incarnations.pop_front() else { return Ok(()) };
-                let mut lines = Lines::open(&incarnation.path)?;
+                let mut lines = JsonLines::open(&incarnation.path)?;
                 lines.next()?;
                 // A trace tells the number of a disk by the wipes before it. A node that joins a cluster has no disk 0.
                 let wiped =
                     json!({ "place": { "node": incarnation.header_number("node") }, "what": "wiped" });
-                let disk = incarnation.header_number("disk").min(MAX_DISK);
+                let disk = incarnation.header_number("disk").min(MAX_DISK_REPLACEMENTS);
                 self.ready
                     .extend((self.disk..disk).map(|_| (incarnation.header_number("booted"), wiped.clone())));
                 self.disk = disk;
@@ -234,7 +237,7 @@ impl StepQueue {
                     self.ready.push_back(crashed(incarnation.synced));
                 }
                 Some(next) => self.ready.push_back(crashed(next.records_at_boot)),
-                None if run_ends - incarnation.ends > GRACE => {
+                None if run_ends - incarnation.ends > GRACE_NANOS => {
                     self.ready.push_back(crashed(incarnation.synced))
                 }
                 None => {}
@@ -252,17 +255,20 @@ impl StepQueue {
 pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut incarnations = Vec::new();
     let mut consumed = HashSet::new();
-    let mut calls = Calls::default();
+    let mut calls = CallOrder::default();
     for entry in fs::read_dir(folder).map_err(io_error_at(folder))? {
         let path = entry.map_err(io_error_at(folder))?.path();
-        if path.to_string_lossy().ends_with(ENDING) {
+        if path.to_string_lossy().ends_with(RECORDING_SUFFIX) {
             incarnations.extend(scan(&path, &mut consumed, &mut calls)?);
         }
     }
     incarnations
         .sort_by_key(|incarnation| (incarnation.header_number("node"), incarnation.header_number("life")));
     let none = || {
-        refused(folder, format!("it has no file *{ENDING}: start the nodes with --record and this folder"))
+        recording_error(
+            folder,
+            format!("it has no file *{RECORDING_SUFFIX}: start the nodes with --record and this folder"),
+        )
     };
     // If nodes have joined, the first recording that knows them all describes the cluster.
     let largest = incarnations.iter().rev().max_by_key(|incarnation| incarnation.header_number("nodes"));
@@ -272,7 +278,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     {
         let why =
             format!("it belongs to the cluster {}, but others to {}", other.head["cluster"], head["cluster"]);
-        return Err(refused(&other.path, why + "; give each run a folder of its own"));
+        return Err(recording_error(&other.path, why + "; give each run a folder of its own"));
     }
     let begins =
         incarnations.iter().map(|incarnation| incarnation.header_number("booted")).min().unwrap_or(0);
@@ -280,7 +286,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut merged =
         Merged { algorithm: head["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
     // No node has the id 0, so that queue holds the injected faults.
-    let mut queues = BTreeMap::<u64, StepQueue>::from([(0, read_faults(&folder.join(FAULTS))?)]);
+    let mut queues = BTreeMap::<u64, StepQueue>::from([(0, read_faults(&folder.join(FAULTS_FILE))?)]);
     for incarnation in incarnations {
         let queue = queues.entry(incarnation.header_number("node")).or_default();
         merged.began_earlier.extend(
@@ -296,7 +302,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut out = io::BufWriter::new(File::create(trace).map_err(io_error_at(trace))?);
     writeln!(out, "{{\"schema\":{},{}", header["schema"], fields_without(header.clone(), "schema"))
         .map_err(io_error_at(trace))?;
-    let mut writer = Writer { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
+    let mut writer = TraceWriter { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
     loop {
         queues.values_mut().try_for_each(|queue| queue.fill(ends))?;
         // A step that consumes a packet must wait until the step that sent it is written.
@@ -311,7 +317,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
             writer.step(at.saturating_sub(begins), step, &mut queue.causes).map_err(io_error_at(trace))?;
         }
         if let Some(packet) =
-            sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE)
+            sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE_NANOS)
         {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
@@ -326,8 +332,12 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         // A packet's id has 8 bits of its sender, 24 of the incarnation, and 32 of a sequence number.
         let node = packet >> 56;
         let incarnation = packet >> 32 & 0xff_ffff;
-        let why = format!("a node got a message that n{node}-life-{incarnation}{ENDING} does not have");
-        return Err(refused(folder, why + "; record all nodes, and copy their files into one folder"));
+        let why =
+            format!("a node got a message that n{node}-life-{incarnation}{RECORDING_SUFFIX} does not have");
+        return Err(recording_error(
+            folder,
+            why + "; record all nodes, and copy their files into one folder",
+        ));
     }
     writer.out.flush().map_err(io_error_at(trace))?;
     Ok(Merged { steps: writer.steps, ..merged })
@@ -342,7 +352,7 @@ fn fields_without(mut object: Json, field: &str) -> String {
 fn read_faults(path: &Path) -> Result<StepQueue, MergeError> {
     let mut queue = StepQueue::default();
     if path.exists() {
-        let mut lines = Lines::open(path)?;
+        let mut lines = JsonLines::open(path)?;
         while let Some(fault) = lines.next()? {
             let mut step = json!({ "place": "network", "what": { "fault": { "what": fault["what"] } } });
             if let Some(event) = fault.get("fault_event") {
@@ -355,7 +365,7 @@ fn read_faults(path: &Path) -> Result<StepQueue, MergeError> {
 }
 
 /// Numbers steps and packets as a trace file has them.
-struct Writer {
+struct TraceWriter {
     out: io::BufWriter<File>,
     steps: u64,
     now: u64,
@@ -364,7 +374,7 @@ struct Writer {
     in_flight: HashMap<u64, u64>,
 }
 
-impl Writer {
+impl TraceWriter {
     fn step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, (u64, usize)>) -> io::Result<()> {
         let own_number = step["number"].as_u64();
         let ends = consumed_packet(&step);
@@ -387,7 +397,7 @@ impl Writer {
             }
         }
         self.now = self.now.max(at);
-        let Writer { out, steps, now, .. } = self;
+        let TraceWriter { out, steps, now, .. } = self;
         writeln!(
             out,
             r#"{{"number":{steps},"at":{now},"place":{},"what":{}}}"#,

@@ -12,8 +12,8 @@ use serde_json::{Value as Json, json};
 use synod_protocol::{Node, NodeId, Step, fault::FaultEvent};
 
 pub(crate) const SCHEMA: &str = "synod.life/1";
-pub(crate) const ENDING: &str = ".steps.jsonl";
-pub(crate) const FAULTS: &str = "faults.jsonl";
+pub(crate) const RECORDING_SUFFIX: &str = ".steps.jsonl";
+pub(crate) const FAULTS_FILE: &str = "faults.jsonl";
 
 /// The header of a recording.
 #[derive(Clone, Debug)]
@@ -50,7 +50,7 @@ impl Recorder {
     pub fn create(folder: &Path, life: &Life) -> io::Result<Recorder> {
         let Life { cluster, algorithm, nodes, node_config, node, life, disk, booted } = life;
         fs::create_dir_all(folder)?;
-        let file = File::create_new(folder.join(format!("{node}-life-{life}{ENDING}")))?;
+        let file = File::create_new(folder.join(format!("{node}-life-{life}{RECORDING_SUFFIX}")))?;
         let first = json!({
             "schema": SCHEMA, "cluster": cluster, "algorithm": algorithm, "nodes": nodes, "node_config": node_config,
             "node": node.0, "life": life, "disk": disk, "booted": nanos(*booted),
@@ -92,7 +92,7 @@ pub fn record_fault_event(folder: &Path, what: &str, event: &FaultEvent) -> io::
 
 fn append_fault(folder: &Path, mut line: serde_json::Value) -> io::Result<()> {
     line["at"] = nanos(SystemTime::now()).into();
-    let mut file = OpenOptions::new().create(true).append(true).open(folder.join(FAULTS))?;
+    let mut file = OpenOptions::new().create(true).append(true).open(folder.join(FAULTS_FILE))?;
     writeln!(file, "{line}")
 }
 

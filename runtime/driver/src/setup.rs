@@ -1,4 +1,7 @@
-//! A node before its boot, while its log is read.
+//! Prepares a real node for its boot. A [`Setup`] becomes a `Replaying` node, which rebuilds the durable state from the log, and which
+//! the server sees as the type-erased [`Unbooted`].
+//!
+//! `E` is the encoding: `Named` stores the names of fields and variants, and `Compact` only their positions.
 use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use synod_protocol::{
@@ -47,7 +50,7 @@ impl<N: Node> Setup<N> {
             setup: self,
             deployment,
             durable: N::Durable::default(),
-            origin: Time::ZERO,
+            clock_at_boot: Time::ZERO,
             keys: None,
             disk_nonce: 0,
             has_read_compact: false,
@@ -62,7 +65,7 @@ pub(crate) struct Replaying<N: Node, E> {
     pub(crate) deployment: Deployment<N>,
     pub(crate) durable: N::Durable,
     /// The reading of the node's clock at its boot.
-    pub(crate) origin: Time,
+    pub(crate) clock_at_boot: Time,
     pub(crate) keys: Option<Arc<dyn Keys>>,
     pub(crate) disk_nonce: u32,
     has_read_compact: bool,
@@ -109,7 +112,7 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
 
     fn set_wall_clock(&mut self, at_boot: Time) {
         // Only an algorithm that assumes bounded clock error needs the wall clock. Other clocks start at zero.
-        self.origin = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
+        self.clock_at_boot = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
     }
 
     fn settings(&self) -> Settings {
@@ -125,9 +128,9 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
     }
 
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
-        let origin = self.origin;
+        let clock_at_boot = self.clock_at_boot;
         let mut replaying = Some(*self);
-        Driver::boot(boot, origin, wire, &mut |booting, steps| {
+        Driver::boot(boot, clock_at_boot, wire, &mut |booting, steps| {
             Box::new(TypedNode::boot(replaying.take().expect("a node boots once"), booting, steps))
         })
     }

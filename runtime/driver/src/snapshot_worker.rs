@@ -65,7 +65,7 @@ impl<D: Durable> SnapshotWorker<D> {
     }
 
     /// Ends a step. If the batch of records is full or the node has discarded values (`garbage`), hands both to the thread.
-    pub(crate) fn free(&mut self, garbage: Vec<Garbage>) {
+    pub(crate) fn end_step(&mut self, garbage: Vec<Garbage>) {
         if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
             self.bytes = 0;
             let batch = std::mem::take(&mut self.batch);
@@ -86,12 +86,12 @@ impl<D: Durable> SnapshotWorker<D> {
         }
     }
 
-    pub(crate) fn whole<E: Encoding>(&self) -> Encode {
+    pub(crate) fn encode_whole<E: Encoding>(&self) -> Encode {
         let copy = self.copy();
         Box::new(move || encoded::<_, E>(&copy()?))
     }
 
-    pub(crate) fn in_parts<E: Encoding>(&self) -> EncodeParts {
+    pub(crate) fn encode_in_parts<E: Encoding>(&self) -> EncodeParts {
         let copy = self.copy();
         Box::new(move || {
             copy().map_or_else(|why| Box::new(iter::once(Err(why))) as Parts, |it| parts::<D, E>(&it))

@@ -58,7 +58,7 @@ impl OsFolder {
         }
         // A new folder is durable when its parent is.
         path.canonicalize()?.ancestors().skip(1).take(missing).try_for_each(sync_folder)?;
-        let lock = read_write(&path.join("lock"))?;
+        let lock = open_read_write(&path.join("lock"))?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => io::ErrorKind::WouldBlock.into(),
             TryLockError::Error(error) => error,
@@ -74,7 +74,7 @@ impl Drop for OsFolder {
     }
 }
 
-fn read_write(path: &Path) -> io::Result<fs::File> {
+fn open_read_write(path: &Path) -> io::Result<fs::File> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -96,7 +96,7 @@ impl Folder for OsFolder {
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(read_write(&self.path.join(name))?))
+        Ok(Box::new(open_read_write(&self.path.join(name))?))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -118,25 +118,25 @@ pub(crate) struct ErrorTrackingFile {
     pub(crate) error: Cell<Option<io::Error>>,
 }
 
-fn noted<T>(error: &Cell<Option<io::Error>>, result: io::Result<T>) -> io::Result<T> {
+fn remember_error<T>(error: &Cell<Option<io::Error>>, result: io::Result<T>) -> io::Result<T> {
     result.inspect_err(|it| error.set(Some(io::Error::new(it.kind(), it.to_string()))))
 }
 
 impl File for ErrorTrackingFile {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        noted(&self.error, self.file.read(range))
+        remember_error(&self.error, self.file.read(range))
     }
 
     fn write(&mut self, at: usize, bytes: &[u8]) -> io::Result<()> {
-        noted(&self.error, self.file.write(at, bytes))
+        remember_error(&self.error, self.file.write(at, bytes))
     }
 
     fn cut(&mut self, at: usize) -> io::Result<()> {
-        noted(&self.error, self.file.cut(at))
+        remember_error(&self.error, self.file.cut(at))
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        noted(&self.error, self.file.sync())
+        remember_error(&self.error, self.file.sync())
     }
 }
 

@@ -24,9 +24,9 @@ pub struct Forgetful<F> {
     pub pause: Duration,
 }
 
-struct Cached {
+struct BufferedFile {
     file: Box<dyn File>,
-    writes: Vec<(usize, Vec<u8>)>,
+    unsynced_writes: Vec<(usize, Vec<u8>)>,
     pause: Duration,
     folder: PathBuf,
 }
@@ -41,9 +41,9 @@ impl<F: Folder> Folder for Forgetful<F> {
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(Cached {
+        Ok(Box::new(BufferedFile {
             file: self.folder.open(name)?,
-            writes: Vec::new(),
+            unsynced_writes: Vec::new(),
             pause: self.pause,
             folder: self.path().into(),
         }))
@@ -62,14 +62,14 @@ impl<F: Folder> Folder for Forgetful<F> {
     }
 }
 
-impl File for Cached {
+impl File for BufferedFile {
     /// A log reads a file only before it writes to it, so the cache is not looked at.
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         self.file.read(range)
     }
 
     fn write(&mut self, at: usize, bytes: &[u8]) -> io::Result<()> {
-        self.writes.push((at, bytes.to_vec()));
+        self.unsynced_writes.push((at, bytes.to_vec()));
         Ok(())
     }
 
@@ -84,8 +84,8 @@ impl File for Cached {
         if self.folder.join("full-disk").exists() {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        let last = self.writes.pop();
-        self.writes.drain(..).try_for_each(|(at, bytes)| self.file.write(at, &bytes))?;
+        let last = self.unsynced_writes.pop();
+        self.unsynced_writes.drain(..).try_for_each(|(at, bytes)| self.file.write(at, &bytes))?;
         if let Some((at, bytes)) = last {
             let half = bytes.len() / 2;
             for (at, part) in [(at, &bytes[..half]), (at + half, &bytes[half..])] {

@@ -1,4 +1,4 @@
-//! The layout of records, and of the mark that says how many are durable.
+//! The byte layout of the write-ahead log: a checksummed [`Frame`] around each record, and the [`Mark`] that counts the durable records.
 use crc32c::crc32c;
 
 /// Length of the payload (4 bytes), checksum of all else (4), number of the record (8), payload.
@@ -28,24 +28,24 @@ pub struct Frame<'a> {
 /// Reads the frame that begins here, if there is one. Without verification, only its length must make sense.
 pub fn read(bytes: &[u8], start: usize, number: u64, verified: bool) -> Option<Frame<'_>> {
     let header = bytes.get(start..start + HEADER)?;
-    let length = word(header, 0) as usize;
+    let length = u32_at(header, 0) as usize;
     let end = start.checked_add(HEADER)?.checked_add(length)?;
     let frame = bytes.get(start..end)?;
-    let is_sound = word(header, 4) == checksum(frame) && header[8..] == number.to_le_bytes();
+    let is_sound = u32_at(header, 4) == checksum(frame) && header[8..] == number.to_le_bytes();
     let is_frame = if verified { is_sound } else { length > 0 };
     is_frame.then(|| Frame { payload: &frame[HEADER..], end })
 }
 
 /// Returns the length of the frame that begins with this header.
 pub(crate) fn length(header: &[u8]) -> Option<usize> {
-    (word(header.get(..HEADER)?, 0) as usize).checked_add(HEADER)
+    (u32_at(header.get(..HEADER)?, 0) as usize).checked_add(HEADER)
 }
 
 fn checksum(frame: &[u8]) -> u32 {
     crc32c(&frame[8..]) ^ crc32c(&frame[..4])
 }
 
-fn word(bytes: &[u8], at: usize) -> u32 {
+fn u32_at(bytes: &[u8], at: usize) -> u32 {
     u32::from_le_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]])
 }
 
@@ -89,7 +89,7 @@ mod tests {
     fn checksums_are_crc_32c() {
         let mut frame = Vec::new();
         append(&mut frame, 7, |payload| payload.extend(b"123456789"));
-        assert_eq!(word(&frame, 4), 0x7b3a_b83c);
-        assert_eq!(word(&Mark { records: 7 }.to_bytes(), 16), 0x41a1_677b);
+        assert_eq!(u32_at(&frame, 4), 0x7b3a_b83c);
+        assert_eq!(u32_at(&Mark { records: 7 }.to_bytes(), 16), 0x41a1_677b);
     }
 }

@@ -1,4 +1,4 @@
-//! The segments and the snapshot of a data folder.
+//! [`Log`], the write-ahead log of a real node: the segments and the snapshot of a data folder.
 //!
 //! Every file except the last segment is written under a temporary name, fsynced and renamed, so it is complete or absent. Nothing is
 //! removed before the file that replaces it is durable.
@@ -16,7 +16,7 @@ use crate::{
 };
 
 mod reading;
-use reading::{Contents, Decoder, read_all};
+use reading::{Contents, RefusalTracker, read_all};
 
 const IDENTITY: &str = "identity";
 const SEGMENT: &str = "log-";
@@ -27,7 +27,7 @@ const TEMP_SUFFIX: &str = ".new";
 const SEALED: u64 = u64::MAX;
 
 /// A segment preallocates this many zeros ahead of its frames. An fsync that does not change the file's length writes no metadata.
-const GROWTH: usize = 256 << 10;
+const PREALLOCATED_BYTES: usize = 256 << 10;
 
 /// Rebuilds a node's durable state from its log.
 pub trait Replay {
@@ -92,34 +92,35 @@ impl Log {
         segment_bytes: usize,
         replay: &mut dyn Replay,
     ) -> Result<Opened, LogError> {
-        let at = &*folder;
+        let dir = &*folder;
         // A process that was killed may have renamed a file without an fsync.
-        at.sync().map_err(disk_error(at, ""))?;
-        let mut identity = identify(at, owner)?;
-        let names = at.names().map_err(disk_error(at, ""))?;
-        let snapshot = numbers(&names, SNAPSHOT).pop();
-        let mut decoder = Decoder { replay, has_refused: false };
+        dir.sync().map_err(disk_error(dir, ""))?;
+        let mut identity = identify(dir, owner)?;
+        let names = dir.names().map_err(disk_error(dir, ""))?;
+        let snapshot = file_numbers(&names, SNAPSHOT).pop();
+        let mut tracker = RefusalTracker { replay, has_refused: false };
         let contents =
-            read_all(at, &names, snapshot, &mut decoder).map_err(|error| decoder.explain(error))?;
+            read_all(dir, &names, snapshot, &mut tracker).map_err(|error| tracker.reclassify(error))?;
         let Contents { snapshot_bytes, segments, sealed_bytes: bytes, end } = contents;
-        decoder.verify().map_err(|what| LogError::Unreadable { path: at.path().to_owned(), what })?;
+        tracker.verify().map_err(|what| LogError::Unreadable { path: dir.path().to_owned(), what })?;
 
         let (&first, earlier) = segments.split_last().expect("a log has a segment");
-        earlier.iter().try_for_each(|first| ensure_sealed(at, *first))?;
-        let last = name(SEGMENT, first);
-        let mut file = open_tracking_errors(at, &last)?;
-        let (offset, frames) = segment::unpromised(&file, first).map_err(failed(at, &last, &file))?;
+        earlier.iter().try_for_each(|first| ensure_sealed(dir, *first))?;
+        let last = file_name(SEGMENT, first);
+        let mut file = open_tracking_errors(dir, &last)?;
+        let (offset, frames) =
+            segment::unpromised(&file, first).map_err(io_error_or_damage(dir, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
         if !frames.is_empty() {
-            file.write(offset, &frames).map_err(disk_error(at, &last))?;
+            file.write(offset, &frames).map_err(disk_error(dir, &last))?;
         }
         // All records are read, so this only cuts off a torn tail, and marks them as durable.
         let scanned = segment::recover(&mut file, end, true, &mut |_| Err("the file has changed".into()));
-        let scanned = scanned.map_err(failed(at, &last, &file))?;
+        let scanned = scanned.map_err(io_error_or_damage(dir, &last, &file))?;
         let file = file.file;
         identity.boots += 1;
-        write_identity(at, &identity)?;
-        remove_replaced(at, snapshot.unwrap_or(0))?;
+        write_identity(dir, &identity)?;
+        remove_replaced(dir, snapshot.unwrap_or(0))?;
         let segment::Scanned { end, was_torn } = scanned;
         let bytes_since_snapshot = (bytes + end.offset - FRAMES) as u64;
         let log =
@@ -146,7 +147,7 @@ impl Log {
             self.begin_segment()?;
         }
         self.write(frames, records)
-            .map_err(|error| disk_error(&*self.folder, &name(SEGMENT, self.first))(error))?;
+            .map_err(|error| disk_error(&*self.folder, &file_name(SEGMENT, self.first))(error))?;
         self.end = Position { records, offset: self.end.offset + frames.len() };
         self.bytes_since_snapshot += frames.len() as u64;
         Ok(())
@@ -155,7 +156,7 @@ impl Log {
     fn write(&mut self, frames: &[u8], records: u64) -> io::Result<()> {
         let end = self.end.offset + frames.len();
         if end > self.allocated {
-            let zeros = GROWTH.min(self.segment_bytes);
+            let zeros = PREALLOCATED_BYTES.min(self.segment_bytes);
             self.file.write(end, &vec![0; zeros])?;
             self.allocated = end + zeros;
         }
@@ -177,15 +178,15 @@ impl Log {
     }
 
     fn begin_segment(&mut self) -> Result<(), LogError> {
-        let at = &*self.folder;
+        let dir = &*self.folder;
         let first = self.end.records;
         if first == self.first {
             return Ok(());
         }
-        make_segment(at, first)?;
-        seal(&mut *self.file).map_err(disk_error(at, &name(SEGMENT, self.first)))?;
-        let next = name(SEGMENT, first);
-        self.file = at.open(&next).map_err(disk_error(at, &next))?;
+        make_segment(dir, first)?;
+        seal(&mut *self.file).map_err(disk_error(dir, &file_name(SEGMENT, self.first)))?;
+        let next = file_name(SEGMENT, first);
+        self.file = dir.open(&next).map_err(disk_error(dir, &next))?;
         self.first = first;
         self.end = Position::first(first);
         self.allocated = FRAMES;
@@ -197,7 +198,7 @@ impl Log {
     /// # Errors
     /// The disk has failed.
     pub fn close(mut self) -> Result<(), LogError> {
-        self.file.sync().map_err(disk_error(&*self.folder, &name(SEGMENT, self.first)))
+        self.file.sync().map_err(disk_error(&*self.folder, &file_name(SEGMENT, self.first)))
     }
 }
 
@@ -224,45 +225,45 @@ impl Snapshot {
         self,
         parts: &mut dyn Iterator<Item = Result<Vec<u8>, String>>,
     ) -> Result<u64, LogError> {
-        let at = &*self.folder;
+        let dir = &*self.folder;
         let mut bytes = 0;
-        write_atomically(at, &name(SNAPSHOT, self.records), &mut |file| {
+        write_atomically(dir, &file_name(SNAPSHOT, self.records), &mut |file| {
             snapshot_file::write(file, self.records, parts).map(|written| bytes = written)
         })?;
-        remove_replaced(at, self.records).map(|()| bytes)
+        remove_replaced(dir, self.records).map(|()| bytes)
     }
 }
 
 /// Reads the identity. A folder without one is new, unless it has records.
-fn identify(at: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
-    let names = at.names().map_err(disk_error(at, ""))?;
+fn identify(dir: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
+    let names = dir.names().map_err(disk_error(dir, ""))?;
     if names.iter().any(|name| name == IDENTITY) {
-        let foreign = |why| LogError::Foreign { path: path(at, IDENTITY), why };
-        return Identity::read(&read(at, IDENTITY)?, owner).map_err(foreign);
+        let foreign = |why| LogError::Foreign { path: path(dir, IDENTITY), why };
+        return Identity::read(&read(dir, IDENTITY)?, owner).map_err(foreign);
     }
     // A crash of the very first boot may have left an empty first segment.
-    let is_used = match numbers(&names, SEGMENT)[..] {
+    let is_used = match file_numbers(&names, SEGMENT)[..] {
         [] => false,
-        [0] => read(at, &name(SEGMENT, 0))?.len() > FRAMES,
+        [0] => read(dir, &file_name(SEGMENT, 0))?.len() > FRAMES,
         _ => true,
     };
-    if is_used || !numbers(&names, SNAPSHOT).is_empty() {
+    if is_used || !file_numbers(&names, SNAPSHOT).is_empty() {
         let why =
             "it is missing; restore it, or move the folder away and start the node with --replaced-disk"
                 .into();
-        return Err(LogError::Foreign { path: path(at, IDENTITY), why });
+        return Err(LogError::Foreign { path: path(dir, IDENTITY), why });
     }
-    make_segment(at, 0)?;
+    make_segment(dir, 0)?;
     Ok(Identity::new(owner))
 }
 
-fn write_identity(at: &dyn Folder, identity: &Identity) -> Result<(), LogError> {
+fn write_identity(dir: &dyn Folder, identity: &Identity) -> Result<(), LogError> {
     let text = serde_json::to_string(identity).expect("it has numbers and texts") + "\n";
-    write_atomically(at, IDENTITY, &mut |file| file.write(0, text.as_bytes()))
+    write_atomically(dir, IDENTITY, &mut |file| file.write(0, text.as_bytes()))
 }
 
-fn make_segment(at: &dyn Folder, first: u64) -> Result<(), LogError> {
-    write_atomically(at, &name(SEGMENT, first), &mut |file| {
+fn make_segment(dir: &dyn Folder, first: u64) -> Result<(), LogError> {
+    write_atomically(dir, &file_name(SEGMENT, first), &mut |file| {
         file.write(0, &[0; FRAMES])?;
         segment::mark(file, first)
     })
@@ -274,82 +275,86 @@ fn seal(file: &mut dyn File) -> io::Result<()> {
 }
 
 /// A crash may have come between making a segment's successor and sealing it.
-fn ensure_sealed(at: &dyn Folder, first: u64) -> Result<(), LogError> {
-    let name = name(SEGMENT, first);
-    let mut file = open_tracking_errors(at, &name)?;
+fn ensure_sealed(dir: &dyn Folder, first: u64) -> Result<(), LogError> {
+    let name = file_name(SEGMENT, first);
+    let mut file = open_tracking_errors(dir, &name)?;
     if segment::promised(&file) == Ok(SEALED) {
         Ok(())
     } else {
-        seal(&mut file).map_err(disk_error(at, &name))
+        seal(&mut file).map_err(disk_error(dir, &name))
     }
 }
 
 /// Removes the segments and snapshots before this record, and snapshots that a crash left unfinished.
-fn remove_replaced(at: &dyn Folder, records: u64) -> Result<(), LogError> {
-    let is_replaced = |name: &&String| match number(name, SEGMENT).or(number(name, SNAPSHOT)) {
+fn remove_replaced(dir: &dyn Folder, records: u64) -> Result<(), LogError> {
+    let is_replaced = |name: &&String| match file_number(name, SEGMENT).or(file_number(name, SNAPSHOT)) {
         Some(number) => number < records,
         None => name.starts_with(SNAPSHOT) && name.ends_with(TEMP_SUFFIX),
     };
-    let names = at.names().map_err(disk_error(at, ""))?;
-    names.iter().filter(is_replaced).try_for_each(|name| at.remove(name).map_err(disk_error(at, name)))
+    let names = dir.names().map_err(disk_error(dir, ""))?;
+    names.iter().filter(is_replaced).try_for_each(|name| dir.remove(name).map_err(disk_error(dir, name)))
 }
 
 fn write_atomically(
-    at: &dyn Folder,
+    dir: &dyn Folder,
     name: &str,
     fill: &mut dyn FnMut(&mut dyn File) -> io::Result<()>,
 ) -> Result<(), LogError> {
-    let aside = format!("{name}{TEMP_SUFFIX}");
+    let temp_name = format!("{name}{TEMP_SUFFIX}");
     let mut write = || {
-        let mut file = at.open(&aside)?;
+        let mut file = dir.open(&temp_name)?;
         file.cut(0)?;
         fill(&mut *file)?;
         file.sync()?;
-        at.rename(&aside, name)?;
-        at.sync()
+        dir.rename(&temp_name, name)?;
+        dir.sync()
     };
     // Remove a partial file, so that it does not keep the disk full.
-    write().inspect_err(|_| drop(at.remove(&aside))).map_err(disk_error(at, name))
+    write().inspect_err(|_| drop(dir.remove(&temp_name))).map_err(disk_error(dir, name))
 }
 
-fn read(at: &dyn Folder, name: &str) -> Result<Vec<u8>, LogError> {
-    at.open(name).and_then(|file| Ok(file.read(0..usize::MAX)?.into_owned())).map_err(disk_error(at, name))
+fn read(dir: &dyn Folder, name: &str) -> Result<Vec<u8>, LogError> {
+    dir.open(name).and_then(|file| Ok(file.read(0..usize::MAX)?.into_owned())).map_err(disk_error(dir, name))
 }
 
-fn name(prefix: &str, records: u64) -> String {
+fn file_name(prefix: &str, records: u64) -> String {
     format!("{prefix}{records:020}")
 }
 
-fn number(name: &str, prefix: &str) -> Option<u64> {
+fn file_number(name: &str, prefix: &str) -> Option<u64> {
     name.strip_prefix(prefix).filter(|digits| digits.len() == 20)?.parse().ok()
 }
 
-fn numbers(names: &[String], prefix: &str) -> Vec<u64> {
-    let mut numbers: Vec<u64> = names.iter().filter_map(|name| number(name, prefix)).collect();
+fn file_numbers(names: &[String], prefix: &str) -> Vec<u64> {
+    let mut numbers: Vec<u64> = names.iter().filter_map(|name| file_number(name, prefix)).collect();
     numbers.sort_unstable();
     numbers
 }
 
-fn path(at: &dyn Folder, name: &str) -> PathBuf {
-    at.path().join(name)
+fn path(dir: &dyn Folder, name: &str) -> PathBuf {
+    dir.path().join(name)
 }
 
-fn disk_error(at: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError + use<> {
-    let path = path(at, name);
+fn disk_error(dir: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError + use<> {
+    let path = path(dir, name);
     |source| LogError::Disk { path, source }
 }
 
-/// Opens a file that remembers its I/O errors, so that `failed` can tell them from corruption.
-fn open_tracking_errors(at: &dyn Folder, name: &str) -> Result<ErrorTrackingFile, LogError> {
-    Ok(ErrorTrackingFile { file: at.open(name).map_err(disk_error(at, name))?, error: None.into() })
+/// Opens a file that remembers its I/O errors, so that `io_error_or_damage` can tell them from corruption.
+fn open_tracking_errors(dir: &dyn Folder, name: &str) -> Result<ErrorTrackingFile, LogError> {
+    Ok(ErrorTrackingFile { file: dir.open(name).map_err(disk_error(dir, name))?, error: None.into() })
 }
 
 /// Reports an I/O error if the file had one, and otherwise reports corruption.
-fn failed(at: &dyn Folder, name: &str, file: &ErrorTrackingFile) -> impl FnOnce(Damage) -> LogError {
-    move |damage| file.error.take().map_or_else(|| damaged(at, name)(damage), disk_error(at, name))
+fn io_error_or_damage(
+    dir: &dyn Folder,
+    name: &str,
+    file: &ErrorTrackingFile,
+) -> impl FnOnce(Damage) -> LogError {
+    move |damage| file.error.take().map_or_else(|| damage_error(dir, name)(damage), disk_error(dir, name))
 }
 
-fn damaged(at: &dyn Folder, name: &str) -> impl FnOnce(Damage) -> LogError + use<> {
-    let path = path(at, name);
+fn damage_error(dir: &dyn Folder, name: &str) -> impl FnOnce(Damage) -> LogError + use<> {
+    let path = path(dir, name);
     |Damage { offset, what }| LogError::Damaged { path, offset, what }
 }

@@ -14,8 +14,8 @@ use std::io;
 use crate::{File, Replay, frame, segment::Damage};
 
 /// The number of the frame that counts the parts, and that frame's length.
-const COUNT: u64 = u64::MAX;
-const COUNT_BYTES: usize = frame::HEADER + 16;
+const COUNT_FRAME_NUMBER: u64 = u64::MAX;
+const COUNT_FRAME_BYTES: usize = frame::HEADER + 16;
 
 /// The file is fsynced after this many bytes. A single fsync of all of it would delay those of the log.
 const SYNC_BYTES: usize = 8 << 20;
@@ -31,7 +31,7 @@ pub(crate) fn write(
     if parts.peek().is_none() {
         return write_frame(file, 0, records, &first).map(|_| first.len() as u64);
     }
-    let mut end = COUNT_BYTES;
+    let mut end = COUNT_FRAME_BYTES;
     let mut synced = 0;
     let mut count = 0_u64;
     let mut bytes = 0;
@@ -45,7 +45,8 @@ pub(crate) fn write(
             synced = end;
         }
     }
-    write_frame(file, 0, COUNT, &[records.to_le_bytes(), count.to_le_bytes()].concat()).map(|_| bytes)
+    write_frame(file, 0, COUNT_FRAME_NUMBER, &[records.to_le_bytes(), count.to_le_bytes()].concat())
+        .map(|_| bytes)
 }
 
 /// Returns where the frame ends.
@@ -64,11 +65,12 @@ pub(crate) fn read(
     records: u64,
     replay: &mut dyn Replay,
 ) -> io::Result<Result<u64, Damage>> {
-    let counted = frame::read(&file.read(0..COUNT_BYTES)?, 0, COUNT, true).and_then(|frame| {
-        let count = frame.payload.strip_prefix(&records.to_le_bytes())?;
-        Some(u64::from_le_bytes(count.try_into().ok()?)).filter(|count| *count > 0)
-    });
-    let (mut offset, first, count) = counted.map_or((0, records, 1), |count| (COUNT_BYTES, 0, count));
+    let counted =
+        frame::read(&file.read(0..COUNT_FRAME_BYTES)?, 0, COUNT_FRAME_NUMBER, true).and_then(|frame| {
+            let count = frame.payload.strip_prefix(&records.to_le_bytes())?;
+            Some(u64::from_le_bytes(count.try_into().ok()?)).filter(|count| *count > 0)
+        });
+    let (mut offset, first, count) = counted.map_or((0, records, 1), |count| (COUNT_FRAME_BYTES, 0, count));
     for part in 0..count {
         let length = frame::length(&file.read(offset..offset + frame::HEADER)?).unwrap_or(0);
         let bytes = file.read(offset..offset.saturating_add(length))?;

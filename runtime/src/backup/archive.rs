@@ -21,11 +21,11 @@ const MAX_MANIFEST_BYTES: u64 = 16 << 20;
 struct Manifest {
     /// The seconds since 1970 on the node's clock.
     taken: u64,
-    files: Vec<Listed>,
+    files: Vec<ManifestEntry>,
 }
 
 #[derive(Serialize, Deserialize)]
-struct Listed {
+struct ManifestEntry {
     name: String,
     bytes: u64,
 }
@@ -87,12 +87,12 @@ impl Pieces {
 
 /// Opens one file for copying. The first `FRAMES` bytes of a segment are its marks, which count its durable records. They are read before
 /// the length and the records, so they count no record that the copy lacks.
-fn open(data: &Path, name: &str) -> io::Result<(Listed, Box<dyn Read + Send>)> {
+fn open(data: &Path, name: &str) -> io::Result<(ManifestEntry, Box<dyn Read + Send>)> {
     let file = File::open(data.join(name))?;
     let mut marks = Vec::new();
     (&file).take(FRAMES as u64).read_to_end(&mut marks)?;
     let bytes = file.metadata()?.len();
-    Ok((Listed { name: name.to_owned(), bytes }, Box::new(Cursor::new(marks).chain(file).take(bytes))))
+    Ok((ManifestEntry { name: name.to_owned(), bytes }, Box::new(Cursor::new(marks).chain(file).take(bytes))))
 }
 
 pub(super) fn is_backup(path: &Path) -> bool {
@@ -103,14 +103,14 @@ pub(super) fn is_backup(path: &Path) -> bool {
 }
 
 /// The contents of a backup whose checksum is right.
-pub(super) struct Checked {
+pub(super) struct VerifiedBackup {
     pub(super) taken: u64,
     /// The byte range of each file in the backup.
     pub(super) files: BTreeMap<String, Range<u64>>,
 }
 
 /// Reads a whole backup. An error of the kind [`io::ErrorKind::InvalidData`] says what is wrong with it.
-pub(super) fn check(path: &Path) -> io::Result<Checked> {
+pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
     let invalid = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why);
     let damaged = || invalid("the backup is damaged or cut short; take another copy of it");
     if !is_backup(path) {
@@ -148,11 +148,11 @@ pub(super) fn check(path: &Path) -> io::Result<Checked> {
 
     let mut end = (first.len() + manifest.len()) as u64;
     let Manifest { taken, files } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
-    let place = |Listed { name, bytes }| {
+    let place = |ManifestEntry { name, bytes }| {
         let start = end;
         end = start.saturating_add(bytes);
         (name, start..end)
     };
     let files = files.into_iter().map(place).collect();
-    if end == content { Ok(Checked { taken, files }) } else { Err(damaged()) }
+    if end == content { Ok(VerifiedBackup { taken, files }) } else { Err(damaged()) }
 }

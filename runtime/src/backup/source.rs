@@ -21,7 +21,7 @@ pub struct Source {
     pub identity: Identity,
     /// When the backup was taken. `None`: the source is a data folder.
     pub taken: Option<SystemTime>,
-    files: Arc<ReadOnly>,
+    files: Arc<ReadOnlyFolder>,
     /// The node cannot start while this file is open.
     _lock: Option<fs::File>,
 }
@@ -35,8 +35,8 @@ impl Source {
             io::ErrorKind::InvalidData | io::ErrorKind::NotFound => refused(&error.to_string()),
             _ => Error::file(path)(error),
         };
-        let part = |path: PathBuf, extent| Part { path: Some(path), extent };
-        let mut parts = BTreeMap::new();
+        let slice = |path: PathBuf, extent| FileSlice { path: Some(path), extent };
+        let mut slices = BTreeMap::new();
         let mut taken = None;
         let mut lock = None;
         if fs::metadata(path).map_err(failed)?.is_dir() {
@@ -47,18 +47,23 @@ impl Source {
                 ));
             }
             for name in archive::log_files(path).map_err(failed)? {
-                parts.insert(name.clone(), part(path.join(name), 0..u64::MAX));
+                slices.insert(name.clone(), slice(path.join(name), 0..u64::MAX));
             }
         } else {
             let checked = archive::check(path).map_err(failed)?;
             taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
-            parts.extend(checked.files.into_iter().map(|(name, extent)| (name, part(path.into(), extent))));
+            slices.extend(checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))));
         }
         let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
-        let identity = parts.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
+        let identity = slices.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
         let identity = serde_json::from_slice(&identity)
             .map_err(|error| refused(&format!("its file `identity` is damaged: {error}")))?;
-        Ok(Source { identity, taken, files: Arc::new(ReadOnly { path: path.into(), parts }), _lock: lock })
+        Ok(Source {
+            identity,
+            taken,
+            files: Arc::new(ReadOnlyFolder { path: path.into(), slices }),
+            _lock: lock,
+        })
     }
 
     /// Reads the log as its node would at a boot.
@@ -82,29 +87,29 @@ impl Source {
 }
 
 /// A folder that drops all writes. Opening a log counts a boot and cuts a torn end off, and needs to read neither back.
-struct ReadOnly {
+struct ReadOnlyFolder {
     path: PathBuf,
-    parts: BTreeMap<String, Part>,
+    slices: BTreeMap<String, FileSlice>,
 }
 
 /// A range of a file on the disk. Without a path it is empty.
 #[derive(Clone, Default)]
-struct Part {
+struct FileSlice {
     path: Option<PathBuf>,
     extent: Range<u64>,
 }
 
-impl Folder for ReadOnly {
+impl Folder for ReadOnlyFolder {
     fn path(&self) -> &Path {
         &self.path
     }
 
     fn names(&self) -> io::Result<Vec<String>> {
-        Ok(self.parts.keys().cloned().collect())
+        Ok(self.slices.keys().cloned().collect())
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
-        Ok(Box::new(self.parts.get(name).cloned().unwrap_or_default()))
+        Ok(Box::new(self.slices.get(name).cloned().unwrap_or_default()))
     }
 
     fn rename(&self, _: &str, _: &str) -> io::Result<()> {
@@ -120,7 +125,7 @@ impl Folder for ReadOnly {
     }
 }
 
-impl File for Part {
+impl File for FileSlice {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         let at = |offset: usize| self.extent.start.saturating_add(offset as u64).min(self.extent.end);
         let mut bytes = Vec::new();

@@ -5,10 +5,10 @@ use synod_protocol::NodeId;
 use tokio::time::{Instant, timeout};
 use tonic::{Response, Status};
 
-use super::{ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE, Operation, Outcome, attempt_once};
+use super::{ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE_TIMEOUT, Operation, Outcome, attempt_once};
 use crate::{
     Config, Error,
-    block_on::Blocking,
+    block_on::BlockingRuntime,
     compat,
     error::reason,
     proto::{self, admin_client::AdminClient, kv_client::KvClient},
@@ -17,7 +17,7 @@ use crate::{
 /// A client that blocks its thread. An async program is better served by [`TypedClient`](super::TypedClient).
 pub struct Client {
     connections: Connections,
-    runtime: Blocking,
+    runtime: BlockingRuntime,
 }
 
 impl Client {
@@ -27,7 +27,7 @@ impl Client {
         Client::to(config, None)
     }
 
-    /// Creates a client that calls only this node. A follower forwards them to the leader.
+    /// Creates a client that calls only this node. A follower forwards the calls to the leader.
     ///
     /// # Errors
     /// The config has no such node, or the client's certificate cannot be used.
@@ -36,7 +36,7 @@ impl Client {
     }
 
     fn to(config: &Config, only: Option<NodeId>) -> Result<Client, Error> {
-        let runtime = Blocking::new()?;
+        let runtime = BlockingRuntime::new()?;
         let connections = runtime.block_on(async { Connections::to(config, only) })?;
         Ok(Client { connections, runtime })
     }
@@ -49,7 +49,7 @@ impl Client {
             let attempt = |channel, session| attempt_once(channel, Some(session), operation.clone());
             // A try that ended before the leader's refusal would leave open whether the change was made.
             let first_timeout = match operation {
-                Operation::Members { .. } | Operation::EditMembers(_) => MAX_PROBE + ATTEMPT_TIMEOUT,
+                Operation::Members { .. } | Operation::EditMembers(_) => MAX_PROBE_TIMEOUT + ATTEMPT_TIMEOUT,
                 _ => ATTEMPT_TIMEOUT,
             };
             self.connections

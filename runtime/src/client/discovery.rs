@@ -48,10 +48,10 @@ impl Discovery {
     fn run(config: &Config, tls: Option<Tls>) -> Result<Discovery, Error> {
         let mut found =
             Discovery { config: config.clone(), members: None, is_unsupported: false, failures: Vec::new() };
-        crate::block_on::Blocking::new()?.block_on(async {
+        crate::block_on::BlockingRuntime::new()?.block_on(async {
             for _ in 0..ROUNDS {
                 let asked = found.config.clone();
-                found.note(Connections::with_tls(&asked, None, tls.clone())?.member_lists().await);
+                found.merge_answers(Connections::with_tls(&asked, None, tls.clone())?.member_lists().await);
                 if found.config == asked || found.members.as_ref().is_some_and(|list| list.leads) {
                     break;
                 }
@@ -60,7 +60,7 @@ impl Discovery {
         })
     }
 
-    fn note(&mut self, answers: Vec<(NodeId, Result<MemberList, Status>)>) {
+    fn merge_answers(&mut self, answers: Vec<(NodeId, Result<MemberList, Status>)>) {
         self.failures.clear();
         for (id, answer) in answers {
             match answer {

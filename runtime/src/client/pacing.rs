@@ -10,7 +10,7 @@ use std::{
 
 use synod_rpc_policies::{Backoff, Budget, Jitter, draw};
 
-const BASE: Duration = Duration::from_millis(20);
+const BASE_DELAY: Duration = Duration::from_millis(20);
 const SEARCH_CAP: Duration = Duration::from_millis(160);
 /// The search for a leader doubles its pause only after this many pauses, so that the client notices the end of an election soon.
 const PAUSES_PER_DOUBLING: u32 = 8;
@@ -42,22 +42,24 @@ impl Pacing {
     }
 
     /// Returns the delay before trying another node when no leader is known.
-    pub(super) fn search(&mut self) -> Duration {
+    pub(super) fn leader_search_delay(&mut self) -> Duration {
         let retry = self.pauses / PAUSES_PER_DOUBLING;
         self.pauses = self.pauses.saturating_add(1);
-        jittered(&wait(SEARCH_CAP, retry))
+        jittered(&backoff_range(SEARCH_CAP, retry))
     }
 
     /// Returns the wait after a node has refused a try for overload.
-    pub(super) fn overloaded(&mut self) -> Duration {
+    pub(super) fn overload_delay(&mut self) -> Duration {
         let retry = if self.budget.try_retry() { self.refusals } else { u32::MAX };
         self.refusals = self.refusals.saturating_add(1);
-        jittered(&wait(OVERLOAD_CAP, retry))
+        jittered(&backoff_range(OVERLOAD_CAP, retry))
     }
 }
 
-fn wait(cap: Duration, retry: u32) -> Range<Duration> {
-    Backoff::new(Jitter::Equal, BASE, cap).expect("each cap is above the base").wait(retry, Duration::ZERO)
+fn backoff_range(cap: Duration, retry: u32) -> Range<Duration> {
+    Backoff::new(Jitter::Equal, BASE_DELAY, cap)
+        .expect("each cap is above the base")
+        .wait(retry, Duration::ZERO)
 }
 
 /// Each `RandomState` has new keys, which also differ between processes.
@@ -75,7 +77,7 @@ mod tests {
     fn quick_retries(pacing: &mut Pacing) -> usize {
         let is_quick = |_: &u32| {
             pacing.begin_call();
-            pacing.overloaded() <= BASE
+            pacing.overload_delay() <= BASE_DELAY
         };
         (0..100).filter(is_quick).count()
     }
@@ -84,7 +86,7 @@ mod tests {
     fn quick_retries_are_a_tenth_of_the_successes() {
         let mut pacing = Pacing::new();
         assert_eq!(quick_retries(&mut pacing), 10);
-        assert!(pacing.overloaded() >= OVERLOAD_CAP / 2);
+        assert!(pacing.overload_delay() >= OVERLOAD_CAP / 2);
         (0..30).for_each(|_| pacing.on_success());
         assert_eq!(quick_retries(&mut pacing), 3);
     }
@@ -92,8 +94,8 @@ mod tests {
     #[test]
     fn an_election_costs_no_token_and_its_pauses_differ() {
         let mut pacing = Pacing::new();
-        let pauses: Vec<_> = (0..1_000).map(|_| pacing.search()).collect();
-        assert!(pauses[..8].iter().all(|pause| (BASE / 2..=BASE).contains(pause)));
+        let pauses: Vec<_> = (0..1_000).map(|_| pacing.leader_search_delay()).collect();
+        assert!(pauses[..8].iter().all(|pause| (BASE_DELAY / 2..=BASE_DELAY).contains(pause)));
         assert!(pauses[24..].iter().all(|pause| (SEARCH_CAP / 2..=SEARCH_CAP).contains(pause)));
         assert!(BTreeSet::from_iter(&pauses).len() > 900);
         assert_eq!(quick_retries(&mut pacing), 10);

@@ -26,7 +26,7 @@ pub(super) struct Backlog {
     round: Round,
     /// The time and the answers of the past rounds, each round weighing a quarter less than the next. Answers come in batches, so one
     /// round alone says little.
-    busy: Duration,
+    busy_time: Duration,
     answers: f64,
     overloaded_until: Instant,
 }
@@ -35,26 +35,26 @@ struct Round {
     number: u64,
     began: Instant,
     /// How many of the watched calls are still open, and how many are answered.
-    left: usize,
+    unanswered: usize,
     answered: u32,
     last_answer: Instant,
     /// When the newest of the watched and answered writes was admitted.
     newest_write: Option<Instant>,
     /// The algorithm has answered some call, watched or not.
-    has_moved: bool,
+    has_progressed: bool,
     has_refused: bool,
 }
 
 impl Round {
-    fn new(number: u64, left: usize, now: Instant) -> Round {
+    fn new(number: u64, unanswered: usize, now: Instant) -> Round {
         Round {
             number,
             began: now,
-            left,
+            unanswered,
             answered: 0,
             last_answer: now,
             newest_write: None,
-            has_moved: false,
+            has_progressed: false,
             has_refused: false,
         }
     }
@@ -63,7 +63,13 @@ impl Round {
 impl Backlog {
     pub(super) fn new(now: Instant) -> Backlog {
         let round = Round::new(0, 0, now);
-        Backlog { open: HashMap::new(), round, busy: Duration::ZERO, answers: 0.0, overloaded_until: now }
+        Backlog {
+            open: HashMap::new(),
+            round,
+            busy_time: Duration::ZERO,
+            answers: 0.0,
+            overloaded_until: now,
+        }
     }
 
     pub(super) fn contains(&self, caller: Caller) -> bool {
@@ -72,29 +78,37 @@ impl Backlog {
 
     /// Returns how long a new call would wait, or `None` if there is no standing queue, or the queue does not move.
     pub(super) fn expected_wait(&mut self, now: Instant) -> Option<Duration> {
-        let Round { number, began, left, answered, last_answer, newest_write, has_moved, has_refused } =
-            self.round;
+        let Round {
+            number,
+            began,
+            unanswered,
+            answered,
+            last_answer,
+            newest_write,
+            has_progressed,
+            has_refused,
+        } = self.round;
         // A round that watches only dropped calls must end too, or the node would not see an overload begin.
-        let is_stuck = has_moved && now - began >= OVERLOAD_EXPIRY;
-        if left == 0 || (answered > 0 && now - began >= ROUND) || is_stuck {
+        let is_stuck = has_progressed && now - began >= OVERLOAD_EXPIRY;
+        if unanswered == 0 || (answered > 0 && now - began >= ROUND) || is_stuck {
             // Forget the calls that an answered write has overtaken.
-            if let Some(admitted) = newest_write.filter(|_| left > 0) {
-                self.forget(now - admitted, now);
+            if let Some(admitted) = newest_write.filter(|_| unanswered > 0) {
+                self.forget_older_than(now - admitted, now);
             }
-            let left = self.round.left;
-            let took = if left == 0 { last_answer } else { now } - began;
+            let unanswered = self.round.unanswered;
+            let took = if unanswered == 0 { last_answer } else { now } - began;
             if answered > 0 && took < OVERLOAD_EXPIRY {
-                self.busy = self.busy * 3 / 4 + took;
+                self.busy_time = self.busy_time * 3 / 4 + took;
                 self.answers = self.answers * 0.75 + f64::from(answered);
                 // Refusals keep the queue short, and must not count as the end of the overload.
-                if left > 0 || has_refused {
+                if unanswered > 0 || has_refused {
                     self.overloaded_until = last_answer + OVERLOAD_EXPIRY;
                 }
             }
             self.round = Round::new(number + 1, self.open.len(), now);
         }
         // The wait is the average time per answer, times the open calls.
-        (now < self.overloaded_until).then(|| self.busy.mul_f64(self.open.len() as f64 / self.answers))
+        (now < self.overloaded_until).then(|| self.busy_time.mul_f64(self.open.len() as f64 / self.answers))
     }
 
     pub(super) fn on_refusal(&mut self) {
@@ -109,20 +123,20 @@ impl Backlog {
 
     pub(super) fn on_answer(&mut self, caller: Caller, is_write: bool, now: Instant) {
         let Some((admitted, round)) = self.open.remove(&caller) else { return };
-        self.round.has_moved = true;
+        self.round.has_progressed = true;
         // The current round watches only calls that were admitted before it began.
         if round < self.round.number {
             self.round.newest_write = self.round.newest_write.max(is_write.then_some(admitted));
-            self.round.left -= 1;
+            self.round.unanswered -= 1;
             self.round.answered += 1;
             self.round.last_answer = now;
         }
     }
 
     /// Forgets the calls that are older than `age`, because an algorithm may drop a call without an answer.
-    pub(super) fn forget(&mut self, age: Duration, now: Instant) {
+    pub(super) fn forget_older_than(&mut self, age: Duration, now: Instant) {
         for (_, (_, round)) in self.open.extract_if(|_, (since, _)| now - *since > age) {
-            self.round.left -= usize::from(round < self.round.number);
+            self.round.unanswered -= usize::from(round < self.round.number);
         }
     }
 }

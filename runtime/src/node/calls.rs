@@ -18,8 +18,9 @@ use tonic::Status;
 use super::{backlog::Backlog, shedder::Shedder};
 use crate::{
     client::{EXPECTED_WAIT, REFUSED_BY},
+    error_reason::Reason,
+    kv_json::answers_a_read,
     proto::Session,
-    store::{Reason, answers_a_read},
 };
 
 /// This number of calls may wait at one node. It has as many sessions for clients without one, and gives them out in turn.
@@ -56,10 +57,11 @@ pub(super) struct Calls {
     /// The numbers that are reserved for sessions. Each is used once with each client, and `slot` names the next client.
     pub(super) numbers: Range<u64>,
     slot: u32,
-    waiting: HashMap<Caller, Waiting>,
+    waiting: HashMap<Caller, WaitingCall>,
     /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
-    latest: HashMap<ClientId, u64>,
+    latest_write: HashMap<ClientId, u64>,
     backlog: Backlog,
+    /// Lets the gRPC server refuse calls by itself while the node is full.
     pub(super) shedder: Arc<Shedder>,
     last_late_answer: Option<Instant>,
     pub(super) answered: u64,
@@ -68,7 +70,7 @@ pub(super) struct Calls {
     pub(super) expired: u64,
 }
 
-struct Waiting {
+struct WaitingCall {
     since: Instant,
     reply: Reply,
     is_typed: bool,
@@ -107,7 +109,7 @@ fn session_of(caller: Caller) -> Session {
 impl Calls {
     pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
         let waiting = HashMap::new();
-        let latest = HashMap::new();
+        let latest_write = HashMap::new();
         let backlog = Backlog::new(Instant::now());
         Calls {
             id,
@@ -115,7 +117,7 @@ impl Calls {
             numbers,
             slot: 0,
             waiting,
-            latest,
+            latest_write,
             backlog,
             shedder: Arc::default(),
             last_late_answer: None,
@@ -172,10 +174,11 @@ impl Calls {
         let caller = self.caller(session);
         self.backlog.on_admission(caller, now);
         // An earlier try of the same call ends without an answer.
-        if let Some(earlier) = self.waiting.insert(caller, Waiting { since: now, reply, is_typed: false }) {
+        if let Some(earlier) = self.waiting.insert(caller, WaitingCall { since: now, reply, is_typed: false })
+        {
             let _ = earlier.reply.send(Ok((session, None)));
         }
-        self.shedder.set_open(self.waiting.len());
+        self.shedder.set_open_calls(self.waiting.len());
         Some(caller)
     }
 
@@ -197,7 +200,8 @@ impl Calls {
         }
         let why = "this session is outdated: its client has used a higher number, so the call takes no effect now, and the result \
                    of an earlier try is forgotten. Make a new call with a new session";
-        let is_outdated = self.latest.get(&caller.client).is_some_and(|latest| *latest > caller.number);
+        let is_outdated =
+            self.latest_write.get(&caller.client).is_some_and(|latest_write| *latest_write > caller.number);
         is_outdated.then(|| Reason::SessionOutdated.status(why, session_metadata(session_of(caller))))
     }
 
@@ -223,7 +227,7 @@ impl Calls {
         let refusal = overloaded(self.id, &why, expected_wait);
         // Only this refusal holds for every call, whatever its session and its deadline.
         if is_full {
-            self.shedder.repeat(&refusal, expected_wait);
+            self.shedder.cache_refusal(&refusal, expected_wait);
         }
         Some(refusal)
     }
@@ -238,11 +242,11 @@ impl Calls {
         self.backlog.on_answer(caller, is_write, now);
         // Reads leave no mark in the replicated sessions, so an earlier call is still answered after them.
         if is_write {
-            if self.latest.len() == MAX_CLIENTS {
-                self.latest.clear();
+            if self.latest_write.len() == MAX_CLIENTS {
+                self.latest_write.clear();
             }
-            let latest = self.latest.entry(caller.client).or_default();
-            *latest = caller.number.max(*latest);
+            let latest_write = self.latest_write.entry(caller.client).or_default();
+            *latest_write = caller.number.max(*latest_write);
         }
         let Some(reply) = self.close(caller) else { return false };
         self.answered += u64::from(matches!(answer, Answer::Done(_)));
@@ -257,21 +261,21 @@ impl Calls {
     }
 
     fn close(&mut self, caller: Caller) -> Option<Reply> {
-        let Waiting { reply, .. } = self.waiting.remove(&caller)?;
-        self.shedder.set_open(self.waiting.len());
+        let WaitingCall { reply, .. } = self.waiting.remove(&caller)?;
+        self.shedder.set_open_calls(self.waiting.len());
         Some(reply)
     }
 
     /// Ends the calls that took too long, and those whose clients have gone.
     pub(super) fn expire(&mut self, now: Instant) {
-        self.backlog.forget(CALL_TIMEOUT, now);
-        for (caller, Waiting { reply, .. }) in
+        self.backlog.forget_older_than(CALL_TIMEOUT, now);
+        for (caller, WaitingCall { reply, .. }) in
             self.waiting.extract_if(|_, call| now - call.since > CALL_TIMEOUT || call.reply.is_closed())
         {
             let _ = reply.send(Ok((session_of(caller), None)));
         }
-        self.shedder.set_open(self.waiting.len());
-        self.shedder.withdraw();
+        self.shedder.set_open_calls(self.waiting.len());
+        self.shedder.clear_refusal();
     }
 
     pub(super) fn len(&self) -> usize {

@@ -55,7 +55,7 @@ impl Clock {
     /// either may be wrong, so the node goes with the majority, and first waits for half of the cluster.
     ///
     /// A peer of an earlier release reports no clock, and has the offset NaN. It counts towards the half, but has no vote on the offset.
-    pub(super) fn fault(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
+    pub(super) fn reason_to_pause(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(WARNING_OFFSET, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
         let near = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
@@ -65,7 +65,7 @@ impl Clock {
             warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
         }
         let far = far.len();
-        let needed = (offsets.len() / 2).max(1);
+        let required_peers = (offsets.len() / 2).max(1);
         if self.bound.is_none() || offsets.is_empty() {
             None
         } else if near < far {
@@ -73,8 +73,8 @@ impl Clock {
                 "its clock is more than {limit:?} from those of {far} of its peers; correct it, and restart the node"
             ))
         } else {
-            (compared.count() - far < needed)
-                .then(|| format!("it has to compare its clock with those of {needed} peers first"))
+            (compared.count() - far < required_peers)
+                .then(|| format!("it has to compare its clock with those of {required_peers} peers first"))
         }
     }
 }
@@ -87,7 +87,7 @@ mod tests {
     fn a_node_with_a_bound_serves_only_if_most_clocks_agree_with_its_own() {
         let clock = Clock::start(Some(Duration::from_millis(50)));
         let serves = |clock: Clock, offsets: &[Option<f64>]| {
-            clock.fault(&offsets.iter().map(|it| (NodeId(2), *it)).collect::<Vec<_>>()).is_none()
+            clock.reason_to_pause(&offsets.iter().map(|it| (NodeId(2), *it)).collect::<Vec<_>>()).is_none()
         };
         let near = Some(-0.09);
         let far = Some(-0.11);

@@ -23,6 +23,7 @@ enum Job {
     Snapshot(EncodeParts),
 }
 
+/// The thread's message to the event loop.
 pub(super) enum Report {
     Synced { records: u64, bytes: u64, took: Duration },
     Snapshot(Result<SnapshotResponse, String>),
@@ -62,7 +63,7 @@ impl Disk {
         let folder_check = FolderCheck::new(data).map_err(Error::file(data))?;
         let thread = thread::Builder::new()
             .name("log".into())
-            .spawn(move || work(log, folder_check, &queue, &control));
+            .spawn(move || run_writer(log, folder_check, &queue, &control));
         Ok(Disk {
             jobs,
             thread: thread.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))?,
@@ -140,17 +141,17 @@ struct FolderCheck {
     data: PathBuf,
     /// While the file is open, no other file gets its inode.
     identity: fs::File,
-    listed: Instant,
+    last_listed_at: Instant,
 }
 
 impl FolderCheck {
     fn new(data: &Path) -> io::Result<FolderCheck> {
         let identity = fs::File::open(data.join(IDENTITY))?;
-        Ok(FolderCheck { data: data.to_owned(), identity, listed: Instant::now() })
+        Ok(FolderCheck { data: data.to_owned(), identity, last_listed_at: Instant::now() })
     }
 
     fn check(&mut self) -> Result<(), LogError> {
-        let source = match self.is_there() {
+        let source = match self.files_exist() {
             Ok(true) => return Ok(()),
             Err(error) if error.kind() != io::ErrorKind::NotFound => error,
             _ => io::Error::other("its files were removed or replaced while the node ran"),
@@ -158,14 +159,14 @@ impl FolderCheck {
         Err(LogError::Disk { path: self.data.clone(), source })
     }
 
-    fn is_there(&mut self) -> io::Result<bool> {
+    fn files_exist(&mut self) -> io::Result<bool> {
         if inode(&fs::metadata(self.data.join(IDENTITY))?) != inode(&self.identity.metadata()?) {
             return Ok(false);
         }
-        if self.listed.elapsed() < POLL_INTERVAL {
+        if self.last_listed_at.elapsed() < POLL_INTERVAL {
             return Ok(true);
         }
-        self.listed = Instant::now();
+        self.last_listed_at = Instant::now();
         // A node that has run out of file descriptors cannot list the folder, and can still write its log.
         let Ok(entries) = fs::read_dir(&self.data) else { return Ok(true) };
         Ok(entries.flatten().any(|entry| entry.file_name().to_string_lossy().starts_with("log-")))
@@ -183,7 +184,7 @@ fn inode(file: &fs::Metadata) -> Option<std::time::SystemTime> {
     file.created().ok()
 }
 
-fn work(
+fn run_writer(
     mut log: Log,
     mut folder_check: FolderCheck,
     jobs: &mpsc::Receiver<Job>,

@@ -1,4 +1,4 @@
-//! A node inside another program. It runs on threads of its own, and leaves signals, stdin and logging to that program.
+//! [`RunningNode`]: a node inside another program. It runs on threads of its own, and leaves signals, stdin and logging to that program.
 use std::{
     sync::Weak,
     thread,
@@ -27,6 +27,7 @@ pub struct RunningNode {
 #[doc(hidden)]
 pub struct Embedding {
     pub(super) control: (mpsc::UnboundedSender<Control>, mpsc::UnboundedReceiver<Control>),
+    /// Tells the program that the node has started.
     pub(super) listens: oneshot::Sender<()>,
 }
 

@@ -17,8 +17,8 @@ use tonic::Status;
 use super::{
     NodeInfo,
     calls::{Calls, QueuedCall},
+    client_limits::LongAnswerBudget,
     disk::{self, Disk},
-    gate::LongAnswerBudget,
     hand_over::HandOver,
     inbound::InboundMessage,
     listener::ServerHandle,
@@ -29,13 +29,7 @@ use super::{
     readiness::Readiness,
 };
 use crate::{
-    Error,
-    error::printable,
-    markers::DISK_HANGS,
-    metrics::Metric,
-    proto,
-    store::{self, Reason},
-    warn,
+    Error, error::printable, error_reason::Reason, kv_json, markers::DISK_HANGS, metrics::Metric, proto, warn,
 };
 
 /// The loop wakes at least this often, to send spans and to end calls that took too long.
@@ -294,7 +288,7 @@ impl EventLoop {
         let hung = self.is_disk_hung().then(|| {
             format!("{DISK_HANGS}: an fsync has taken more than {:?}", CHECK_INTERVAL * HUNG_AFTER_CHECKS)
         });
-        self.pause_reason = hung.or(self.info.clock.fault(&self.outputs.peers.clock_offsets()));
+        self.pause_reason = hung.or(self.info.clock.reason_to_pause(&self.outputs.peers.clock_offsets()));
         // Each node with a bound on clocks is paused for a moment after its boot, which needs no warning.
         if let Some(why) =
             self.pause_reason.as_ref().filter(|_| self.info.clock.booted.elapsed() > 10 * CHECK_INTERVAL)
@@ -374,7 +368,7 @@ impl EventLoop {
     }
 
     /// Delivers a peer's message, unless it is a duplicate, its sender was replaced, or the node is paused.
-    fn deliver_message(&mut self, InboundMessage { stream, parcel, room: _room }: InboundMessage) {
+    fn deliver_message(&mut self, InboundMessage { stream, parcel, permit: _permit }: InboundMessage) {
         let from = NodeId(stream.hello.from);
         if self.pause_reason.is_some() {
             return;
@@ -426,7 +420,7 @@ impl EventLoop {
             }
         });
         let is_full = |bytes: &u64| bytes + request.len() as u64 > limit;
-        match bytes.filter(is_full).filter(|_| serde_json::from_str(request).is_ok_and(|it| store::may_grow(&it))) {
+        match bytes.filter(is_full).filter(|_| serde_json::from_str(request).is_ok_and(|it| kv_json::may_grow(&it))) {
             Some(bytes) => Err(Reason::StoreLimit.status(
                 format!("the store has {bytes} bytes, and this write could take it past {limit}; delete keys, or raise `store_limit`"),
                 [],

@@ -7,17 +7,17 @@ use tokio::sync::oneshot;
 use tonic::Status;
 
 use super::event_loop::EventLoop;
-use crate::{proto::Session, store::Response};
+use crate::{kv_json::Response, proto::Session};
 
 /// The node stops after this time even if no other node has taken over.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-type Answered = Result<(Session, Option<Answer<String>>), Status>;
+type CallResult = Result<(Session, Option<Answer<String>>), Status>;
 
 pub(super) struct HandOver {
     to: NodeId,
-    until: Instant,
-    answer: oneshot::Receiver<Answered>,
+    deadline: Instant,
+    answer: oneshot::Receiver<CallResult>,
 }
 
 impl HandOver {
@@ -57,7 +57,7 @@ impl EventLoop {
         );
         if self.machine.request(self.now(), caller, &request, None, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
-            self.hand_over = Some(HandOver { to, until: Instant::now() + TIMEOUT, answer });
+            self.hand_over = Some(HandOver { to, deadline: Instant::now() + TIMEOUT, answer });
         } else {
             self.outputs.calls.fail(
                 caller,
@@ -71,7 +71,7 @@ impl EventLoop {
     pub(super) fn is_handing_over(&mut self) -> bool {
         let Some(hand_over) = &mut self.hand_over else { return false };
         let to = hand_over.to;
-        let until = hand_over.until;
+        let deadline = hand_over.deadline;
         let denial = hand_over.denial();
         let id = self.info.id;
         if let Some(leader) = self.status().leader_id.filter(|leader| *leader != id.0) {
@@ -80,7 +80,7 @@ impl EventLoop {
             tracing::warn!("{id} ends the hand-over: {}", denial.message());
         } else if self.outputs.peers.reachable().iter().all(|(peer, _)| *peer != to) {
             tracing::info!("{id} ends the hand-over: {to} is down");
-        } else if Instant::now() >= until {
+        } else if Instant::now() >= deadline {
             tracing::warn!("{id} ends the hand-over: {to} has not taken over in {TIMEOUT:?}");
         } else {
             return true;

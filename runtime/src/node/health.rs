@@ -17,7 +17,7 @@ use crate::metrics::to_prometheus;
 /// The channel says whether the node is ready.
 pub(super) struct Service(pub(super) watch::Receiver<bool>);
 
-fn serving(service: &str, is_ready: bool) -> ServingStatus {
+fn serving_status(service: &str, is_ready: bool) -> ServingStatus {
     match service {
         "" | "synod.v1.Kv" | "synod.v1.Calls" if !is_ready => ServingStatus::NotServing,
         // An operator needs the admin service most when there is no leader.
@@ -34,7 +34,7 @@ impl Health for Service {
         &self,
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<HealthCheckResponse>, Status> {
-        match serving(&request.get_ref().service, *self.0.borrow()) {
+        match serving_status(&request.get_ref().service, *self.0.borrow()) {
             ServingStatus::ServiceUnknown => Err(Status::not_found("the node has no such service")),
             status => Ok(Response::new(HealthCheckResponse { status: status.into() })),
         }
@@ -47,7 +47,7 @@ impl Health for Service {
         let service = request.into_inner().service;
         let mut last_sent = None;
         let changes = WatchStream::new(self.0.clone()).filter_map(move |is_ready| {
-            let status = serving(&service, is_ready);
+            let status = serving_status(&service, is_ready);
             (last_sent.replace(status) != Some(status))
                 .then_some(Ok(HealthCheckResponse { status: status.into() }))
         });

@@ -19,7 +19,7 @@ use tracing::{Instrument, debug_span};
 use super::{
     NodeInfo,
     clock::CLOCK,
-    life,
+    incarnation,
     listener::Remote,
     outbound::{self, Link, Links},
     peer_table::{PeerHandshake, PeerTable},
@@ -49,7 +49,7 @@ pub(super) struct InboundMessage {
     pub(super) stream: Arc<Stream>,
     pub(super) parcel: Parcel,
     /// The parcel's share of its stream's byte budget. A stream is not read while its queued parcels use up `MAX_ENVELOPE_BYTES`.
-    pub(super) room: OwnedSemaphorePermit,
+    pub(super) permit: OwnedSemaphorePermit,
 }
 
 pub(super) struct Stream {
@@ -94,7 +94,7 @@ impl Service {
         let certificate =
             request.extensions().get::<Remote>().and_then(|remote| remote.certificate.as_deref());
         if config.certs.is_some()
-            && !certificate.is_some_and(|it| tls::is_for(it, &config.certified_name(from)))
+            && !certificate.is_some_and(|it| tls::is_valid_for(it, &config.certified_name(from)))
         {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
@@ -103,9 +103,9 @@ impl Service {
         if (&hello.cluster, hello.to) != (&config.name, id.0)
             || hello.algorithm != *algorithm && !asks_for_disk
         {
-            let meant =
+            let expected =
                 printable(&format!("n{} of the {} cluster {}", hello.to, hello.algorithm, hello.cluster));
-            let why = format!("this is {id} of the {algorithm} cluster {}, and not {meant}", config.name);
+            let why = format!("this is {id} of the {algorithm} cluster {}, and not {expected}", config.name);
             return Err(Status::failed_precondition(why));
         }
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
@@ -151,7 +151,7 @@ impl Service {
     /// Returns the link to the peer. A process that waits beside the node's real one must not speak for it.
     fn link_to(&self, handshake: &PeerHandshake) -> Option<Arc<Link>> {
         let link = self.links.get(NodeId(handshake.hello.from))?;
-        (handshake.has_records() || !link.leads_elsewhere(handshake.hello.folder)).then_some(link)
+        (handshake.has_records() || !link.is_to_other_folder(handshake.hello.folder)).then_some(link)
     }
 
     fn answer<T>(&self, handshake: &PeerHandshake, message: T) -> Response<T> {
@@ -217,7 +217,7 @@ impl Peer for Service {
         let to_node = self.to_node.clone();
         tokio::spawn(async move {
             tokio::select! {
-                Err(why) = read(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
+                Err(why) = read_envelopes(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
                 () = stream.end.closed() => {}
             }
         });
@@ -225,7 +225,7 @@ impl Peer for Service {
     }
 }
 
-async fn read(
+async fn read_envelopes(
     mut envelopes: Streaming<Envelope>,
     stream: &Arc<Stream>,
     to_node: &mpsc::Sender<InboundMessage>,
@@ -241,11 +241,11 @@ async fn read(
             warn(&why);
             return Err(Status::permission_denied(why));
         }
-        let Ok(room) = bytes.clone().acquire_many_owned(payload.len() as u32).await else { break };
-        let life = life(hello.disk, hello.boots);
+        let Ok(permit) = bytes.clone().acquire_many_owned(payload.len() as u32).await else { break };
+        let life = incarnation(hello.disk, hello.boots);
         let context = Context::from_envelope(&traceparent);
         let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };
-        if to_node.send(InboundMessage { stream: stream.clone(), parcel, room }).await.is_err() {
+        if to_node.send(InboundMessage { stream: stream.clone(), parcel, permit }).await.is_err() {
             break;
         }
     }

@@ -49,26 +49,29 @@ impl Lineage {
 mod tests {
     use super::*;
 
-    fn of(first_folders: &[(u32, u64)]) -> Lineage {
+    fn with_first_folders(first_folders: &[(u32, u64)]) -> Lineage {
         Lineage(first_folders.iter().map(|(node, folder)| (*node, (0, *folder))).collect())
     }
 
     #[test]
     fn one_wrong_entry_neither_splits_a_cluster_nor_unites_two() {
-        let ours = of(&[(1, 11), (2, 12), (3, 13)]);
-        assert!(ours.is_foreign_to(&of(&[(3, 23), (4, 24), (5, 25)])));
-        assert!(ours.is_foreign_to(&of(&[(1, 21), (2, 22), (3, 13)])));
-        assert!(!ours.is_foreign_to(&of(&[(1, 11), (2, 12), (3, 23)])));
-        assert!(!ours.is_foreign_to(&of(&[(4, 14), (5, 15)])), "the parts of a new cluster have yet to meet");
+        let ours = with_first_folders(&[(1, 11), (2, 12), (3, 13)]);
+        assert!(ours.is_foreign_to(&with_first_folders(&[(3, 23), (4, 24), (5, 25)])));
+        assert!(ours.is_foreign_to(&with_first_folders(&[(1, 21), (2, 22), (3, 13)])));
+        assert!(!ours.is_foreign_to(&with_first_folders(&[(1, 11), (2, 12), (3, 23)])));
+        assert!(
+            !ours.is_foreign_to(&with_first_folders(&[(4, 14), (5, 15)])),
+            "the parts of a new cluster have yet to meet"
+        );
     }
 
     #[test]
     fn a_cluster_stays_the_same_when_all_its_disks_are_replaced() {
         let mut later = Lineage::default();
         later.add(1, 1, 31);
-        assert!(!later.is_foreign_to(&of(&[(1, 11)])));
-        later.merge(&of(&[(1, 11)]));
+        assert!(!later.is_foreign_to(&with_first_folders(&[(1, 11)])));
+        later.merge(&with_first_folders(&[(1, 11)]));
         later.add(1, 2, 41);
-        assert_eq!(later, of(&[(1, 11)]));
+        assert_eq!(later, with_first_folders(&[(1, 11)]));
     }
 }

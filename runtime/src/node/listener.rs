@@ -1,4 +1,4 @@
-//! The node's ports: connections with their limit and their handshakes, HTTP/2 on them, and the pages.
+//! Accepts the connections to a node's two ports: gRPC over HTTP/2 for peers and clients, and the HTTP pages for monitoring.
 //!
 //! A connection that finds no free slot is a *guest*, and may be closed at any time. The pages are `/metrics`, `/readyz` and `/livez`.
 use std::{
@@ -120,12 +120,12 @@ pub(super) fn serve_pages(listener: TcpListener, control: mpsc::UnboundedSender<
     let (connections, incoming) = mpsc::channel(16);
     // This port reserves no slots for peers, and has no TLS.
     tokio::spawn(accept(listener, Slots::new(MAX_SCRAPERS, 0), || None, connections));
-    tokio::spawn(async { axum::serve(Accepted(incoming), health::pages(control)).await });
+    tokio::spawn(async { axum::serve(AcceptedConnections(incoming), health::pages(control)).await });
 }
 
-struct Accepted(mpsc::Receiver<Connection>);
+struct AcceptedConnections(mpsc::Receiver<Connection>);
 
-impl axum::serve::Listener for Accepted {
+impl axum::serve::Listener for AcceptedConnections {
     type Io = Connection;
     type Addr = ();
 
@@ -161,13 +161,13 @@ async fn accept(
         let connections = connections.clone();
         let is_guest = !slot.claim_for_client();
         tokio::spawn(async move {
-            let handshake =
-                greet(socket, from.ip(), tls, slot).instrument(debug_span!("accept", address = %from));
-            let greeted = tokio::select! {
-                greeted = timeout(5 * PING_TIMEOUT, handshake) => greeted,
+            let handshake = tls_handshake(socket, from.ip(), tls, slot)
+                .instrument(debug_span!("accept", address = %from));
+            let outcome = tokio::select! {
+                outcome = timeout(5 * PING_TIMEOUT, handshake) => outcome,
                 _ = &mut closed => return,
             };
-            match greeted {
+            match outcome {
                 Ok(Ok((socket, remote))) => {
                     drop(connections.send(Connection { socket, remote, closed }).await)
                 }
@@ -179,7 +179,7 @@ async fn accept(
                         warn(&format!(
                             "a connection from {} is refused: {}",
                             from.ip(),
-                            tls::explained(error)
+                            tls::describe_error(error)
                         ));
                     }
                 }
@@ -193,7 +193,7 @@ async fn accept(
     }
 }
 
-async fn greet(
+async fn tls_handshake(
     socket: TcpStream,
     ip: IpAddr,
     tls: Option<Tls>,

@@ -17,7 +17,7 @@ pub(super) const FIXED: &str = "synod-fixed-bin";
 
 /// The settings that name the first members. Released nodes store and compare these and those of [`LAYOUT`], so they are fixed for any
 /// algorithm. `spares` and `workers` are not among them, because a cluster may get more of those.
-const SETTINGS: [&str; 6] =
+const MEMBER_SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
 /// The settings that divide nodes into groups and keys among the groups. They must not change either, but their numbers name no nodes.
@@ -29,7 +29,7 @@ pub(super) struct FirstMembers {
     pub(super) text: String,
     pub(super) ids: Vec<NodeId>,
     /// Advice on how to add nodes, for error messages.
-    way_to_grow: String,
+    growth_advice: String,
     /// Which settings the algorithm declares as fixed, and which as free to change.
     declared: Settings,
     /// All settings of this boot.
@@ -65,12 +65,12 @@ impl FirstMembers {
         declared: Settings,
     ) -> FirstMembers {
         let line = |name| Some(format!("{name} = {}", setting(node_config, name)?));
-        let lines: Vec<_> = SETTINGS.into_iter().filter_map(line).collect();
+        let lines: Vec<_> = MEMBER_SETTINGS.into_iter().filter_map(line).collect();
         let members =
             if lines.is_empty() { format!("nodes = {}", config.nodes.len()) } else { lines.join(", ") };
         let text = LAYOUT.into_iter().filter_map(line).fold(members, |text, more| format!("{text}, {more}"));
         let is_named = |id: &NodeId| {
-            let mut values = SETTINGS.into_iter().filter_map(|name| setting(node_config, name));
+            let mut values = MEMBER_SETTINGS.into_iter().filter_map(|name| setting(node_config, name));
             values.any(|it| *it == id.0 || it.as_array().is_some_and(|ids| ids.contains(&id.0.into())))
         };
         // A first member may have left the config.
@@ -78,7 +78,7 @@ impl FirstMembers {
             true => config.nodes.iter().map(|node| node.id).collect(),
             false => (1..=MOST_NODES).map(NodeId).filter(is_named).collect(),
         };
-        let way_to_grow = match node_config.get("spares") {
+        let growth_advice = match node_config.get("spares") {
             _ if declared.replicates_members() => "To grow a cluster, leave `members` out of [settings], start each new node with an \
                 empty folder and --join, and add it with `synod admin members add`. A member that has lost its folder needs \
                 --replaced-disk".into(),
@@ -88,7 +88,7 @@ impl FirstMembers {
                 format!("A cluster of {algorithm} cannot change its nodes: use the config that it began with")
             }
         };
-        let short = |text: String| match text.len() {
+        let digest_if_long = |text: String| match text.len() {
             ..=64 => text,
             _ => digest(&SHA256, text.as_bytes()).as_ref()[..8]
                 .iter()
@@ -96,11 +96,11 @@ impl FirstMembers {
         };
         let fixed = declared
             .fixed()
-            .filter_map(|name| Some((name.into(), short(setting(node_config, name)?.to_string()))));
+            .filter_map(|name| Some((name.into(), digest_if_long(setting(node_config, name)?.to_string()))));
         FirstMembers {
             text,
             ids,
-            way_to_grow,
+            growth_advice,
             declared,
             settings: node_config.clone(),
             fixed: fixed.collect(),
@@ -121,7 +121,7 @@ impl FirstMembers {
                 ));
             }
         }
-        let unclassified = changed("", stored, &self.settings)
+        let unclassified = changed_settings("", stored, &self.settings)
             .into_iter()
             .filter(|it| self.declared.may_change(it).is_none());
         let warning = |name| {
@@ -142,7 +142,7 @@ impl FirstMembers {
         if let Some(origin) = origin.filter(|origin| origin.first_members != self.text) {
             let theirs = printable(&origin.first_members);
             return Err(Status::aborted(
-                self.differ((&id.to_string(), &self.text), (&peer.to_string(), &theirs)),
+                self.mismatch_message((&id.to_string(), &self.text), (&peer.to_string(), &theirs)),
             ));
         }
         let theirs = metadata.get_bin(FIXED).and_then(|it| serde_json::from_slice(&it.to_bytes().ok()?).ok());
@@ -157,13 +157,13 @@ impl FirstMembers {
     }
 
     /// Formats the error for two sources that disagree on the first members.
-    pub(super) fn differ(&self, (one, its): (&str, &str), (other, others): (&str, &str)) -> String {
-        format!("{MEMBERS_DIFFER}: {one} has `{its}`, and {other} has `{others}`. {}", self.way_to_grow)
+    pub(super) fn mismatch_message(&self, (one, its): (&str, &str), (other, others): (&str, &str)) -> String {
+        format!("{MEMBERS_DIFFER}: {one} has `{its}`, and {other} has `{others}`. {}", self.growth_advice)
     }
 }
 
 /// Returns the names of the settings that both have, with different values. A duration or a range is one setting.
-fn changed(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
+fn changed_settings(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
     match old
         .as_object()
         .zip(new.as_object())
@@ -171,7 +171,9 @@ fn changed(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
     {
         Some((old, new)) => old
             .iter()
-            .filter_map(|(field, old)| Some(changed(&format!("{name}.{field}"), old, new.get(field)?)))
+            .filter_map(|(field, old)| {
+                Some(changed_settings(&format!("{name}.{field}"), old, new.get(field)?))
+            })
             .flatten()
             .collect(),
         None => (old != new).then(|| name.trim_start_matches('.').to_owned()).into_iter().collect(),

@@ -2,7 +2,8 @@
 //!
 //! A folder of an earlier release has no such file, and gets one at its next boot.
 //!
-//! Session numbers identify clients' calls, and must never repeat.
+//! The *first members* are those that the cluster began with. The file also reserves session numbers, which identify clients' calls and
+//! must never repeat.
 use std::{
     collections::BTreeMap,
     fs,
@@ -76,7 +77,7 @@ impl Meta {
         self.first_members.as_deref().or(self.restored.as_ref().map(|it| &*it.first_members))
     }
 
-    pub(super) fn stamp(&mut self, boots: u64) {
+    pub(super) fn stamp_boot(&mut self, boots: u64) {
         self.stamps.insert(boots, RandomState::new().hash_one(boots));
         while self.stamps.len() > MAX_STAMPS {
             self.stamps.pop_first();
@@ -86,7 +87,8 @@ impl Meta {
     /// Reserves numbers for sessions, and writes the file.
     pub(super) fn reserve_session_numbers(&mut self) -> Result<Range<u64>, Error> {
         let clock = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as u64);
-        let numbers = numbers(self.sessions_below, clock, RandomState::new().hash_one(clock) as u16);
+        let numbers =
+            next_session_numbers(self.sessions_below, clock, RandomState::new().hash_one(clock) as u16);
         self.sessions_below = numbers.end;
         self.write().map(|()| numbers)
     }
@@ -105,7 +107,7 @@ impl Meta {
 /// Returns the next range of session numbers, above both the stored limit and the clock. The limit protects against a clock that is set
 /// back, and the clock against a folder that is lost or is an old copy: a node uses far less than one number in a microsecond. If both go
 /// back, the jitter makes a repeat unlikely.
-fn numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
+fn next_session_numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
     let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
     first..first.saturating_add(SESSION_NUMBERS_PER_WRITE)
 }
@@ -123,10 +125,10 @@ pub(super) fn read_json<T: DeserializeOwned + Default>(data: &Path, name: &str) 
 
 /// Replaces a file of the data folder, so that a crash leaves the old one or the new one.
 pub(super) fn write_json(data: &Path, name: &str, content: &impl Serialize) -> io::Result<()> {
-    let aside = data.join(format!("{name}.new"));
-    let mut file = fs::File::create(&aside)?;
+    let temp_path = data.join(format!("{name}.new"));
+    let mut file = fs::File::create(&temp_path)?;
     file.write_all(&serde_json::to_vec(content)?).and_then(|()| file.sync_all())?;
-    fs::rename(aside, data.join(name))?;
+    fs::rename(temp_path, data.join(name))?;
     if cfg!(unix) { fs::File::open(data)?.sync_all() } else { Ok(()) }
 }
 
@@ -136,9 +138,12 @@ mod tests {
 
     #[test]
     fn numbers_ascend_if_either_the_folder_or_the_clock_goes_back() {
-        let first = numbers(0, 5_000_000, u16::MAX);
-        assert!(numbers(first.end, 0, 0).start >= first.end, "the clock is set back");
-        assert!(numbers(0, 5_100_000, 0).start >= first.end, "the folder is lost, and 0.1 s have passed");
-        assert!(numbers(0, 0, 0).start > 0, "no call has the number 0");
+        let first = next_session_numbers(0, 5_000_000, u16::MAX);
+        assert!(next_session_numbers(first.end, 0, 0).start >= first.end, "the clock is set back");
+        assert!(
+            next_session_numbers(0, 5_100_000, 0).start >= first.end,
+            "the folder is lost, and 0.1 s have passed"
+        );
+        assert!(next_session_numbers(0, 0, 0).start > 0, "no call has the number 0");
     }
 }

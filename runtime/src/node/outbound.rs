@@ -76,6 +76,7 @@ pub(super) struct Links {
 /// Each link has a task that keeps its stream open.
 type OpenLinks = BTreeMap<NodeId, (Arc<Link>, AbortHandle)>;
 
+/// The queue and the connection state for one peer.
 pub(super) struct Link {
     sender: mpsc::Sender<Envelope>,
     queue: Mutex<mpsc::Receiver<Envelope>>,
@@ -85,7 +86,9 @@ pub(super) struct Link {
     is_up: AtomicBool,
     /// Streams are numbered, because tonic may still poll one whose call has failed.
     stream: AtomicUsize,
+    /// Ends the back-off.
     wake: Notify,
+    /// Ends the stream, so that it is opened again.
     redial: Notify,
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
@@ -102,7 +105,7 @@ struct LinkState {
     /// The id of the data folder at the other end of the open stream, if the peer tells it.
     peer_folder: Option<u64>,
     /// The last attempt to connect has found another cluster with the same name.
-    is_namesake: bool,
+    is_other_cluster: bool,
     is_peer_paused: bool,
     /// The peer has greeted this node without asking for messages with names.
     needs_compact: bool,
@@ -151,7 +154,7 @@ impl Link {
     }
 
     /// Says whether the open stream leads to another process than the one with this folder.
-    pub(super) fn leads_elsewhere(&self, folder: u64) -> bool {
+    pub(super) fn is_to_other_folder(&self, folder: u64) -> bool {
         self.state().peer_folder.is_some_and(|connected| connected != folder)
     }
 
@@ -193,7 +196,7 @@ impl Links {
         for peer in now.config.nodes.iter().map(|node| node.id) {
             if !open.contains_key(&peer)
                 && let Some((greeting, endpoint)) =
-                    greeting.to(peer, &now.config, now.tls.as_ref()).transpose()?
+                    greeting.for_peer(peer, &now.config, now.tls.as_ref()).transpose()?
             {
                 let link = Arc::new(Link::new(*clock));
                 let task =
@@ -239,8 +242,8 @@ impl Peers {
     }
 
     /// Returns the peers at whose addresses another cluster answers.
-    pub(super) fn namesakes(&self) -> Vec<NodeId> {
-        self.all().filter(|(_, link)| link.state().is_namesake).map(|(id, _)| id).collect()
+    pub(super) fn peers_of_other_cluster(&self) -> Vec<NodeId> {
+        self.all().filter(|(_, link)| link.state().is_other_cluster).map(|(id, _)| id).collect()
     }
 
     pub(super) fn largest_store(&self) -> u64 {
@@ -328,7 +331,7 @@ async fn keep_open(
         let status = tokio::select! {
             biased;
             () = link.redial.notified() => None,
-            status = deliver(&link, &endpoint, &greeting).instrument(span) => Some(status),
+            status = run_stream(&link, &endpoint, &greeting).instrument(span) => Some(status),
             () = wait_for_new_address(live_config.clone(), &endpoint, &greeting) => None,
         };
         link.go_down();
@@ -338,7 +341,7 @@ async fn keep_open(
             let _ = control.send(Control::FolderRefused(refusal));
             return;
         }
-        link.state().is_namesake = greeting.peer_table.is_of_namesake(&status);
+        link.state().is_other_cluster = greeting.peer_table.is_from_other_cluster(&status);
         live_config.edit_addresses(|addresses| addresses.note_failure(peer, &address));
         // Nodes that start together do not all listen at once.
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
@@ -361,7 +364,7 @@ pub(super) fn why_unusable(error: &Status) -> String {
 
 fn latest_endpoint(live_config: &LiveConfig, greeting: &Greeting) -> Option<Endpoint> {
     let now = live_config.get();
-    Some(greeting.to(NodeId(greeting.hello.to), &now.config, now.tls.as_ref())?.ok()?.1)
+    Some(greeting.for_peer(NodeId(greeting.hello.to), &now.config, now.tls.as_ref())?.ok()?.1)
 }
 
 fn address(endpoint: &Endpoint) -> String {
@@ -384,7 +387,7 @@ async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greet
 }
 
 /// Opens a stream, and returns why it ended.
-async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
+async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
     let open = async {
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
         let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
@@ -400,28 +403,28 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
             Err(_) => return Status::unavailable("it does not answer"),
         };
     link.is_up.store(true, Relaxed);
-    link.state().is_namesake = false;
+    link.state().is_other_cluster = false;
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {
         end = answers.message() => end,
-        Err(refusal) = report(link, channel, greeting) => Err(refusal),
+        Err(refusal) = report_progress(link, channel, greeting) => Err(refusal),
     };
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
 /// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A peer of the first release
 /// fails the first one. An error ends the stream, because one of the two processes no longer stands for its node.
-async fn report(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
+async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
     let mut compared = Instant::now();
     loop {
         let LinkState { own, is_paused, store_bytes, .. } = *link.state();
-        let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
-        if last_sent.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
+        let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
+        if last_sent.replace((progress, is_paused, store_bytes)) != Some((progress, is_paused, store_bytes))
             || compared.elapsed() > link.clock.interval()
         {
-            let mut request = greeting.request(news);
+            let mut request = greeting.request(progress);
             let before = link.clock.read();
             request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {

@@ -36,7 +36,7 @@ use crate::{
 };
 
 mod rules;
-pub(super) use rules::lost_folder;
+pub(super) use rules::lost_folder_message;
 
 const PEERS: &str = "peers";
 const LINEAGE: &str = "lineage";
@@ -44,12 +44,12 @@ pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
 pub(crate) struct PeerTable {
-    peers: Arc<Mutex<Peers>>,
+    peers: Arc<Mutex<TableState>>,
     /// The thread that writes the file holds this.
     writing: Arc<tokio::sync::Mutex<()>>,
 }
 
-struct Peers {
+struct TableState {
     data: PathBuf,
     first_members: FirstMembers,
     /// This node's own greeting. Its `to` means nothing.
@@ -59,7 +59,7 @@ struct Peers {
     /// The algorithm's latest report, once it has booted.
     report: Option<Report>,
     folders: BTreeMap<u32, Folder>,
-    /// The part of the lineage that is in its file.
+    /// The lineage is the earliest known folder of each node, and tells two clusters of one name apart. This part is in its file.
     stored_lineage: Lineage,
     /// The lineage of the peers that have answered this node while it was empty.
     heard_lineage: Lineage,
@@ -135,7 +135,7 @@ impl Folder {
     }
 }
 
-fn folders(data: &Path) -> Result<BTreeMap<u32, Folder>, Error> {
+fn read_folders(data: &Path) -> Result<BTreeMap<u32, Folder>, Error> {
     read_json(data, PEERS)
 }
 
@@ -145,14 +145,14 @@ pub(super) fn identity(data: &Path) -> Option<Identity> {
 
 impl PeerTable {
     pub(super) fn read(data: &Path, first_members: &FirstMembers) -> Result<PeerTable, Error> {
-        let peers = Peers {
+        let peers = TableState {
             data: data.to_owned(),
             first_members: first_members.clone(),
             hello: Hello::default(),
             origin: Origin::default(),
             has_records: false,
             report: None,
-            folders: folders(data)?,
+            folders: read_folders(data)?,
             stored_lineage: read_json(data, LINEAGE)?,
             heard_lineage: Lineage::default(),
             newest: HashMap::new(),
@@ -185,7 +185,7 @@ impl PeerTable {
         self.lock().report = Some(report);
     }
 
-    fn lock(&self) -> MutexGuard<'_, Peers> {
+    fn lock(&self) -> MutexGuard<'_, TableState> {
         self.peers.lock().expect("no thread panics with the lock")
     }
 
@@ -232,7 +232,7 @@ impl PeerTable {
     }
 
     fn store(&self, peer: u32, changes: Changes) -> io::Result<()> {
-        let (data, mut folders) = self.copy();
+        let (data, mut folders) = self.path_and_folders();
         if let Some(lineage) = changes.lineage {
             write_json(&data, LINEAGE, &lineage)?;
             self.lock().stored_lineage = lineage;
@@ -249,7 +249,7 @@ impl PeerTable {
         self.writing.try_lock().is_err()
     }
 
-    fn copy(&self) -> (PathBuf, BTreeMap<u32, Folder>) {
+    fn path_and_folders(&self) -> (PathBuf, BTreeMap<u32, Folder>) {
         let peers = self.lock();
         (peers.data.clone(), peers.folders.clone())
     }
@@ -267,7 +267,7 @@ impl PeerTable {
     /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.
     pub(super) async fn save(&self) {
         let _write_guard = self.writing.lock().await;
-        let (data, folders) = self.copy();
+        let (data, folders) = self.path_and_folders();
         let _ = write_json(&data, PEERS, &folders);
     }
 }
@@ -275,7 +275,7 @@ impl PeerTable {
 /// Returns the number that `--replaced-disk` needs next for a node, according to the data folders that are on this machine.
 pub fn next_disk(config: &Config, id: NodeId) -> u64 {
     let own = config.member(id).and_then(|member| identity(&member.data)).map(|identity| identity.disk);
-    let known = config.nodes.iter().filter_map(|peer| Some(folders(&peer.data).ok()?.get(&id.0)?.disk));
+    let known = config.nodes.iter().filter_map(|peer| Some(read_folders(&peer.data).ok()?.get(&id.0)?.disk));
     known.chain(own).max().unwrap_or(0) + 1
 }
 
@@ -283,6 +283,6 @@ pub fn next_disk(config: &Config, id: NodeId) -> u64 {
 #[cfg(unix)]
 pub(crate) fn is_known_to_all(config: &Config, id: NodeId) -> bool {
     let own = config.member(id).and_then(|member| identity(&member.data)).map(|it| (it.folder, it.boots));
-    let known = |data| folders(data).ok()?.get(&id.0).map(|it| (it.folder, it.boots));
+    let known = |data| read_folders(data).ok()?.get(&id.0).map(|it| (it.folder, it.boots));
     own.is_some() && config.nodes.iter().all(|peer| peer.id == id || known(&peer.data) == own)
 }

@@ -1,4 +1,5 @@
-//! The facts about disks that two nodes exchange with each call and each answer. A node of an earlier release sends none.
+//! `Profile`: the facts about data folders that two peers exchange with each call and answer, in order to notice a lost or replaced
+//! folder. `Refusal` records that a peer has rejected this node's folder. A node of an earlier release sends no profile.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
 use tonic::metadata::{MetadataMap, MetadataValue};

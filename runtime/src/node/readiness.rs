@@ -1,4 +1,4 @@
-//! Decides whether a node is ready for clients, and writes the log's lines about its snapshots and catch-ups.
+//! Decides whether a node is ready for clients, and writes diagnostic lines about its snapshots and catch-ups.
 //!
 //! The algorithm's [`Report`] lists what the node needs.
 //! A follower's own state does not say how far behind it is. So each node reports a [`Standing`] to its peers.
@@ -19,7 +19,7 @@ use crate::proto::Standing;
 const MAX_LAG: Duration = Duration::from_secs(2);
 
 const INSTALLED: &str = "has installed a peer's snapshot";
-/// The events of the algorithms that get a line in the log.
+/// The events of the algorithms that get a diagnostic line.
 const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("took_snapshot", "has taken a snapshot"),
     ("snapshot_failed", "has failed to take a snapshot"),
@@ -35,7 +35,7 @@ pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 
 pub(super) struct Readiness {
     id: NodeId,
-    /// The voters and learners that the log has named last.
+    /// The voters and learners at the last evaluation.
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
     pub(super) not_ready_reason: Option<String>,
@@ -55,7 +55,7 @@ pub(super) struct Readiness {
     catches_up_since: Option<Instant>,
     /// The count of each logged event at the last evaluation.
     events: HashMap<&'static str, u64>,
-    lines: Vec<String>,
+    log_lines: Vec<String>,
 }
 
 impl Readiness {
@@ -73,7 +73,7 @@ impl Readiness {
             caught_up_index: None,
             catches_up_since: None,
             events: HashMap::new(),
-            lines: Vec::new(),
+            log_lines: Vec::new(),
         }
     }
 
@@ -88,9 +88,9 @@ impl Readiness {
     ) -> Vec<String> {
         self.note_snapshots(events, report, now);
         self.note_members(report);
-        let verdict = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
+        let needs_met = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
         let not_ready_reason = if self.is_stopping { Some("it is shutting down") } else { pause_reason };
-        let not_ready_reason = not_ready_reason.map(str::to_owned).or(verdict.err());
+        let not_ready_reason = not_ready_reason.map(str::to_owned).or(needs_met.err());
         // An algorithm's own reason may last long, so it is logged even if the node has never been ready.
         let is_reason =
             |need: &Need| matches!(need, Need::Unmet(why) if not_ready_reason.as_deref() == Some(*why));
@@ -98,11 +98,11 @@ impl Readiness {
         if not_ready_reason.is_some() != self.not_ready_reason.is_some() || has_new_reason {
             let state =
                 not_ready_reason.as_ref().map_or("ready".to_owned(), |why| format!("not ready: {why}"));
-            self.lines.push(format!("{} is {state}", self.id));
+            self.log_lines.push(format!("{} is {state}", self.id));
         }
         self.standing.is_ready = not_ready_reason.is_none();
         self.not_ready_reason = not_ready_reason;
-        mem::take(&mut self.lines)
+        mem::take(&mut self.log_lines)
     }
 
     fn check_need(
@@ -248,7 +248,7 @@ impl Readiness {
                     .chain(learners.iter().map(|it| format!("{it} (learner)")));
                 names.collect::<Vec<_>>().join(" ")
             };
-            self.lines.push(format!(
+            self.log_lines.push(format!(
                 "{} sees the members change from {} to {}",
                 self.id,
                 text(before),
@@ -259,25 +259,25 @@ impl Readiness {
 
     fn note_snapshots(&mut self, events: &[(&'static str, u64)], report: &Report, now: Instant) {
         for &(event, count) in events {
-            let Some(&(_, words)) = LOGGED_EVENTS.iter().find(|(name, _)| *name == event) else { continue };
+            let Some(&(_, phrase)) = LOGGED_EVENTS.iter().find(|(name, _)| *name == event) else { continue };
             let new = count - self.events.insert(event, count).unwrap_or(0);
             if new == 0 {
                 continue;
             }
-            if words == INSTALLED {
+            if phrase == INSTALLED {
                 self.begin_catch_up(now);
             }
             let index = report.snapshot_index.filter(|_| event != "snapshot_failed");
             let index = index.map(|index| format!(", up to index {index}")).unwrap_or_default();
             let times = if new > 1 { format!(" {new} times") } else { String::new() };
-            self.lines.push(format!("{} {words}{times}{index}", self.id));
+            self.log_lines.push(format!("{} {phrase}{times}{index}", self.id));
         }
     }
 
     fn begin_catch_up(&mut self, now: Instant) {
         if self.catches_up_since.is_none() {
             self.catches_up_since = Some(now);
-            self.lines.push(format!(
+            self.log_lines.push(format!(
                 "{} begins to catch up from index {}",
                 self.id,
                 self.caught_up_index.unwrap_or(0)
@@ -289,7 +289,7 @@ impl Readiness {
         self.caught_up_index = Some(index);
         if let Some(since) = self.catches_up_since.take() {
             let seconds = (now - since).as_secs_f64();
-            self.lines.push(format!("{} has caught up to index {index} in {seconds:.1} s", self.id));
+            self.log_lines.push(format!("{} has caught up to index {index} in {seconds:.1} s", self.id));
         }
     }
 }
@@ -299,23 +299,27 @@ mod tests {
     use super::*;
 
     /// The readiness of node 2, its clock, and its counts of events.
-    struct TestNode(Readiness, Instant, Vec<(&'static str, u64)>);
+    struct TestNode {
+        readiness: Readiness,
+        now: Instant,
+        events: Vec<(&'static str, u64)>,
+    }
 
     impl TestNode {
         fn new() -> TestNode {
-            TestNode(Readiness::new(NodeId(2)), Instant::now(), Vec::new())
+            TestNode { readiness: Readiness::new(NodeId(2)), now: Instant::now(), events: Vec::new() }
         }
 
-        /// Evaluates the node a second later, and returns its verdict and its lines.
-        fn next(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
-            self.1 += Duration::from_secs(1);
+        /// Evaluates the node a second later, and returns why it is not ready (or "ready") and its log lines.
+        fn evaluate(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
+            self.now += Duration::from_secs(1);
             let peers: Vec<_> = peers.iter().map(|(id, report)| (NodeId(*id), *report)).collect();
-            let lines = self.0.evaluate(&report, &self.2, &peers, None, self.1).join("; ");
-            (self.0.not_ready_reason.clone().unwrap_or("ready".into()), lines)
+            let log_lines = self.readiness.evaluate(&report, &self.events, &peers, None, self.now).join("; ");
+            (self.readiness.not_ready_reason.clone().unwrap_or("ready".into()), log_lines)
         }
     }
 
-    fn raft(leader: Option<u32>, commit: u64, last: u64) -> Report {
+    fn raft_report(leader: Option<u32>, commit: u64, last: u64) -> Report {
         Report::new().term(1).follows(leader.map(NodeId), commit, last)
     }
 
@@ -326,50 +330,55 @@ mod tests {
     #[test]
     fn a_follower_is_ready_while_it_keeps_up_with_its_leader() {
         let mut node = TestNode::new();
-        assert_eq!(node.next(raft(None, 5, 5), &leader_at(900)).0, "it knows no leader");
-        assert_eq!(node.next(raft(Some(1), 5, 5), &[]).0, "it does not reach its leader n1");
-        let (verdict, lines) = node.next(raft(Some(1), 50, 50), &leader_at(900));
-        assert_eq!(verdict, "it is catching up: 50 of 900 entries are committed");
-        assert_eq!(lines, "n2 begins to catch up from index 5");
-        node.1 += MAX_LAG;
-        assert_ne!(node.next(raft(Some(1), 900, 900), &leader_at(2_000)).0, "ready", "the round was long");
-        node.next(raft(Some(1), 1_000, 1_000), &leader_at(2_000));
-        let (_, lines) = node.next(raft(Some(1), 2_000, 2_000), &leader_at(2_100));
-        assert_eq!(lines, "n2 has caught up to index 2000 in 5.0 s; n2 is ready");
+        assert_eq!(node.evaluate(raft_report(None, 5, 5), &leader_at(900)).0, "it knows no leader");
+        assert_eq!(node.evaluate(raft_report(Some(1), 5, 5), &[]).0, "it does not reach its leader n1");
+        let (reason, log_lines) = node.evaluate(raft_report(Some(1), 50, 50), &leader_at(900));
+        assert_eq!(reason, "it is catching up: 50 of 900 entries are committed");
+        assert_eq!(log_lines, "n2 begins to catch up from index 5");
+        node.now += MAX_LAG;
+        assert_ne!(
+            node.evaluate(raft_report(Some(1), 900, 900), &leader_at(2_000)).0,
+            "ready",
+            "the round was long"
+        );
+        node.evaluate(raft_report(Some(1), 1_000, 1_000), &leader_at(2_000));
+        let (_, log_lines) = node.evaluate(raft_report(Some(1), 2_000, 2_000), &leader_at(2_100));
+        assert_eq!(log_lines, "n2 has caught up to index 2000 in 5.0 s; n2 is ready");
         for commit in (2_100..3_000).step_by(100) {
-            let steady = node.next(raft(Some(1), commit, commit), &leader_at(commit + 100));
+            let steady = node.evaluate(raft_report(Some(1), commit, commit), &leader_at(commit + 100));
             assert_eq!(steady, ("ready".into(), String::new()), "a steady lag is no news");
         }
-        let stuck = (0..5).map(|_| node.next(raft(Some(1), 2_900, 2_900), &leader_at(9_000))).last();
+        let stuck =
+            (0..5).map(|_| node.evaluate(raft_report(Some(1), 2_900, 2_900), &leader_at(9_000))).last();
         assert_ne!(stuck.expect("there are five").0, "ready");
     }
 
     #[test]
     fn a_new_leader_is_ready_when_its_log_is_committed() {
         let mut node = TestNode::new();
-        assert_ne!(node.next(raft(Some(2), 0, 8), &[]).0, "ready");
-        assert!(!node.0.standing.leads, "its followers must not take 0 for the commit index");
-        assert_eq!(node.next(raft(Some(2), 8, 9), &[]), ("ready".into(), "n2 is ready".into()));
-        assert!(node.0.standing.leads);
+        assert_ne!(node.evaluate(raft_report(Some(2), 0, 8), &[]).0, "ready");
+        assert!(!node.readiness.standing.leads, "its followers must not take 0 for the commit index");
+        assert_eq!(node.evaluate(raft_report(Some(2), 8, 9), &[]), ("ready".into(), "n2 is ready".into()));
+        assert!(node.readiness.standing.leads);
     }
 
     #[test]
     fn a_leader_of_an_earlier_release_sends_no_reports_and_needs_none() {
-        assert_eq!(TestNode::new().next(raft(Some(1), 7, 7), &[(1, None)]).0, "ready");
+        assert_eq!(TestNode::new().evaluate(raft_report(Some(1), 7, 7), &[(1, None)]).0, "ready");
     }
 
     #[test]
     fn a_node_without_leaders_is_ready_until_it_stops() {
         let mut node = TestNode::new();
-        assert_eq!(node.next(Report::new(), &[]).0, "ready");
-        node.0.is_stopping = true;
-        assert_eq!(node.next(Report::new(), &[]).1, "n2 is not ready: it is shutting down");
+        assert_eq!(node.evaluate(Report::new(), &[]).0, "ready");
+        node.readiness.is_stopping = true;
+        assert_eq!(node.evaluate(Report::new(), &[]).1, "n2 is not ready: it is shutting down");
     }
 
     #[test]
     fn a_server_is_ready_in_the_latest_chain_if_that_is_long_enough() {
         let mut node = TestNode::new();
-        let view = |role, epoch, last| {
+        let chain_report = |role, epoch, last| {
             let masters = vec![NodeId(4)];
             let servers = [1, 2, 3].map(NodeId).into();
             let mut report = Report::new().term(epoch);
@@ -385,17 +394,20 @@ mod tests {
         };
         let master = |epoch| (4, Some(Standing { leads: true, epoch, ..Standing::default() }));
         let server = |epoch| (1, Some(Standing { is_in_chain: true, epoch, ..Standing::default() }));
-        assert_eq!(node.next(view("middle", 1, 3), &[server(1)]).0, "it reaches no master that leads");
-        let (reason, _) = node.next(view("middle", 1, 3), &[master(2), server(1)]);
-        insta::assert_snapshot!(reason, @"it has not heard of the chain's latest epoch");
-        let (_, lines) = node.next(view("joining", 3, 3), &[master(3), server(3)]);
-        assert_eq!(lines, "n2 begins to catch up from index 3");
-        node.2.push(("restored", 1));
         assert_eq!(
-            node.next(view("tail", 4, 70), &[master(4), server(4)]).1,
+            node.evaluate(chain_report("middle", 1, 3), &[server(1)]).0,
+            "it reaches no master that leads"
+        );
+        let (reason, _) = node.evaluate(chain_report("middle", 1, 3), &[master(2), server(1)]);
+        insta::assert_snapshot!(reason, @"it has not heard of the chain's latest epoch");
+        let (_, log_lines) = node.evaluate(chain_report("joining", 3, 3), &[master(3), server(3)]);
+        assert_eq!(log_lines, "n2 begins to catch up from index 3");
+        node.events.push(("restored", 1));
+        assert_eq!(
+            node.evaluate(chain_report("tail", 4, 70), &[master(4), server(4)]).1,
             "n2 has installed a peer's snapshot, up to index 70; n2 has caught up to index 70 in 1.0 s; n2 is ready"
         );
-        let (verdict, _) = node.next(view("alone", 5, 70), &[master(5), server(4)]);
-        assert_eq!(verdict, "the chain needs 2 servers, and has 1");
+        let (reason, _) = node.evaluate(chain_report("alone", 5, 70), &[master(5), server(4)]);
+        assert_eq!(reason, "the chain needs 2 servers, and has 1");
     }
 }

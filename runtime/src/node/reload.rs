@@ -1,4 +1,4 @@
-//! Reads the config file and the certificates again while the node runs, and warns before a certificate expires.
+//! `LiveConfig` reads the config file and the certificates again while the node runs, and warns before a certificate expires.
 //!
 //! The files are polled, because Kubernetes replaces them and sends no signal. A thread does that, so a slow disk cannot stall the node.
 use std::{
@@ -17,13 +17,13 @@ use crate::{
     warn,
 };
 
-const POLL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The log repeats at this interval that a certificate expires.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 
 /// The addresses and certificates for new connections.
 #[derive(Clone)]
-pub(crate) struct Current {
+pub(crate) struct CurrentConfig {
     /// The config that the node started with, but with the nodes and addresses that it knows now.
     pub(crate) config: Config,
     pub(super) addresses: Addresses,
@@ -35,7 +35,7 @@ pub(crate) struct Current {
 
 /// A cheap handle to the current addresses and certificates.
 #[derive(Clone)]
-pub(crate) struct LiveConfig(watch::Receiver<Arc<Current>>, watch::Sender<Arc<Current>>);
+pub(crate) struct LiveConfig(watch::Receiver<Arc<CurrentConfig>>, watch::Sender<Arc<CurrentConfig>>);
 
 impl LiveConfig {
     /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read again.
@@ -46,7 +46,7 @@ impl LiveConfig {
         file: Option<ConfigFile>,
         nodes_may_change: bool,
     ) -> Result<LiveConfig, Error> {
-        let current = Current {
+        let current = CurrentConfig {
             config: config.clone(),
             addresses: Addresses::new(config.clone()),
             tls,
@@ -62,7 +62,7 @@ impl LiveConfig {
         Ok(live_config)
     }
 
-    pub(crate) fn get(&self) -> Arc<Current> {
+    pub(crate) fn get(&self) -> Arc<CurrentConfig> {
         self.0.borrow().clone()
     }
 
@@ -83,7 +83,7 @@ impl LiveConfig {
 }
 
 /// Wakes those who wait for a change only if the config has changed.
-fn update(sender: &watch::Sender<Arc<Current>>, edit: impl FnOnce(&mut Current)) {
+fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut CurrentConfig)) {
     sender.send_if_modified(|current| {
         let current = Arc::make_mut(current);
         edit(current);
@@ -92,18 +92,24 @@ fn update(sender: &watch::Sender<Arc<Current>>, edit: impl FnOnce(&mut Current))
     });
 }
 
-fn poll(id: NodeId, file: Option<ConfigFile>, nodes_may_change: bool, sender: &watch::Sender<Arc<Current>>) {
+fn poll(
+    id: NodeId,
+    file: Option<ConfigFile>,
+    nodes_may_change: bool,
+    sender: &watch::Sender<Arc<CurrentConfig>>,
+) {
     let mut config_failed = false;
     let mut tls_failed = false;
     let mut reminders = Vec::new();
     while !sender.is_closed() {
-        thread::sleep(POLL);
+        thread::sleep(POLL_INTERVAL);
         let old = sender.borrow().clone();
         let config = file
             .as_ref()
-            .map_or(Ok(None), |file| new_config(id, file, old.addresses.file(), nodes_may_change));
-        let (config, ignores_config) = usable(config, &mut config_failed, "addresses");
-        let (tls, ignores_certificates) = usable(new_tls(id, &old), &mut tls_failed, "certificates");
+            .map_or(Ok(None), |file| reread_config(id, file, old.addresses.file(), nodes_may_change));
+        let (config, ignores_config) = ignore_if_invalid(config, &mut config_failed, "addresses");
+        let (tls, ignores_certificates) =
+            ignore_if_invalid(reread_tls(id, &old), &mut tls_failed, "certificates");
         drop(old);
         update(sender, |current| {
             if let Some(config) = config {
@@ -115,12 +121,12 @@ fn poll(id: NodeId, file: Option<ConfigFile>, nodes_may_change: bool, sender: &w
             current.ignores_certificates = ignores_certificates;
         });
         let current = sender.borrow().clone();
-        current.tls.iter().flat_map(|tls| &tls.validities).for_each(|it| remind(it, &mut reminders));
+        current.tls.iter().flat_map(|tls| &tls.validities).for_each(|it| warn_of_expiry(it, &mut reminders));
     }
 }
 
 /// Returns what is new, and whether the file is ignored. Only the second failure in a row counts, because a file may be half written.
-fn usable<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> (Option<T>, bool) {
+fn ignore_if_invalid<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> (Option<T>, bool) {
     let has_failed_before = std::mem::replace(failed, read.is_err());
     match read {
         Ok(new) => (new, false),
@@ -132,7 +138,7 @@ fn usable<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> 
     }
 }
 
-fn new_config(
+fn reread_config(
     id: NodeId,
     first: &ConfigFile,
     old: &Config,
@@ -169,8 +175,8 @@ fn new_config(
     Ok(Some(new))
 }
 
-fn new_tls(id: NodeId, old: &Current) -> Result<Option<Tls>, String> {
-    if old.tls.as_ref().is_none_or(Tls::is_on_disk) {
+fn reread_tls(id: NodeId, old: &CurrentConfig) -> Result<Option<Tls>, String> {
+    if old.tls.as_ref().is_none_or(Tls::matches_files) {
         return Ok(None);
     }
     let new = Tls::of_node(&old.config, id).map_err(|error| error.to_string())?;
@@ -180,11 +186,11 @@ fn new_tls(id: NodeId, old: &Current) -> Result<Option<Tls>, String> {
 
 /// Warns in the last 30 days of a certificate. A short-lived one gets the last quarter of its life, so that a renewal at two thirds is in
 /// time. `reminders` has the recent warnings, each identified by the expiry, the kind of certificate, and whether it was still valid.
-fn remind(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, bool), Instant)>) {
-    let Validity { of, path, begins, ends } = validity;
+fn warn_of_expiry(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, bool), Instant)>) {
+    let Validity { holder, path, begins, ends } = validity;
     let notice = (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));
     let left = ends.duration_since(SystemTime::now()).ok();
-    let topic = (*ends, *of, left.is_some());
+    let topic = (*ends, *holder, left.is_some());
     reminders.retain(|(_, at)| at.elapsed() < REMINDER_INTERVAL);
     if left.is_some_and(|left| left > notice) || reminders.iter().any(|(reminded, _)| *reminded == topic) {
         return;

@@ -1,4 +1,5 @@
-//! The status and the metrics of a running node.
+//! Builds the status response and the metrics of a running node, from the event loop's counters and from the algorithm's `Report` of its
+//! leader, term and members.
 use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
@@ -13,7 +14,7 @@ use crate::{
 
 /// Builds a report for an algorithm that declares none. It looks for conventional field names in the view, which is the node's observable
 /// state as JSON.
-fn from_view(view: &Json, node_config: &Json) -> Report {
+fn report_from_view(view: &Json, node_config: &Json) -> Report {
     // A ballot is a round and a proposer, and only the round is reported.
     let number = |names: &[&str]| {
         let value = names.iter().find_map(|name| view.get(name))?;
@@ -38,9 +39,13 @@ impl EventLoop {
         let report = self
             .machine
             .report()
-            .unwrap_or_else(|| from_view(&self.machine.status().view, &self.info.node_config));
-        let namesakes = self.outputs.peers.namesakes();
-        if namesakes.is_empty() { report } else { report.list(crate::NAMESAKES, namesakes) }
+            .unwrap_or_else(|| report_from_view(&self.machine.status().view, &self.info.node_config));
+        let peers_of_other_cluster = self.outputs.peers.peers_of_other_cluster();
+        if peers_of_other_cluster.is_empty() {
+            report
+        } else {
+            report.list(crate::NAMESAKES, peers_of_other_cluster)
+        }
     }
 
     pub(super) fn status(&self) -> StatusResponse {
@@ -201,7 +206,7 @@ impl EventLoop {
             let help = "When the certificate in use expires, in Unix time.";
             all.push(labelled(
                 "certificate",
-                validity.of,
+                validity.holder,
                 gauge("synod_certificate_expiry_timestamp_seconds", help, ends),
             ));
         }

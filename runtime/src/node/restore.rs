@@ -66,7 +66,7 @@ pub fn restore(
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
         // Opening the log counted as a boot, and each boot gets a random stamp by which peers recognize the folder.
-        meta.stamp(identity.boots);
+        meta.stamp_boot(identity.boots);
         meta.write()?;
         marked.push((id, data, log, meta, restored));
     }

@@ -1,6 +1,6 @@
 //! Takes each gRPC call to its service, past the checks that apply to it.
 //!
-//! | service | checks the cluster's name | serves guests (see `slots.rs`) | is shed and measured |
+//! | service | checks the cluster's name | serves connections over the limit | is shed and measured |
 //! |---|---|---|---|
 //! | `Kv`, `Calls` | yes | no | yes, except `Open` |
 //! | `Admin` | yes | yes, so that an operator can reach a node whose slots are all taken | no |
@@ -23,7 +23,7 @@ use tonic::{
 use tonic_health::pb::health_server::HealthServer;
 
 use super::{
-    backups, gate, health, inbound,
+    backups, client_limits, health, inbound,
     listener::{MAX_REQUEST_BYTES, Remote},
     services::{Services, codes},
     shedder::Shedder,
@@ -46,10 +46,13 @@ use crate::{
 #[derive(Clone, Copy, PartialEq)]
 enum Route {
     Kv,
+    /// `Calls/Call`, which takes any request as JSON.
     Call,
+    /// `Calls/Open`, which gives out a session.
     Open,
     Admin,
     Backup,
+    /// The services for peers, health and reflection.
     Other,
 }
 
@@ -93,14 +96,14 @@ impl Router {
                 .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
                 .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         };
-        let unreflected = |error| Error::Machine(format!("reflection cannot be served: {error}"));
+        let reflection_error = |error| Error::Machine(format!("reflection cannot be served: {error}"));
         let others = Routes::new(ProgressServer::new(peers.clone()))
             .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MAX_ENVELOPE_BYTES))
             .add_service(AdminServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
             .add_service(backups::service(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
             .add_service(HealthServer::new(health::Service(is_ready)))
-            .add_service(reflection().build_v1().map_err(unreflected)?)
-            .add_service(reflection().build_v1alpha().map_err(unreflected)?)
+            .add_service(reflection().build_v1().map_err(reflection_error)?)
+            .add_service(reflection().build_v1alpha().map_err(reflection_error)?)
             .prepare();
         let kv = KvServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
         let calls = CallsServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
@@ -116,7 +119,7 @@ impl Router {
         let timer = route.is_load().then(|| codes::CallTimer::start(&self.clients.info.calls));
         let deadline = codes::Deadline::of(request.headers());
         let answer = match self.refusal(route, &remote, &request) {
-            Some(refusal) => Box::pin(after_reading(request.into_body(), refusal)),
+            Some(refusal) => Box::pin(drain_then_refuse(request.into_body(), refusal)),
             None => {
                 if let Some(deadline) = deadline {
                     request.extensions_mut().insert(deadline);
@@ -129,9 +132,10 @@ impl Router {
             if route == Route::Other {
                 return response;
             }
-            gate::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
+            client_limits::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
         };
-        let response = codes::with_standard_code(codes::until(deadline, std::pin::pin!(answer)).await);
+        let response =
+            codes::with_standard_code(codes::answer_by_deadline(deadline, std::pin::pin!(answer)).await);
         if let Some(timer) = timer {
             timer.finish(&response);
         }
@@ -144,14 +148,14 @@ impl Router {
         }
         let Services { info, call_queue, .. } = &self.clients;
         if route != Route::Backup
-            && let Some(meant) = request.headers().get(const { HeaderName::from_static(CLUSTER) })
-            && *meant != info.config.name
+            && let Some(expected_cluster) = request.headers().get(const { HeaderName::from_static(CLUSTER) })
+            && *expected_cluster != info.config.name
         {
-            let why = other_cluster(&info.config.name, meant.to_str().unwrap_or_default());
+            let why = other_cluster(&info.config.name, expected_cluster.to_str().unwrap_or_default());
             return Some(Status::permission_denied(why).into_http());
         }
         if !remote.slot.claim_for_client() && route != Route::Admin {
-            return Some(gate::too_many_connections(&remote.slot).into_http());
+            return Some(client_limits::too_many_connections(&remote.slot).into_http());
         }
         if !route.is_load() {
             return None;
@@ -181,7 +185,7 @@ impl Router {
 
 /// Discards the request before it is refused. h2 counts the short frames that arrive after their call has ended, and closes the
 /// connection after about 2,000 of them, with all its open calls.
-async fn after_reading(request: Incoming, refusal: Response<Body>) -> Result<Response<Body>, Infallible> {
+async fn drain_then_refuse(request: Incoming, refusal: Response<Body>) -> Result<Response<Body>, Infallible> {
     let mut request = Limited::new(request, MAX_REQUEST_BYTES);
     while let Some(Ok(_)) = request.frame().await {}
     Ok(refusal)

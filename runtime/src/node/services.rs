@@ -1,6 +1,6 @@
-//! The services of `proto/synod.proto`.
+//! The gRPC services that a node offers its clients (`proto/synod.proto`). They queue each call for the event loop, and await the answer.
 //!
-//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the *typed* services `Kv` and `Admin` translate their requests
+//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the services `Kv` and `Admin` translate their requests
 //! into it. A request has several *forms*: bare or wrapped in `{"Command":…}`, and with its key as a name or, as the first release needs
 //! it, as a number.
 use std::sync::{
@@ -25,9 +25,10 @@ use super::{
     peer_table::PeerTable,
 };
 use crate::{
-    client::{LEADER, LEADER_ADDRESS, TYPED},
+    client::{LEADER, LEADER_ADDRESS, TYPED_CLIENT},
+    error_reason::Reason,
+    kv_json::{self, Op},
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
-    store::{self, Op, Reason},
 };
 
 pub(super) mod codes;
@@ -39,7 +40,7 @@ use codes::Deadline;
 use forward::Forwarder;
 use members::Edit;
 
-type Answered<T> = Result<Response<T>, Status>;
+type RpcResult<T> = Result<Response<T>, Status>;
 
 /// Implements the gRPC services `Kv`, `Admin` and `Calls`.
 #[derive(Clone)]
@@ -55,18 +56,19 @@ pub(super) struct Shared {
     peer_table: PeerTable,
     links: Arc<Links>,
     forwarder: Forwarder,
-    /// The algorithm took its last typed request inside `{"Command":…}`, so that form is tried first.
-    wraps: AtomicBool,
+    /// The algorithm took its last translated request inside `{"Command":…}`, so that form is tried first.
+    wraps_commands: AtomicBool,
 }
 
 impl Shared {
     pub(super) fn new(id: NodeId, peer_table: PeerTable, links: Arc<Links>) -> Arc<Shared> {
-        Arc::new(Shared { peer_table, links, forwarder: Forwarder::new(id), wraps: false.into() })
+        Arc::new(Shared { peer_table, links, forwarder: Forwarder::new(id), wraps_commands: false.into() })
     }
 }
 
 /// Why this node has no result for a call.
 enum Unanswered {
+    /// The algorithm redirects the call, to the leader if it knows one.
     Elsewhere(Session, Option<NodeId>),
     Failed(Status),
 }
@@ -84,14 +86,14 @@ impl From<Status> for Unanswered {
 }
 
 /// A request that a follower can forward.
-trait Call: Message + 'static {
+trait SessionRequest: Message + 'static {
     fn session(&self) -> Option<Session>;
     fn set_session(&mut self, session: Session);
 }
 
-macro_rules! calls {
+macro_rules! impl_session_request {
     ($($request:ident)*) => {$(
-        impl Call for proto::$request {
+        impl SessionRequest for proto::$request {
             fn session(&self) -> Option<Session> {
                 self.session
             }
@@ -103,31 +105,31 @@ macro_rules! calls {
     )*};
 }
 
-calls! { GetRequest PutRequest DeleteRequest CompareAndSetRequest ListRequest CallRequest }
-calls! { MembersRequest EditMembersRequest CancelMembersRequest TransferRequest }
+impl_session_request! { GetRequest PutRequest DeleteRequest CompareAndSetRequest ListRequest CallRequest }
+impl_session_request! { MembersRequest EditMembersRequest CancelMembersRequest TransferRequest }
 
 fn shut_down_error() -> Status {
     Status::unavailable("this node has shut down; ask another one")
 }
 
 /// A client that sends a `traceparent` finds the spans of its call in its own trace.
-fn parent<T>(request: &Request<T>) -> Option<Context> {
+fn trace_parent<T>(request: &Request<T>) -> Option<Context> {
     Context::from_request(|name| request.metadata().get_all(name).iter().filter_map(|it| it.to_str().ok()))
 }
 
 impl Services {
-    /// Passes a request in JSON to the event loop, and waits for the answer. `of` supplies the session, the deadline and the trace
+    /// Passes a request in JSON to the event loop, and waits for the answer. `rpc` supplies the session, the deadline and the trace
     /// context.
     async fn call_with_json(
         &self,
         method: Method,
-        of: &Request<impl Call>,
+        rpc: &Request<impl SessionRequest>,
         request: String,
     ) -> Result<String, Unanswered> {
-        let deadline = of.extensions().get().map(|Deadline(deadline)| deadline.into_std());
-        let session = of.get_ref().session();
-        let parent = parent(of);
-        let is_typed = self.info.greeting.has_names && of.metadata().contains_key(TYPED);
+        let deadline = rpc.extensions().get().map(|Deadline(deadline)| deadline.into_std());
+        let session = rpc.get_ref().session();
+        let parent = trace_parent(rpc);
+        let is_typed = self.info.greeting.has_names && rpc.metadata().contains_key(TYPED_CLIENT);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
             TrySendError::Closed(_) => shut_down_error(),
@@ -149,27 +151,30 @@ impl Services {
         }
     }
 
-    /// Makes a call of the typed API, here or at the leader.
-    async fn call_typed<In: Call, Out: Message + Default + 'static>(
+    /// Translates a call of `Kv` or `Admin` into JSON, and has it answered here or at the leader.
+    async fn call_translated<In: SessionRequest, Out: Message + Default + 'static>(
         &self,
         path: &'static str,
-        of: Request<In>,
-        request: fn(&In) -> store::Request<'_>,
-        response: fn(store::Response) -> Option<Out>,
-    ) -> Answered<Out> {
+        rpc: Request<In>,
+        request: fn(&In) -> kv_json::Request<'_>,
+        response: fn(kv_json::Response) -> Option<Out>,
+    ) -> RpcResult<Out> {
         // The pair is for the trace: the name of the method, and a function that names the status code of an answer.
-        let answer =
-            self.in_any_form((&path[1..], codes::code_name_of_answer), &of, request(of.get_ref())).await;
-        let read = |json: String| Ok(response(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
-        self.or_forward(answer.and_then(read), path, of).await
+        let answer = self
+            .call_in_any_form((&path[1..], codes::code_name_of_answer), &rpc, request(rpc.get_ref()))
+            .await;
+        let read = |json: String| {
+            Ok(response(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
+        };
+        self.respond_or_forward(answer.and_then(read), path, rpc).await
     }
 
     /// Offers the request in each of its forms, until the algorithm reads one.
-    async fn in_any_form(
+    async fn call_in_any_form(
         &self,
         method: Method,
-        of: &Request<impl Call>,
-        request: store::Request<'_>,
+        rpc: &Request<impl SessionRequest>,
+        request: kv_json::Request<'_>,
     ) -> Result<String, Unanswered> {
         let mut next = Some(request);
         if request.needs_names()
@@ -177,13 +182,13 @@ impl Services {
         {
             next = Some(request.by_number().ok_or(not_upgraded)?);
         }
-        let wraps = self.shared.wraps.load(Relaxed);
+        let wraps_commands = self.shared.wraps_commands.load(Relaxed);
         while let Some(request) = next {
-            for is_wrapped in [wraps, !wraps] {
-                match self.call_with_json(method, of, request.to_json(is_wrapped)).await {
+            for is_wrapped in [wraps_commands, !wraps_commands] {
+                match self.call_with_json(method, rpc, request.to_json(is_wrapped)).await {
                     Err(unanswered) if unanswered.is_unknown_request() => {}
                     answer => {
-                        self.shared.wraps.store(is_wrapped, Relaxed);
+                        self.shared.wraps_commands.store(is_wrapped, Relaxed);
                         return answer;
                     }
                 }
@@ -215,12 +220,12 @@ impl Services {
     }
 
     /// Returns this node's answer. After a redirect, it forwards the call to the leader, or else names the leader in an error.
-    async fn or_forward<In: Call, Out: Message + Default + 'static>(
+    async fn respond_or_forward<In: SessionRequest, Out: Message + Default + 'static>(
         &self,
         answer: Result<Out, Unanswered>,
         path: &'static str,
         mut request: Request<In>,
-    ) -> Answered<Out> {
+    ) -> RpcResult<Out> {
         let (session, hint) = match answer {
             Ok(answer) => return Ok(Response::new(answer)),
             Err(Unanswered::Failed(status)) => return Err(status),
@@ -233,7 +238,7 @@ impl Services {
             return Err(Reason::NoLeader
                 .status(format!("{id} knows no leader that takes calls"), session_metadata(session)));
         };
-        let (reason, why) = if forward::is_wanted(&request) {
+        let (reason, why) = if forward::is_allowed(&request) {
             // The leader gets the same session, so the call takes effect at most once.
             request.get_mut().set_session(session);
             // The box keeps the state of this rare path out of the future of every call.
@@ -260,80 +265,92 @@ impl Services {
     }
 }
 
-fn named<'a>(name: &'a str, op: Op<'a>) -> store::Request<'a> {
-    store::Request::Named { name, op }
+fn named_request<'a>(name: &'a str, op: Op<'a>) -> kv_json::Request<'a> {
+    kv_json::Request::Named { name, op }
 }
 
-fn done(response: store::Response) -> Option<Done> {
-    matches!(response, store::Response::Done).then_some(Done {})
+fn done(response: kv_json::Response) -> Option<Done> {
+    matches!(response, kv_json::Response::Done).then_some(Done {})
 }
 
-fn was_set(response: store::Response) -> Option<proto::CompareAndSetResponse> {
-    let store::Response::Set(was_set) = response else { return None };
+fn was_set(response: kv_json::Response) -> Option<proto::CompareAndSetResponse> {
+    let kv_json::Response::WasSet(was_set) = response else { return None };
     Some(proto::CompareAndSetResponse { was_set })
 }
 
-fn value(response: store::Response) -> Option<proto::GetResponse> {
-    let store::Response::Value(value) = response else { return None };
-    Some(proto::GetResponse { value: store::text(value) })
+fn value(response: kv_json::Response) -> Option<proto::GetResponse> {
+    let kv_json::Response::Value(value) = response else { return None };
+    Some(proto::GetResponse { value: kv_json::value_as_text(value) })
 }
 
-fn page(response: store::Response) -> Option<proto::ListResponse> {
-    let store::Response::Page { names, more, unnamed } = response else { return None };
+fn page(response: kv_json::Response) -> Option<proto::ListResponse> {
+    let kv_json::Response::Page { names, more, unnamed } = response else { return None };
     Some(proto::ListResponse { keys: names, more, unnamed })
 }
 
 #[tonic::async_trait]
 impl Kv for Services {
-    async fn get(&self, request: Request<proto::GetRequest>) -> Answered<proto::GetResponse> {
-        self.call_typed("/synod.v1.Kv/Get", request, |it| named(&it.key, Op::Get), value).await
+    async fn get(&self, request: Request<proto::GetRequest>) -> RpcResult<proto::GetResponse> {
+        self.call_translated("/synod.v1.Kv/Get", request, |it| named_request(&it.key, Op::Get), value).await
     }
 
-    async fn put(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        self.call_typed("/synod.v1.Kv/Put", request, |it| named(&it.key, Op::Put(&it.value)), done).await
+    async fn put(&self, request: Request<proto::PutRequest>) -> RpcResult<Done> {
+        self.call_translated(
+            "/synod.v1.Kv/Put",
+            request,
+            |it| named_request(&it.key, Op::Put(&it.value)),
+            done,
+        )
+        .await
     }
 
-    async fn append(&self, request: Request<proto::PutRequest>) -> Answered<Done> {
-        self.call_typed("/synod.v1.Kv/Append", request, |it| named(&it.key, Op::Append(&it.value)), done)
+    async fn append(&self, request: Request<proto::PutRequest>) -> RpcResult<Done> {
+        self.call_translated(
+            "/synod.v1.Kv/Append",
+            request,
+            |it| named_request(&it.key, Op::Append(&it.value)),
+            done,
+        )
+        .await
+    }
+
+    async fn delete(&self, request: Request<proto::DeleteRequest>) -> RpcResult<Done> {
+        self.call_translated("/synod.v1.Kv/Delete", request, |it| named_request(&it.key, Op::Delete), done)
             .await
-    }
-
-    async fn delete(&self, request: Request<proto::DeleteRequest>) -> Answered<Done> {
-        self.call_typed("/synod.v1.Kv/Delete", request, |it| named(&it.key, Op::Delete), done).await
     }
 
     async fn compare_and_set(
         &self,
         request: Request<proto::CompareAndSetRequest>,
-    ) -> Answered<proto::CompareAndSetResponse> {
-        let cas: fn(&proto::CompareAndSetRequest) -> store::Request<'_> =
-            |it| named(&it.key, Op::Cas { from: Some(&it.expected), to: &it.value });
-        self.call_typed("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
+    ) -> RpcResult<proto::CompareAndSetResponse> {
+        let cas: fn(&proto::CompareAndSetRequest) -> kv_json::Request<'_> =
+            |it| named_request(&it.key, Op::Cas { from: Some(&it.expected), to: &it.value });
+        self.call_translated("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
     }
 
     async fn put_if_absent(
         &self,
         request: Request<proto::PutRequest>,
-    ) -> Answered<proto::CompareAndSetResponse> {
-        let cas: fn(&proto::PutRequest) -> store::Request<'_> =
-            |it| named(&it.key, Op::Cas { from: None, to: &it.value });
-        self.call_typed("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
+    ) -> RpcResult<proto::CompareAndSetResponse> {
+        let cas: fn(&proto::PutRequest) -> kv_json::Request<'_> =
+            |it| named_request(&it.key, Op::Cas { from: None, to: &it.value });
+        self.call_translated("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
     }
 
-    async fn list(&self, request: Request<proto::ListRequest>) -> Answered<proto::ListResponse> {
-        let list: fn(&proto::ListRequest) -> store::Request<'_> =
-            |it| store::Request::List { prefix: &it.prefix, after: it.after.as_deref(), limit: it.limit };
-        self.call_typed("/synod.v1.Kv/List", request, list, page).await
+    async fn list(&self, request: Request<proto::ListRequest>) -> RpcResult<proto::ListResponse> {
+        let list: fn(&proto::ListRequest) -> kv_json::Request<'_> =
+            |it| kv_json::Request::List { prefix: &it.prefix, after: it.after.as_deref(), limit: it.limit };
+        self.call_translated("/synod.v1.Kv/List", request, list, page).await
     }
 }
 
 #[tonic::async_trait]
 impl Admin for Services {
-    async fn status(&self, _: Request<proto::StatusRequest>) -> Answered<proto::StatusResponse> {
+    async fn status(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::StatusResponse> {
         ask(&self.control, Control::Status).await.map(Response::new).ok_or_else(shut_down_error)
     }
 
-    async fn describe(&self, _: Request<proto::StatusRequest>) -> Answered<proto::Description> {
+    async fn describe(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::Description> {
         let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let details = report
             .details
@@ -342,42 +359,42 @@ impl Admin for Services {
         Ok(Response::new(proto::Description { role: report.role, details: details.collect() }))
     }
 
-    async fn members(&self, request: Request<proto::MembersRequest>) -> Answered<Done> {
-        self.typed_edit("/synod.v1.Admin/Members", request.get_ref().into(), request).await
+    async fn members(&self, request: Request<proto::MembersRequest>) -> RpcResult<Done> {
+        self.serve_members_edit("/synod.v1.Admin/Members", request.get_ref().into(), request).await
     }
 
-    async fn edit_members(&self, request: Request<proto::EditMembersRequest>) -> Answered<Done> {
+    async fn edit_members(&self, request: Request<proto::EditMembersRequest>) -> RpcResult<Done> {
         self.require_replicated_members()?;
-        self.typed_edit("/synod.v1.Admin/EditMembers", request.get_ref().into(), request).await
+        self.serve_members_edit("/synod.v1.Admin/EditMembers", request.get_ref().into(), request).await
     }
 
-    async fn cancel_members(&self, request: Request<proto::CancelMembersRequest>) -> Answered<Done> {
+    async fn cancel_members(&self, request: Request<proto::CancelMembersRequest>) -> RpcResult<Done> {
         self.require_replicated_members()?;
-        self.call_typed(
+        self.call_translated(
             "/synod.v1.Admin/CancelMembers",
             request,
-            |_| store::Request::CancelMembersChange,
+            |_| kv_json::Request::CancelMembersChange,
             done,
         )
         .await
     }
 
-    async fn list_members(&self, _: Request<proto::StatusRequest>) -> Answered<proto::MemberList> {
+    async fn list_members(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::MemberList> {
         self.require_replicated_members()?;
         self.member_list().await.map(Response::new)
     }
 
-    async fn transfer(&self, request: Request<proto::TransferRequest>) -> Answered<Done> {
-        self.call_typed(
+    async fn transfer(&self, request: Request<proto::TransferRequest>) -> RpcResult<Done> {
+        self.call_translated(
             "/synod.v1.Admin/Transfer",
             request,
-            |it| store::Request::TransferLeadership(it.to),
+            |it| kv_json::Request::TransferLeadership(it.to),
             done,
         )
         .await
     }
 
-    async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> Answered<proto::SnapshotResponse> {
+    async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
         self.compact_log().await?;
         ask(&self.control, Control::Snapshot)
             .await
@@ -389,7 +406,7 @@ impl Admin for Services {
 
 #[tonic::async_trait]
 impl Calls for Services {
-    async fn open(&self, _: Request<proto::OpenRequest>) -> Answered<Session> {
+    async fn open(&self, _: Request<proto::OpenRequest>) -> RpcResult<Session> {
         let (session, leader) = ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
         if let Some(leader) = leader {
@@ -401,31 +418,31 @@ impl Calls for Services {
         Ok(response)
     }
 
-    async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
+    async fn call(&self, request: Request<proto::CallRequest>) -> RpcResult<proto::CallResponse> {
         let json = &request.get_ref().json;
         let path = "/synod.v1.Calls/Call";
         let method: Method = (&path[1..], |_| "OK");
         let response = |json| proto::CallResponse { json };
         if self.info.members.are_replicated()
-            && !request.metadata().contains_key(TYPED)
+            && !request.metadata().contains_key(TYPED_CLIENT)
             && let Some(edit) = Edit::of_call(json)?
         {
             let answer = Box::pin(self.change_members(method, &request, edit)).await;
-            return self.or_forward(answer.map(response), path, request).await;
+            return self.respond_or_forward(answer.map(response), path, request).await;
         }
         // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may
         // look like such a write.
-        let limited = match self.check_upgraded().await {
+        let by_name = match self.check_upgraded().await {
             _ if self.info.greeting.has_names => None,
-            Ok(()) => store::limited(json),
-            Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),
+            Ok(()) => kv_json::rewrite_by_name(json),
+            Err(not_upgraded) if kv_json::needs_names(json) => return Err(not_upgraded),
             Err(_) => None,
         };
-        let is_rewritten = limited.is_some();
-        let mut answer = self.call_with_json(method, &request, limited.unwrap_or_else(|| json.clone())).await;
+        let is_rewritten = by_name.is_some();
+        let mut answer = self.call_with_json(method, &request, by_name.unwrap_or_else(|| json.clone())).await;
         if is_rewritten && answer.as_ref().is_err_and(Unanswered::is_unknown_request) {
             answer = self.call_with_json(method, &request, json.clone()).await;
         }
-        self.or_forward(answer.map(response), path, request).await
+        self.respond_or_forward(answer.map(response), path, request).await
     }
 }

@@ -1,7 +1,7 @@
-//! Refuses calls cheaply while the node is full.
+//! Load shedding: refuses clients' calls cheaply while the node is full.
 //!
 //! A refusal by the event loop costs as much as an answer: the request is decoded and queued, and the status is encoded. So the server
-//! repeats the loop's last refusal for the calls that would find no room. The loop withdraws it periodically, and so judges some call
+//! repeats the loop's last refusal for the calls that would find no room. The loop clears it periodically, and so judges some call
 //! anew. That keeps the expected wait current, and lets a node say that it is paused or shuts down.
 use std::{
     sync::{
@@ -39,25 +39,25 @@ impl Shedder {
             return None;
         }
         let Refusal { mut headers, expected_wait } = self.refusal().clone()?;
-        // Each client gets a pushback of its own, or all would return at once.
+        // Each client gets a retry delay (pushback) of its own, or all would return at once.
         headers.insert(const { HeaderName::from_static(PUSHBACK) }, pushback_millis(expected_wait).into());
         let mut response = Response::new(Body::empty());
         *response.headers_mut() = headers;
         Some(response)
     }
 
-    pub(super) fn set_open(&self, calls: usize) {
+    pub(super) fn set_open_calls(&self, calls: usize) {
         self.open.store(calls, Relaxed);
     }
 
-    pub(super) fn repeat(&self, status: &Status, expected_wait: Option<Duration>) {
+    pub(super) fn cache_refusal(&self, status: &Status, expected_wait: Option<Duration>) {
         self.refusal().get_or_insert_with(|| {
             let (head, ()) = status.clone().into_http().into_parts();
             Refusal { headers: head.headers, expected_wait }
         });
     }
 
-    pub(super) fn withdraw(&self) {
+    pub(super) fn clear_refusal(&self) {
         *self.refusal() = None;
     }
 

@@ -7,21 +7,21 @@ use super::event_loop::Control;
 use crate::{Error, flush_log};
 
 /// The process exits this long after the signal. That loses nothing, because the node survives a crash at any moment.
-const GRACE: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Listens until the result is dropped.
 pub(super) fn listen(
     control: mpsc::UnboundedSender<Control>,
     ends_with_stdin: bool,
 ) -> Result<oneshot::Sender<()>, Error> {
-    let unheard = |error| Error::Machine(format!("signals cannot be handled: {error}"));
+    let setup_error = |error| Error::Machine(format!("signals cannot be handled: {error}"));
     let runtime = crate::runtime()?;
     let (stop, mut stops) = mpsc::unbounded_channel();
     let (running, ended) = oneshot::channel();
     #[cfg(unix)]
     for kind in [tokio::signal::unix::SignalKind::terminate(), tokio::signal::unix::SignalKind::interrupt()] {
         let _inside = runtime.enter();
-        let mut signal = tokio::signal::unix::signal(kind).map_err(unheard)?;
+        let mut signal = tokio::signal::unix::signal(kind).map_err(setup_error)?;
         let stop = stop.clone();
         runtime.spawn(async move { signal.recv().await.map(|()| stop.send(())) });
     }
@@ -34,19 +34,22 @@ pub(super) fn listen(
     let overdue = async move {
         stops.recv().await?;
         let _ = control.send(Control::Stop);
-        tokio::time::sleep(GRACE).await;
+        tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
         Some(())
     };
     let watch = async move {
         tokio::select! {
             _ = ended => {}
             Some(()) = overdue => {
-                tracing::error!("the node has not shut down in {GRACE:?}, and exits; does its disk hang?");
+                tracing::error!("the node has not shut down in {SHUTDOWN_TIMEOUT:?}, and exits; does its disk hang?");
                 flush_log();
                 process::exit(10);
             }
         }
     };
-    thread::Builder::new().name("signals".into()).spawn(move || runtime.block_on(watch)).map_err(unheard)?;
+    thread::Builder::new()
+        .name("signals".into())
+        .spawn(move || runtime.block_on(watch))
+        .map_err(setup_error)?;
     Ok(running)
 }

@@ -125,12 +125,12 @@ impl Slots {
     }
 
     /// Returns the open connections that meet a condition.
-    fn connections_where(&self, holds: impl Fn(&State) -> bool) -> Vec<Arc<Slot>> {
-        let is_meant = |slot: &Arc<Slot>| {
+    fn connections_where(&self, condition: impl Fn(&State) -> bool) -> Vec<Arc<Slot>> {
+        let is_match = |slot: &Arc<Slot>| {
             let state = lock(&slot.state);
-            state.open.is_some() && holds(&state)
+            state.open.is_some() && condition(&state)
         };
-        lock(&self.all).iter().filter_map(Weak::upgrade).filter(is_meant).collect()
+        lock(&self.all).iter().filter_map(Weak::upgrade).filter(is_match).collect()
     }
 
     pub(super) fn clients(&self) -> usize {
@@ -138,7 +138,7 @@ impl Slots {
     }
 
     /// Returns how many clients the node takes now.
-    pub(super) fn allowed(&self) -> usize {
+    pub(super) fn client_limit(&self) -> usize {
         let (limit, own) = descriptors(self.peer_count.load(Relaxed));
         limit.saturating_sub(own).max(MIN_CLIENTS).min(self.max_clients)
     }
@@ -152,14 +152,14 @@ impl Slot {
     /// Gives a guest a client slot if one is free. Returns whether the connection has a slot.
     pub(super) fn claim_for_client(&self) -> bool {
         let permit = &mut lock(&self.state).permit;
-        if permit.is_none() && self.slots.clients() < self.slots.allowed() {
+        if permit.is_none() && self.slots.clients() < self.slots.client_limit() {
             *permit = self.slots.clients.clone().try_acquire_owned().ok();
         }
         permit.is_some()
     }
 
-    pub(super) fn allowed(&self) -> usize {
-        self.slots.allowed()
+    pub(super) fn client_limit(&self) -> usize {
+        self.slots.client_limit()
     }
 
     /// Moves the connection to a slot that is reserved for peers.

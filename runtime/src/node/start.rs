@@ -33,7 +33,7 @@ mod replacement;
 const RESTART_GREETING_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The inputs of the checks before a boot.
-pub(super) struct Start<'a> {
+pub(super) struct Startup<'a> {
     pub(super) options: &'a NodeOptions,
     pub(super) data: &'a Path,
     pub(super) folder: Arc<dyn Folder>,
@@ -60,7 +60,7 @@ pub(super) fn profile_in((_, answer): &GreetingReply) -> Option<Profile> {
 }
 
 /// A data folder whose log has been replayed.
-pub(super) struct Started {
+pub(super) struct OpenedFolder {
     pub(super) opened: Opened,
     pub(super) meta: Meta,
     pub(super) greeting: Greeting,
@@ -68,7 +68,7 @@ pub(super) struct Started {
     pub(super) session_numbers: Range<u64>,
 }
 
-impl Started {
+impl OpenedFolder {
     /// Aborts the startup if a peer refuses the node.
     pub(super) fn check_refusals(&mut self, answers: &[GreetingReply]) -> Result<(), Error> {
         let is_new = self.meta.first_members.is_none();
@@ -86,19 +86,19 @@ impl Started {
     }
 
     /// Binds the folder to its first members and settings. The node takes part from here on.
-    pub(super) fn begin(&mut self, members: &FirstMembers) -> Result<(), Error> {
+    pub(super) fn bind_to_members(&mut self, members: &FirstMembers) -> Result<(), Error> {
         self.meta.first_members = Some(members.text.clone());
         self.meta.settings = Some(members.settings.clone());
         self.meta.write()
     }
 }
 
-impl Start<'_> {
+impl Startup<'_> {
     /// Checks the data folder against the config, replays its log, and greets the peers. With `--replaced-disk`, a damaged or refused log
     /// is first moved aside.
-    pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<Started, Error> {
+    pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let id = self.options.id;
-        let own = self.stored(self.data, id.0).transpose()?;
+        let own = self.read_folder(self.data, id.0).transpose()?;
         self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = own else { return self.join(self.disk_of_empty_folder()?, replay) };
         if let Some(stored) = &meta.settings {
@@ -118,7 +118,7 @@ impl Start<'_> {
     }
 
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
-    fn stored(&self, data: &Path, node: u32) -> Option<Result<(Identity, Meta), Error>> {
+    fn read_folder(&self, data: &Path, node: u32) -> Option<Result<(Identity, Meta), Error>> {
         let NodeOptions { config, algorithm, .. } = self.options;
         let is_its = |it: &Identity| (&it.cluster, &it.algorithm, it.node) == (&config.name, algorithm, node);
         let identity = identity(data).filter(is_its)?;
@@ -132,29 +132,31 @@ impl Start<'_> {
             let ours = &*self.members.text;
             match stored == ours {
                 true => Ok(()),
-                false => Err(Error::Setup(self.members.differ((&folder, stored), ("the config", ours)))),
+                false => {
+                    Err(Error::Setup(self.members.mismatch_message((&folder, stored), ("the config", ours))))
+                }
             }
         };
         if let Some(stored) = own.and_then(Meta::bound_to) {
             return check(self.data, stored);
         }
         self.options.config.nodes.iter().try_for_each(|peer| {
-            let stored = self.stored(&peer.data, peer.id.0).and_then(|it| it.ok()?.1.first_members);
+            let stored = self.read_folder(&peer.data, peer.id.0).and_then(|it| it.ok()?.1.first_members);
             stored.map_or(Ok(()), |stored| check(&peer.data, &stored))
         })
     }
 
     /// Boots, and shows the folder to the peers before the node takes part. Otherwise new nodes could elect a leader among themselves, and
     /// an old copy could answer clients, before a refusal arrives.
-    fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
-        let mut started = self.boot(replaced_disk, replay)?;
+    fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
+        let mut data_folder = self.boot(replaced_disk, replay)?;
         let id = self.options.id;
-        let is_new = started.meta.first_members.is_none();
-        let is_empty = started.opened.log.records() == 0;
+        let is_new = data_folder.meta.first_members.is_none();
+        let is_empty = data_folder.opened.log.records() == 0;
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty
-            && started.opened.identity.disk > 0
+            && data_folder.opened.identity.disk > 0
             && (self.options.algorithm == "raft" || self.members.are_replicated())
         {
             warn(&format!(
@@ -164,21 +166,23 @@ impl Start<'_> {
         }
         if is_new && is_empty && self.begins_with_all {
             // `wait_for_all` greets the peers.
-            return Ok(started);
+            return Ok(data_folder);
         }
-        let answers =
-            (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { RESTART_GREETING_TIMEOUT })?;
-        started.check_refusals(&answers)?;
+        let answers = (self.greet)(
+            &data_folder.greeting,
+            if is_new { PING_TIMEOUT } else { RESTART_GREETING_TIMEOUT },
+        )?;
+        data_folder.check_refusals(&answers)?;
         // A folder of an earlier release must not be bound to settings that a peer disputes.
         let is_disputed =
             answers.iter().any(|(_, it)| it.as_ref().is_err_and(|it| it.code() == Code::Aborted));
-        if is_new || !is_disputed && started.meta.settings.as_ref() != Some(&self.members.settings) {
-            started.begin(self.members)?;
+        if is_new || !is_disputed && data_folder.meta.settings.as_ref() != Some(&self.members.settings) {
+            data_folder.bind_to_members(self.members)?;
         }
-        Ok(started)
+        Ok(data_folder)
     }
 
-    fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
+    fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
         let owner =
             Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
@@ -198,10 +202,10 @@ impl Start<'_> {
                 setting(node_config, name).is_some_and(|it| it != true || had_default);
         }
         // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
-        meta.stamp(boots);
+        meta.stamp_boot(boots);
         let session_numbers = meta.reserve_session_numbers()?;
         let greeting = self.greeting(Hello { disk, folder, boots, ..Hello::default() }, &meta, records);
-        Ok(Started { opened, meta, greeting, session_numbers })
+        Ok(OpenedFolder { opened, meta, greeting, session_numbers })
     }
 
     /// Returns the greeting for the disk, folder and boot that `hello` names. The node judges its peers' answers by it from now on.

@@ -1,4 +1,5 @@
-//! `begin_with_all`: a node with an empty folder takes no part until it knows that no cluster of its name exists without it.
+//! The config option `begin_with_all`: a node with an empty folder waits at startup until it knows that no cluster of its name exists
+//! without it.
 //!
 //! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
 //! answers each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
@@ -30,7 +31,7 @@ use super::{
     listener,
     members::FirstMembers,
     outbound::{self, Greeting},
-    start::{Start, Started},
+    start::{OpenedFolder, Startup},
 };
 use crate::{
     Error,
@@ -46,19 +47,19 @@ const WAITS: &str = "synod-waits";
 const MIN_PAUSE: Duration = Duration::from_millis(20);
 const MAX_PAUSE: Duration = Duration::from_millis(500);
 
-impl Start<'_> {
+impl Startup<'_> {
     /// Waits until the node may join, which is usually at once. Returns `false` if the node was asked to stop.
     pub(super) async fn wait_for_all(
         &self,
-        started: &mut Started,
+        data_folder: &mut OpenedFolder,
         tls: Option<&Tls>,
         controls: &mut mpsc::UnboundedReceiver<Control>,
     ) -> Result<bool, Error> {
-        if started.meta.first_members.is_some() {
+        if data_folder.meta.first_members.is_some() {
             return Ok(true);
         }
         let listener = listener::bind(&self.options.config.require(self.options.id)?.listen)?;
-        let routes = routes(Arc::new((started.greeting.clone(), self.members.clone())));
+        let routes = routes(Arc::new((data_folder.greeting.clone(), self.members.clone())));
         let answer = async {
             match tls {
                 None => serve(listener, routes, |socket| async { Ok(socket) }).await,
@@ -66,20 +67,24 @@ impl Start<'_> {
             }
         };
         tokio::select! {
-            waited = self.greet_until_admitted(started, tls) => waited.map(|()| true),
+            waited = self.greet_until_admitted(data_folder, tls) => waited.map(|()| true),
             Some(Control::Stop) = controls.recv() => Ok(false),
             () = answer => Ok(false),
         }
     }
 
-    async fn greet_until_admitted(&self, started: &mut Started, tls: Option<&Tls>) -> Result<(), Error> {
+    async fn greet_until_admitted(
+        &self,
+        data_folder: &mut OpenedFolder,
+        tls: Option<&Tls>,
+    ) -> Result<(), Error> {
         let id = self.options.id;
         let config = &self.options.config;
         let mut pause = MIN_PAUSE;
         let mut logged = String::new();
         loop {
-            let answers = outbound::greet(config, tls, &started.greeting, PING_TIMEOUT).await?;
-            started.check_refusals(&answers)?;
+            let answers = outbound::greet(config, tls, &data_folder.greeting, PING_TIMEOUT).await?;
+            data_folder.check_refusals(&answers)?;
             // Spares count, because they may have become members. Earlier answers do not, because their nodes may have begun since.
             let mut missing: BTreeSet<NodeId> =
                 config.nodes.iter().map(|it| it.id).filter(|it| *it != id).collect();
@@ -92,7 +97,7 @@ impl Start<'_> {
                 }
             }
             if missing.is_empty() {
-                return started.begin(self.members);
+                return data_folder.bind_to_members(self.members);
             }
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let line = format!(
@@ -126,8 +131,9 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     let cluster = &own.cluster;
     let mut status =
         Status::unavailable(format!("{id} of {cluster} waits for the first members of its cluster"));
-    let is_meant = |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
-    if let Some((hello, origin)) = hello.filter(is_meant).zip(origin) {
+    let is_for_this_node =
+        |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
+    if let Some((hello, origin)) = hello.filter(is_for_this_node).zip(origin) {
         if let Err(refusal) = members.check_peer((id, NodeId(hello.from)), Some(&origin), metadata) {
             return refusal;
         }

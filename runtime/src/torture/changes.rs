@@ -1,4 +1,4 @@
-//! An operator's legitimate changes of members and settings, which overlap with the other faults.
+//! The torture test's legitimate changes of members and settings, which overlap with its faults.
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 use synod_protocol::NodeId;
@@ -7,7 +7,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::{RECOVERY_TIMEOUT, mistakes::POLL};
+use super::{RECOVERY_TIMEOUT, mistakes::POLL_INTERVAL};
 use crate::{
     Config, Error, Launch, Operation,
     client::Connections,
@@ -20,7 +20,7 @@ pub(super) type Settings = Vec<(String, String)>;
 /// The operator gives up a change after this time, and cancels it.
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// No client of the workload has this number.
-const OPERATOR: u32 = (u32::MAX >> 1) - 1;
+const OPERATOR_CLIENT_ID: u32 = (u32::MAX >> 1) - 1;
 
 /// Replaces the settings in the nodes' config file. Each node takes them at its next start, so the nodes differ for a while.
 pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Settings) -> Result<(), Error> {
@@ -32,9 +32,9 @@ pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Setting
     let new = Config { settings: [&config.settings[..], changed].concat(), ..config.clone() }.to_toml();
     let nodes = old.split_once(TABLE).map_or(&*old, |(nodes, _)| nodes);
     let settings = new.split_once(TABLE).map_or("", |(_, settings)| settings);
-    let aside = path.with_extension("new");
-    fs::write(&aside, [nodes, TABLE, settings].concat())
-        .and_then(|()| fs::rename(aside, path))
+    let temp_path = path.with_extension("new");
+    fs::write(&temp_path, [nodes, TABLE, settings].concat())
+        .and_then(|()| fs::rename(temp_path, path))
         .map_err(Error::file(path))
 }
 
@@ -58,7 +58,7 @@ impl Role {
 }
 
 /// Changes the members one node at a time, and checks that no acknowledged change gets lost.
-pub(super) struct Members<'a> {
+pub(super) struct MemberChanges<'a> {
     config: &'a Config,
     connections: Connections,
     /// All calls have one session, so a late copy of one has no effect after the next has taken effect.
@@ -66,13 +66,19 @@ pub(super) struct Members<'a> {
     /// `None`: the node's last change was not acknowledged.
     roles: BTreeMap<NodeId, Option<Role>>,
     /// The call that is under way. Its task returns whether it was acknowledged.
-    open: Option<(NodeId, Role, JoinHandle<bool>)>,
+    open_call: Option<(NodeId, Role, JoinHandle<bool>)>,
 }
 
-impl<'a> Members<'a> {
+impl<'a> MemberChanges<'a> {
     pub(super) fn new(config: &'a Config, connections: &Connections) -> Self {
-        let session = Session { client: OPERATOR, number: 0 };
-        Members { config, connections: connections.clone(), session, roles: BTreeMap::new(), open: None }
+        let session = Session { client: OPERATOR_CLIENT_ID, number: 0 };
+        MemberChanges {
+            config,
+            connections: connections.clone(),
+            session,
+            roles: BTreeMap::new(),
+            open_call: None,
+        }
     }
 
     fn next_session(&mut self) -> Session {
@@ -81,7 +87,7 @@ impl<'a> Members<'a> {
     }
 
     /// Returns the members of the latest leader, unless it is changing them.
-    async fn settled(&self) -> Option<Roles> {
+    async fn stable_members(&self) -> Option<Roles> {
         let lists = self.connections.member_lists().await.into_iter().filter_map(|(_, list)| list.ok());
         lists.max_by_key(|it| (it.term, it.leads)).filter(|it| it.leads && it.pending.is_none())?.present
     }
@@ -92,11 +98,11 @@ impl<'a> Members<'a> {
 
     /// Begins to take the vote from `victim`, or to give one back, and says which. `None`: the cluster is not ready for that.
     pub(super) async fn begin(&mut self, victim: NodeId, demotes: bool) -> Option<String> {
-        if self.open.is_some() {
+        if self.open_call.is_some() {
             return None;
         }
         if self.roles.is_empty() {
-            let first = self.settled().await?;
+            let first = self.stable_members().await?;
             self.roles =
                 self.config.nodes.iter().map(|node| (node.id, Some(Role::of(node.id, &first)))).collect();
         }
@@ -129,12 +135,12 @@ impl<'a> Members<'a> {
         let call = async move {
             connections.call(session, &Operation::EditMembers(edit), Instant::now() + TIMEOUT).await.is_ok()
         };
-        self.open = Some((node, role, tokio::spawn(call)));
+        self.open_call = Some((node, role, tokio::spawn(call)));
     }
 
     /// Waits for the open call in a healed cluster, and says how it ended. The error is a failure of the test.
     pub(super) async fn finish(&mut self) -> Result<Option<String>, String> {
-        let Some((node, role, call)) = self.open.take() else { return Ok(None) };
+        let Some((node, role, call)) = self.open_call.take() else { return Ok(None) };
         let is_acknowledged = call.await.expect("a client does not panic");
         self.roles.insert(node, is_acknowledged.then_some(role));
         if !is_acknowledged {
@@ -146,11 +152,11 @@ impl<'a> Members<'a> {
         let began = Instant::now();
         // A deposed leader may list earlier members for a moment.
         loop {
-            match self.settled().await {
+            match self.stable_members().await {
                 Some(found) if self.agrees_with(&found) => {
                     return Ok(Some(format!("the voters are {:?}", found.voters)));
                 }
-                _ if began.elapsed() < RECOVERY_TIMEOUT => sleep(POLL).await,
+                _ if began.elapsed() < RECOVERY_TIMEOUT => sleep(POLL_INTERVAL).await,
                 Some(found) => {
                     return Err(format!(
                         "an acknowledged change of members is lost: the leader has {found:?}"
@@ -175,7 +181,7 @@ impl<'a> Members<'a> {
                 }
                 self.call(node, Role::Voter);
                 self.finish().await?;
-                sleep(POLL).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
         Ok(())

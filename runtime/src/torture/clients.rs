@@ -54,9 +54,9 @@ pub(super) struct Clients {
     witness: JoinHandle<Option<Puts>>,
 }
 
-pub(super) struct Calls {
+pub(super) struct History {
     pub(super) calls: Vec<Call>,
-    pub(super) witnessed: Option<Puts>,
+    pub(super) witness_puts: Option<Puts>,
 }
 
 /// The keys whose puts were acknowledged.
@@ -76,7 +76,8 @@ impl Clients {
         let shared = Arc::new(shared);
         let call_interval = Duration::from_secs(plan.clients.into()) / plan.rate.max(1);
         let workload = Workload { seed: plan.seed, request: plan.request, ends_session: plan.ends_session };
-        let caller = |_| tokio::spawn(call(shared.clone(), connections.clone(), workload, call_interval));
+        let caller =
+            |_| tokio::spawn(run_client(shared.clone(), connections.clone(), workload, call_interval));
         Clients {
             callers: (0..plan.clients).map(caller).collect(),
             extra_clients: tokio::spawn(run_extra_clients(
@@ -85,7 +86,7 @@ impl Clients {
                 workload,
                 call_interval,
             )),
-            witness: tokio::spawn(witness(shared.clone(), connections.clone(), call_interval)),
+            witness: tokio::spawn(run_witness(shared.clone(), connections.clone(), call_interval)),
             shared,
         }
     }
@@ -99,18 +100,18 @@ impl Clients {
     }
 
     /// Stops the clients. Returns their calls, and whether each got a response to a call that it began after now.
-    pub(super) async fn finish(self, deadline: Instant) -> (Calls, bool) {
+    pub(super) async fn finish(self, deadline: Instant) -> (History, bool) {
         let _ = self.shared.deadline.set(deadline);
         let mut calls = Vec::new();
-        let mut serves = true;
+        let mut is_serving = true;
         for caller in self.callers {
             let (own, was_served) = caller.await.expect("a client does not panic");
             calls.extend(own);
-            serves &= was_served;
+            is_serving &= was_served;
         }
         calls.extend(self.extra_clients.await.expect("a client does not panic"));
         calls.sort_by_key(|call| call.called);
-        (Calls { calls, witnessed: self.witness.await.expect("the witness does not panic") }, serves)
+        (History { calls, witness_puts: self.witness.await.expect("the witness does not panic") }, is_serving)
     }
 }
 
@@ -122,14 +123,14 @@ struct Workload {
     ends_session: fn(&str) -> bool,
 }
 
-fn paced(call_interval: Duration) -> tokio::time::Interval {
+fn ticker(call_interval: Duration) -> tokio::time::Interval {
     let mut ticks = interval(call_interval.max(Duration::from_nanos(1)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks
 }
 
 /// Runs one regular client. Returns its calls, and whether one that it began after the faults was answered.
-async fn call(
+async fn run_client(
     shared: Arc<Shared>,
     mut connections: Connections,
     workload: Workload,
@@ -138,7 +139,7 @@ async fn call(
     let Workload { seed, ends_session, .. } = workload;
     let mut calls = Vec::new();
     let mut session = shared.new_session();
-    let mut ticks = paced(call_interval);
+    let mut ticks = ticker(call_interval);
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed ^ u64::from(session.client) << 32);
     loop {
         ticks.tick().await;
@@ -174,7 +175,7 @@ async fn one_call(
     let deadline = Instant::now() + TIMEOUT;
     // Some calls start at a random node. Clients that all stay with the leader would never catch another node that wrongly answers.
     if number == 1 || rng.random_ratio(1, 3) {
-        connections.turn_to(rng.random_range(0..1 << 16));
+        connections.start_next_at(rng.random_range(0..1 << 16));
     }
     // TCP seldom loses an answer, so now and then the client ignores one, lets others write, and asks again.
     if rng.random_ratio(1, 40) {
@@ -217,10 +218,14 @@ async fn run_extra_clients(
 }
 
 /// Puts new keys until the faults end. Returns `None` if puts are refused from the start, because the algorithm has no key-value store.
-async fn witness(shared: Arc<Shared>, mut connections: Connections, call_interval: Duration) -> Option<Puts> {
+async fn run_witness(
+    shared: Arc<Shared>,
+    mut connections: Connections,
+    call_interval: Duration,
+) -> Option<Puts> {
     let mut keys = Vec::new();
     let mut session = shared.new_session();
-    let mut ticks = paced(call_interval);
+    let mut ticks = ticker(call_interval);
     for key in (FIRST_KEY..).take_while(|_| shared.deadline.get().is_none()) {
         ticks.tick().await;
         session.number += 1;
@@ -238,7 +243,7 @@ async fn witness(shared: Arc<Shared>, mut connections: Connections, call_interva
 pub(super) async fn read_back(
     connections: &Connections,
     Puts { keys, shared }: Puts,
-    serves: bool,
+    is_serving: bool,
 ) -> Witness {
     let mut witness =
         Witness { acknowledged: keys.len() as u64, lost: Vec::new(), unread: keys.len() as u64 };
@@ -260,7 +265,7 @@ pub(super) async fn read_back(
         })
     };
     let readers: Vec<_> =
-        keys.chunks(keys.len().div_ceil(READERS).max(1)).filter(|_| serves).map(read).collect();
+        keys.chunks(keys.len().div_ceil(READERS).max(1)).filter(|_| is_serving).map(read).collect();
     for reader in readers {
         for (key, exists) in reader.await.expect("a reader does not panic") {
             witness.unread -= 1;

@@ -1,4 +1,5 @@
-//! An operator's mistakes. The cluster must refuse each of them, or come to no harm.
+//! The operator's mistakes that the torture test makes, such as starting a node with a wrong data folder. The cluster must refuse each of
+//! them, or come to no harm.
 //!
 //! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is a lost disk, whose node
 //! rejoins before the next fault.
@@ -12,7 +13,7 @@ use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use tokio::time::sleep;
 
-use super::{Fault, RECOVERY_TIMEOUT, Report, added::add_nodes};
+use super::{Fault, RECOVERY_TIMEOUT, Report, added_nodes::add_nodes};
 use crate::{
     CallError, Config, Error, Launch, Local, Operation,
     client::Connections,
@@ -23,7 +24,7 @@ use crate::{
 
 /// A node has this long to exit, or to be admitted by its peers.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(30);
-pub(super) const POLL: Duration = Duration::from_millis(50);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The exit codes of a node that is refused, and of one whose disk fails.
 pub(super) const EXIT_REFUSED: i32 = 2;
 pub(super) const EXIT_FAILED: i32 = 10;
@@ -32,6 +33,7 @@ pub(super) const EXIT_FAILED: i32 = 10;
 pub(super) struct Operator<'a> {
     pub(super) config: &'a Config,
     pub(super) launch: &'a Launch,
+    /// The nodes' processes.
     pub(super) local: &'a mut Local,
     pub(super) connections: &'a Connections,
     pub(super) report: &'a mut Report,
@@ -48,7 +50,7 @@ impl Operator<'_> {
         let copy = data.with_extension("copy");
         let failed = Error::file(data);
         if fault == Fault::OtherCluster {
-            return self.call_as_a_stranger().await;
+            return self.call_from_other_cluster().await;
         }
         if config.nodes.len() == 1 || !self.wait_until_peers_know_boot().await {
             return Ok(None);
@@ -88,9 +90,12 @@ impl Operator<'_> {
             return Ok(None);
         }
         self.kill();
-        self.local.restart_with(id, Some(disk))?;
-        while self.local.end_of(id).is_none() && self.status().await.is_none() && began.elapsed() < TIMEOUT {
-            sleep(POLL).await;
+        self.local.restart_with_disk(id, Some(disk))?;
+        while self.local.exit_status(id).is_none()
+            && self.status().await.is_none()
+            && began.elapsed() < TIMEOUT
+        {
+            sleep(POLL_INTERVAL).await;
         }
         // `next_disk` grows only if the node has really replaced its folder.
         if next_disk(self.config, id) != disk {
@@ -108,7 +113,7 @@ impl Operator<'_> {
         }
         self.kill();
         let Some(disk) = self.start_replacement(data, original).await? else {
-            return Ok(Some(self.kept_disk()));
+            return Ok(Some(self.kept_disk_message()));
         };
         fs::remove_dir_all(original).map_err(Error::file(original))?;
         self.must_rejoin().await;
@@ -125,22 +130,22 @@ impl Operator<'_> {
         let disk = next_disk(self.config, self.id);
         let failed = Error::file(data);
         fs::rename(data, aside).map_err(&failed)?;
-        self.local.restart_with(self.id, Some(disk))?;
+        self.local.restart_with_disk(self.id, Some(disk))?;
         let began = Instant::now();
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
-            match self.local.end_of(self.id) {
+            match self.local.exit_status(self.id) {
                 Some(status) if status.code() == Some(EXIT_REFUSED) => {
                     let _ = fs::remove_dir_all(data);
                     return fs::rename(aside, data).map(|()| None).map_err(failed);
                 }
                 Some(_) => break,
-                None => sleep(POLL).await,
+                None => sleep(POLL_INTERVAL).await,
             }
         }
         Ok(Some(disk))
     }
 
-    pub(super) fn kept_disk(&self) -> String {
+    pub(super) fn kept_disk_message(&self) -> String {
         format!("{} lost its disk, refused --replaced-disk, and got the disk back", self.id)
     }
 
@@ -148,8 +153,10 @@ impl Operator<'_> {
         // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
         // was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
-            let words = self.local.last_words(self.id);
-            self.report.missing.push(format!("{} does not rejoin with a replaced disk: {words}", self.id));
+            let last_error = self.local.last_words(self.id);
+            self.report
+                .missing
+                .push(format!("{} does not rejoin with a replaced disk: {last_error}", self.id));
         }
     }
 
@@ -165,16 +172,16 @@ impl Operator<'_> {
                     .filter_map(|it| it.commit_index)
                     .max()
                     .filter(|expected| *expected > 0));
-                let is_level = |it: &StatusResponse| {
+                let has_caught_up = |it: &StatusResponse| {
                     !it.voters.contains(&it.id)
                         || it.commit_index.is_none()
                         || expected.is_some() && it.commit_index >= expected
                 };
-                if statuses.iter().all(is_level) && is_chain_whole(&statuses) {
+                if statuses.iter().all(has_caught_up) && is_chain_whole(&statuses) {
                     return true;
                 }
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         false
     }
@@ -183,17 +190,17 @@ impl Operator<'_> {
         &mut self,
         ports: Option<std::ops::Range<u16>>,
     ) -> Result<Option<String>, Error> {
-        let are_reached = self.report.faults.get(&Fault::AddedNodes).is_some_and(|count| count % 2 == 1);
-        let added = add_nodes(self.config, self.launch, are_reached, ports).await?;
+        let reach_old_nodes = self.report.faults.get(&Fault::AddedNodes).is_some_and(|count| count % 2 == 1);
+        let added = add_nodes(self.config, self.launch, reach_old_nodes, ports).await?;
         Ok(added.map(|(count, failures)| {
             self.report.missing.extend(failures);
-            let reach = if are_reached { "reach" } else { "do not reach" };
+            let reach = if reach_old_nodes { "reach" } else { "do not reach" };
             format!("{count} nodes that {reach} the old ones were added to the config, and started")
         }))
     }
 
     /// Calls with another cluster's config. Any request will do, because a node that even parses it has wrongly admitted the client.
-    async fn call_as_a_stranger(&mut self) -> Result<Option<String>, Error> {
+    async fn call_from_other_cluster(&mut self) -> Result<Option<String>, Error> {
         let mut connections = Connections::new(&Config { name: "another".into(), ..self.config.clone() })?;
         if self.config.certs.is_some() {
             // A cluster that is down would refuse any client.
@@ -230,7 +237,7 @@ impl Operator<'_> {
             if are_up && is_known_to_all(self.config, self.id) {
                 return true;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         false
     }
@@ -244,11 +251,11 @@ impl Operator<'_> {
         let id = self.id;
         let began = Instant::now();
         let failure_message = loop {
-            match self.local.end_of(id) {
+            match self.local.exit_status(id) {
                 Some(status) if status.code() == Some(code) => return,
                 Some(status) => break format!("{id} ended {how} ({status}): {}", self.local.last_words(id)),
                 None if began.elapsed() > TIMEOUT => break format!("{id} goes on {how}"),
-                None => sleep(POLL).await,
+                None => sleep(POLL_INTERVAL).await,
             }
         };
         self.local.kill(&[id]);

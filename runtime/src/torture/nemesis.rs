@@ -1,4 +1,4 @@
-//! Chooses, injects and heals faults.
+//! The nemesis of the torture test: it chooses, injects and heals faults.
 //!
 //! The nodes are child processes, and each link between two of them runs through a proxy whose `LinkState` can cut, delay or reset it.
 //! `report.missing` collects the failures of the test.
@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{
     Plan, Report,
-    changes::{Members, Settings, write_settings},
+    changes::{MemberChanges, Settings, write_settings},
     mistakes::Operator,
     proxy::Links,
     wait_until,
@@ -131,7 +131,7 @@ pub(super) struct Nemesis<'a> {
     links: Links,
     connections: &'a Connections,
     spare_ports: Option<Range<u16>>,
-    members: Members<'a>,
+    members: MemberChanges<'a>,
     settings: &'a [Settings],
     rng: Xoshiro256PlusPlus,
     /// The faults that remain in this round. Each is injected once before any repeats.
@@ -162,7 +162,7 @@ impl<'a> Nemesis<'a> {
             links,
             connections,
             spare_ports,
-            members: Members::new(&plan.config, connections),
+            members: MemberChanges::new(&plan.config, connections),
             settings,
             rng,
             remaining_faults: Vec::new(),
@@ -189,7 +189,7 @@ impl<'a> Nemesis<'a> {
             let mut resets = Vec::new();
             let mut has_injected = false;
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
-                let Some(mut fault) = self.draw() else { break };
+                let Some(mut fault) = self.draw_fault() else { break };
                 // A change is hardest under a fault, so one follows at once.
                 if Fault::CHANGES.contains(&fault) {
                     self.change(fault, leader, report, log).await?;
@@ -234,7 +234,7 @@ impl<'a> Nemesis<'a> {
         }
         // At the end all nodes are killed at once, so that only their disks can have kept anything.
         if plan.faults.contains(&Fault::Crash) {
-            let (_, text) = self.inject(Fault::Crash, &self.all(), report);
+            let (_, text) = self.inject(Fault::Crash, &self.all_nodes(), report);
             log(&text);
         }
         self.repair(report)
@@ -320,11 +320,11 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    fn all(&self) -> Vec<NodeId> {
+    fn all_nodes(&self) -> Vec<NodeId> {
         self.plan.config.nodes.iter().map(|node| node.id).collect()
     }
 
-    fn draw(&mut self) -> Option<Fault> {
+    fn draw_fault(&mut self) -> Option<Fault> {
         if self.remaining_faults.is_empty() {
             self.remaining_faults.clone_from(&self.plan.faults);
             // Crashes test the most code, so they are injected twice as often.
@@ -337,7 +337,7 @@ impl<'a> Nemesis<'a> {
 
     /// Usually picks a minority, and the leader with it two times out of three. Some crashes take any number of nodes.
     fn victims(&mut self, fault: Fault, leader: Option<NodeId>) -> Vec<NodeId> {
-        let mut nodes = self.all();
+        let mut nodes = self.all_nodes();
         nodes.shuffle(&mut self.rng);
         if self.rng.random_ratio(2, 3) {
             nodes.sort_by_key(|node| Some(*node) != leader);
@@ -354,7 +354,7 @@ impl<'a> Nemesis<'a> {
 
     /// Injects a fault, and returns it with its line for the progress output.
     fn inject(&mut self, fault: Fault, victims: &[NodeId], report: &mut Report) -> (InjectedFault, String) {
-        let others: Vec<_> = self.all().into_iter().filter(|node| !victims.contains(node)).collect();
+        let others: Vec<_> = self.all_nodes().into_iter().filter(|node| !victims.contains(node)).collect();
         let crosses = |from, to| victims.contains(&from) != victims.contains(&to);
         let hit = names(victims);
         let rest = names(&others);
@@ -377,13 +377,13 @@ impl<'a> Nemesis<'a> {
                 )
             }
             Fault::OneWay => {
-                let is_deaf = self.rng.random_ratio(1, 2);
+                let cuts_inbound = self.rng.random_ratio(1, 2);
                 self.links.change(
-                    |from, to| crosses(from, to) && victims.contains(&to) == is_deaf,
+                    |from, to| crosses(from, to) && victims.contains(&to) == cuts_inbound,
                     |state| state.is_cut = true,
                 );
                 let (from, to) =
-                    if is_deaf { (others, victims.to_vec()) } else { (victims.to_vec(), others) };
+                    if cuts_inbound { (others, victims.to_vec()) } else { (victims.to_vec(), others) };
                 let text = format!("nothing from {} reaches {}", names(&from), names(&to));
                 (Partition::OneWay { from, to }.into(), text)
             }
@@ -406,7 +406,7 @@ impl<'a> Nemesis<'a> {
     fn repair(&mut self, report: &mut Report) -> Result<(), Error> {
         self.links.heal();
         self.note_ended(report);
-        self.all().into_iter().try_for_each(|id| {
+        self.all_nodes().into_iter().try_for_each(|id| {
             self.local.resume(id);
             self.local.restart(id)
         })

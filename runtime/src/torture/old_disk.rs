@@ -1,7 +1,9 @@
-//! A machine that was replaced boots again, beside its replacement.
+//! A fault of the torture test: a machine that was replaced boots again, beside its replacement.
 //!
 //! In a cluster of Raft, some nodes never meet the replacement. They are then cut off with the old process, so that each side has a
 //! majority of the ids. Only the log can tell them that the old process must not count.
+//!
+//! `Operator` acts on the node `id`, and `Links` controls the proxies between the nodes. Each entry of `report.missing` fails the test.
 use std::{
     fs,
     ops::Range,
@@ -14,8 +16,8 @@ use tokio::time::{sleep, timeout};
 
 use super::{
     Fault,
-    added::ExtraNode,
-    mistakes::{EXIT_REFUSED, Operator, POLL, TIMEOUT},
+    added_nodes::ExtraNode,
+    mistakes::{EXIT_REFUSED, Operator, POLL_INTERVAL, TIMEOUT},
     proxy::Links,
 };
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
@@ -42,25 +44,25 @@ impl Operator<'_> {
         let machine = self.launch.logs.join("old-machine");
         fs::create_dir_all(&machine).map_err(Error::file(&machine))?;
         self.kill();
-        let side = if may_split { self.followers_for_a_majority().await } else { Vec::new() };
-        let crosses = |from, to| side.contains(&from) != side.contains(&to);
+        let old_side = if may_split { self.followers_for_a_majority().await } else { Vec::new() };
+        let crosses = |from, to| old_side.contains(&from) != old_side.contains(&to);
         links
             .change(|from, to| crosses(from, to) && [from, to].contains(&id), |state| state.is_closed = true);
         if self.start_replacement(&config.require(id)?.data, &machine.join("data")).await?.is_none() {
-            return Ok(Some(self.kept_disk()));
+            return Ok(Some(self.kept_disk_message()));
         }
         // One of those followers may have become the leader, and then it has to meet the replacement.
         if timeout(TIMEOUT / 6, self.must_rejoin()).await.is_err() {
             links.heal();
             self.must_rejoin().await;
         }
-        if side.is_empty() {
+        if old_side.is_empty() {
             self.wait_until_peers_know_boot().await;
         } else {
-            self.split(links, &side, port)?;
+            self.split(links, &old_side, port)?;
         }
-        let mut old = self.start_old_machine(&machine, &side, port)?;
-        if !side.is_empty() {
+        let mut old = self.start_old_machine(&machine, &old_side, port)?;
+        if !old_side.is_empty() {
             sleep(SPLIT_DURATION).await;
         }
         links.heal();
@@ -70,8 +72,8 @@ impl Operator<'_> {
             }
             None => fs::remove_dir_all(&machine).map_err(Error::file(&machine))?,
         }
-        let names = String::from_iter(side.iter().map(|node| format!(" {node}")));
-        let with = if side.is_empty() { "" } else { ", cut off with" };
+        let names = String::from_iter(old_side.iter().map(|node| format!(" {node}")));
+        let with = if old_side.is_empty() { "" } else { ", cut off with" };
         Ok(Some(format!("{id} was replaced, and its old disk booted again{with}{names}")))
     }
 
@@ -89,15 +91,18 @@ impl Operator<'_> {
             if lists.len() < 2 || began.elapsed() > TIMEOUT {
                 return Vec::new();
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Cuts these nodes off, and leads their links for this node to the port of its old machine.
-    fn split(&mut self, links: &Links, side: &[NodeId], port: u16) -> Result<(), Error> {
-        links.change(|from, to| side.contains(&from) != side.contains(&to), |state| state.is_closed = true);
+    fn split(&mut self, links: &Links, old_side: &[NodeId], port: u16) -> Result<(), Error> {
         links.change(
-            |from, to| side.contains(&from) && to == self.id,
+            |from, to| old_side.contains(&from) != old_side.contains(&to),
+            |state| state.is_closed = true,
+        );
+        links.change(
+            |from, to| old_side.contains(&from) && to == self.id,
             |state| {
                 state.is_closed = false;
                 state.detour = Some(port);
@@ -106,14 +111,14 @@ impl Operator<'_> {
         );
         // A restart makes them forget that the admission is committed. They then talk to the old process, and Raft has to fence it.
         if self.report.faults.get(&Fault::OldDisk).is_none_or(|count| count % 3 != 2) {
-            self.report.kills += side.len() as u64;
-            self.local.kill(side);
+            self.report.kills += old_side.len() as u64;
+            self.local.kill(old_side);
         }
-        side.iter().try_for_each(|node| self.local.restart(*node))
+        old_side.iter().try_for_each(|node| self.local.restart(*node))
     }
 
     /// Starts a process with the node's old folder. It reaches only the nodes of its side, if it has one.
-    fn start_old_machine(&self, machine: &Path, side: &[NodeId], port: u16) -> Result<ExtraNode, Error> {
+    fn start_old_machine(&self, machine: &Path, old_side: &[NodeId], port: u16) -> Result<ExtraNode, Error> {
         let failed = Error::file(machine);
         let certs = self.config.certs.as_ref().map(absolute).transpose().map_err(&failed)?;
         let mut config = Config { certs, ..self.config.clone() };
@@ -121,7 +126,7 @@ impl Operator<'_> {
         own.listen = format!("127.0.0.1:{port}");
         own.data = "data".into();
         own.metrics = None;
-        own.routes.retain(|peer, _| !side.is_empty() && !side.contains(peer));
+        own.routes.retain(|peer, _| !old_side.is_empty() && !old_side.contains(peer));
         // A node refuses a stream that is meant for another, so a route to itself leads nowhere.
         own.routes.values_mut().for_each(|route| route.clone_from(&own.listen));
         let path = machine.join("cluster.toml");
@@ -138,7 +143,7 @@ async fn failure_message(old: &mut ExtraNode) -> Option<String> {
             let says_why = fs::read_to_string(&old.log).is_ok_and(|log| log.contains(WAS_REPLACED));
             return (status.code() != Some(EXIT_REFUSED) || !says_why).then(|| format!("ended ({status})"));
         }
-        sleep(POLL).await;
+        sleep(POLL_INTERVAL).await;
     }
     Some("goes on beside its replacement".into())
 }

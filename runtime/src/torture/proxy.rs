@@ -1,4 +1,5 @@
-//! A TCP proxy on each link from one node to another. Clients reach every node directly, also one that is cut off.
+//! A TCP proxy on each link from one node to another, by which a test cuts, delays and resets links. Clients reach every node directly,
+//! also one that is cut off.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,

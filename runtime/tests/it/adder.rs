@@ -1,4 +1,4 @@
-//! A node that sums the numbers in its requests, and produces one effect of each kind per request.
+//! The toy algorithm of these tests: a node that sums the numbers in its requests, and produces one effect of each kind per request.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -17,11 +17,12 @@ impl Durable for Sum {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
-pub(crate) enum Note {
+pub(crate) enum AdderMessage {
     /// It is sent without waiting for the disk.
     Early,
     /// Its receiver answers the call too.
     Late(Caller),
+    /// The node sends it to itself.
     Own,
 }
 
@@ -29,17 +30,17 @@ pub(crate) enum Note {
 pub(crate) struct Adder {
     id: NodeId,
     sum: Stable<Sum>,
-    heard: u64,
-    fired: u64,
+    messages_received: u64,
+    timers_fired: u64,
 }
 
-pub(crate) fn booting() -> Booting {
+pub(crate) fn unbooted_adder() -> Booting {
     Setup::<Adder> { config: (), leads: |_| false, tracer: None }.unbooted()
 }
 
 impl Node for Adder {
     type Config = ();
-    type Message = Note;
+    type Message = AdderMessage;
     type Timer = ();
     type Request = u64;
     type Response = u64;
@@ -50,7 +51,7 @@ impl Node for Adder {
     type View = [u64; 3];
 
     fn boot(id: NodeId, (): &(), sum: Sum, _: &mut Effects<Self>) -> Self {
-        Adder { id, sum: Stable::recovered(sum), heard: 0, fired: 0 }
+        Adder { id, sum: Stable::recovered(sum), messages_received: 0, timers_fired: 0 }
     }
 
     /// The node sends a client who asks for 0 to n2, and never answers one who asks for the greatest number.
@@ -62,25 +63,25 @@ impl Node for Adder {
             return;
         }
         self.sum.write(*number, out);
-        out.send(NodeId(2), Note::Late(from));
-        out.send_early(NodeId(2), Note::Early);
-        out.send(self.id, Note::Own);
+        out.send(NodeId(2), AdderMessage::Late(from));
+        out.send_early(NodeId(2), AdderMessage::Early);
+        out.send(self.id, AdderMessage::Own);
         out.reply(from, self.sum.0);
         out.set_timer((), Duration::from_millis(5)..Duration::from_millis(10));
     }
 
-    fn on_message(&mut self, _: NodeId, note: &Note, out: &mut Effects<Self>) {
-        self.heard += 1;
-        if let Note::Late(caller) = note {
+    fn on_message(&mut self, _: NodeId, message: &AdderMessage, out: &mut Effects<Self>) {
+        self.messages_received += 1;
+        if let AdderMessage::Late(caller) = message {
             out.reply(*caller, 99);
         }
     }
 
     fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {
-        self.fired += 1;
+        self.timers_fired += 1;
     }
 
     fn view(&self) -> [u64; 3] {
-        [self.sum.0, self.heard, self.fired]
+        [self.sum.0, self.messages_received, self.timers_fired]
     }
 }

@@ -1,7 +1,7 @@
 //! Calls that their node cannot answer. The tests act as n2, to which the node redirects a request for 0.
 //!
-//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `config(folder, has_certs)` describes
-//! a cluster of two, and `started` starts n1 and returns a client. A session is a pair of a client and a call number.
+//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `plaintext_config(folder)` describes
+//! a cluster of two, and `start_node` starts n1 and returns a client. A session is a pair of a client and a call number.
 use synod_runtime::proto::{
     CallRequest, CallResponse, OpenRequest, Session,
     calls_client::CallsClient,
@@ -15,7 +15,7 @@ use tonic_types::StatusExt;
 
 use crate::{
     overload::refusal,
-    served::{channel, config, started},
+    served::{channel, plaintext_config, start_node},
 };
 
 /// A leader that echoes the session and the metadata of a call. It denies call number 2, and is overloaded for number 3.
@@ -46,7 +46,7 @@ impl Calls for Echo {
     }
 }
 
-pub(crate) fn run<T>(future: impl Future<Output = T>) -> T {
+pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(future)
 }
 
@@ -70,9 +70,9 @@ pub(crate) fn code_and_reason(status: Status) -> (Code, String) {
 #[test]
 #[ignore = "slow"]
 fn a_follower_forwards_a_call_once() {
-    let config = config("forward", false);
-    started(&config);
-    run(async {
+    let config = plaintext_config("forward");
+    start_node(&config);
+    block_on(async {
         let mut calls = CallsClient::new(channel(&config, None));
         let mut call = async |session, metadata: &[_]| {
             calls
@@ -101,9 +101,9 @@ fn a_follower_forwards_a_call_once() {
 #[test]
 #[ignore = "slow"]
 fn an_outdated_session_is_refused_at_once() {
-    let config = config("outdated", false);
-    started(&config);
-    run(async {
+    let config = plaintext_config("outdated");
+    start_node(&config);
+    block_on(async {
         let mut calls = CallsClient::new(channel(&config, None));
         for session in [(7, 2), (7, 2), (8, 1)] {
             calls.call(request("1", Some(session), &[])).await.expect("it is answered");

@@ -4,7 +4,7 @@ use std::{fs, path::Path};
 use proptest::prelude::*;
 use synod_runtime::{Config, ConfigFile};
 
-const TWO: &str = r#"name = "demo"
+const TWO_NODES: &str = r#"name = "demo"
 
 [[node]]
 id = 1
@@ -27,7 +27,7 @@ fn parse(text: &str) -> Result<Config, String> {
 
 #[test]
 fn a_config_reads_back_as_it_is_written() {
-    let config = parse(TWO).expect("it is one");
+    let config = parse(TWO_NODES).expect("it is one");
     assert_eq!(config.settings[1], ("quorums.phase_1".to_owned(), "2".to_owned()));
     assert_eq!(parse(&config.to_toml()), Ok(config));
 }
@@ -36,7 +36,7 @@ fn a_config_reads_back_as_it_is_written() {
 fn a_cluster_begins_with_all_only_if_its_file_says_so() {
     let path = crate::folder("begin").join("c.toml");
     for (top, is_set) in [("", false), ("begin_with_all = true\n", true)] {
-        fs::write(&path, top.to_owned() + TWO).expect("it is written");
+        fs::write(&path, top.to_owned() + TWO_NODES).expect("it is written");
         assert_eq!(ConfigFile::read(&path).map(|file| file.begin_with_all), Ok(is_set));
     }
 }
@@ -55,30 +55,30 @@ fn each_mistake_is_refused_with_its_line() {
         ("metrics =", "metric =", "line 11: unknown field `metric`"),
         ("\"demo\"", "\"My Demo\"", "line 1: the name is part of certificates"),
     ] {
-        let error = parse(&TWO.replace(right, wrong)).expect_err(wrong);
+        let error = parse(&TWO_NODES.replace(right, wrong)).expect_err(wrong);
         assert!(error.starts_with(&format!("c.toml, {expected}")), "{error}");
     }
     for permission in ["plaintext = true\n", "certs = \"certs\"\n"] {
-        assert!(parse(&(permission.to_owned() + &TWO.replace("[::1]", "10.0.0.2"))).is_ok());
+        assert!(parse(&(permission.to_owned() + &TWO_NODES.replace("[::1]", "10.0.0.2"))).is_ok());
     }
 }
 
 #[test]
 fn a_file_of_windows_reads_like_a_clean_one() {
     let path = crate::folder("windows").join("c.toml");
-    let text = format!("\u{feff}{}", TWO.replace('\n', "\r\n"));
+    let text = format!("\u{feff}{}", TWO_NODES.replace('\n', "\r\n"));
     for bytes in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), text.into_bytes()] {
         fs::write(&path, bytes).expect("it is written");
-        assert_eq!(Config::read(&path), Config::parse(TWO, &path));
+        assert_eq!(Config::read(&path), Config::parse(TWO_NODES, &path));
     }
 }
 
 proptest! {
-    #![proptest_config(crate::seeded())]
+    #![proptest_config(crate::seeded_proptest())]
 
     #[test]
     fn a_damaged_config_is_refused_with_a_place_or_is_sound(at: prop::sample::Index, noise in prop::collection::vec(any::<u8>(), 0..4)) {
-        let mut bytes = TWO.as_bytes().to_vec();
+        let mut bytes = TWO_NODES.as_bytes().to_vec();
         let at = at.index(bytes.len());
         bytes.splice(at..=at, noise);
         match parse(&String::from_utf8_lossy(&bytes)) {

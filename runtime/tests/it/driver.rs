@@ -1,6 +1,6 @@
 //! The driver holds outputs back until earlier records are durable, fires timers, recovers a node, and routes answers.
 //!
-//! `booting()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and `Early` to n2 and a message to
+//! `unbooted_adder()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and `Early` to n2 and a message to
 //! itself, replies with the sum, and sets a timer of 5 to 10 ms. Only `Early` does not wait for the disk. The receiver of `Late` answers
 //! the call with 99. The view is `[sum, messages received, timers fired]`.
 use proptest::prelude::*;
@@ -9,7 +9,7 @@ use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
 use synod_runtime::driver::{Boot, Context, Machine, Parcel, Recorder, Wire};
 use synod_runtime_log::frame;
 
-use crate::adder::booting;
+use crate::adder::unbooted_adder;
 
 pub(crate) const CALLER: Caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
 
@@ -44,7 +44,7 @@ pub(crate) fn boot(id: u32, incarnation: u64, recorder: Option<Recorder>) -> Boo
 
 fn node_after_request() -> (Box<dyn Machine>, Outbox) {
     let mut outbox = Outbox::default();
-    let mut node = booting().boot(boot(1, 1, None), &mut outbox);
+    let mut node = unbooted_adder().boot(boot(1, 1, None), &mut outbox);
     node.request(Time::ZERO, CALLER, "7", None, &mut outbox).expect("it is a request");
     (node, outbox)
 }
@@ -79,8 +79,8 @@ fn a_timer_fires_once_within_its_range() {
 fn a_node_boots_from_its_frames_or_from_its_snapshot() {
     let (mut node, mut outbox) = node_after_request();
     let (frames, records) = node.flush(Time::ZERO).expect("nothing is recorded");
-    let mut from_frames = booting();
-    let mut from_snapshot = booting();
+    let mut from_frames = unbooted_adder();
+    let mut from_snapshot = unbooted_adder();
     from_frames.record(frame::read(&frames, 0, 0, true).expect("a frame").payload).expect("a record");
     from_snapshot.snapshot(&node.snapshot()().expect("it is encoded")).expect("a snapshot");
     for again in [from_frames, from_snapshot] {
@@ -93,7 +93,7 @@ fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
     let (mut first, mut outbox) = node_after_request();
     first.synced(Time::ZERO, 1, &mut outbox);
     let mut of_second = Outbox::default();
-    let mut second = booting().boot(boot(2, 1, None), &mut of_second);
+    let mut second = unbooted_adder().boot(boot(2, 1, None), &mut of_second);
     second.deliver(Time::ZERO, NodeId(1), &outbox.parcels[1], &mut of_second).expect("it is a message");
     assert_eq!((of_second.kinds(), of_second.answers.len()), (vec![Parcel::ANSWER], 0));
     first.deliver(Time::ZERO, NodeId(2), &of_second.parcels[0], &mut outbox).expect("it is an answer");
@@ -101,7 +101,7 @@ fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
 }
 
 proptest! {
-    #![proptest_config(crate::seeded())]
+    #![proptest_config(crate::seeded_proptest())]
 
     /// A payload is a message, or the node does not see it.
     #[test]

@@ -1,7 +1,8 @@
 //! Peers and clients that misbehave get an error, and the node goes on.
 //!
-//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `config(folder, has_certs)` describes
-//! a cluster of two, and `started` starts n1 and returns a client. `goes_on` asserts that it still answers, with its sum intact.
+//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `plaintext_config(folder)` describes a
+//! cluster of two, and `start_node` starts n1 and returns a client. `assert_still_serves` asserts that it still answers, with its sum
+//! intact.
 //!
 //! The tests act as n2. Its `Hello` has the count of its disk replacements, the id of its data folder, and the count of its boots. Each
 //! stream ends with garbage, so `InvalidArgument` shows that the stream itself was admitted.
@@ -28,9 +29,9 @@ use tonic::{Code, Request, Status, metadata::MetadataValue, transport::Channel};
 use tonic_types::StatusExt;
 
 use crate::{
-    adder::Note,
-    calls::run,
-    served::{channel, config, goes_on, serve, started},
+    adder::AdderMessage,
+    calls::block_on,
+    served::{assert_still_serves, channel, plaintext_config, serve, start_node, tls_config},
 };
 
 pub(crate) fn hello() -> Hello {
@@ -39,7 +40,7 @@ pub(crate) fn hello() -> Hello {
 
 fn envelope(sequence: u64) -> Envelope {
     let mut payload = Vec::new();
-    codec::write(&mut payload, &Note::Early);
+    codec::write(&mut payload, &AdderMessage::Early);
     Envelope { from: 2, to: 1, traceparent: String::new(), kind: "Early".into(), payload, sequence }
 }
 
@@ -62,9 +63,9 @@ pub(crate) async fn deliver(channel: Channel, hello: Hello, envelopes: Vec<Envel
 #[test]
 #[ignore = "slow"]
 fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
-    let config = config("peer", false);
-    let mut client = started(&config);
-    run(async {
+    let config = plaintext_config("peer");
+    let mut client = start_node(&config);
+    block_on(async {
         let deliver = |hello, envelopes| deliver(channel(&config, None), hello, envelopes);
         let status = deliver(hello(), vec![envelope(1), envelope(1), envelope(3), envelope(2)]).await;
         assert_snapshot!(status.message(), @"this is not a message of adder: no record begins so");
@@ -86,7 +87,7 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
     // The node closes the connection, or resets it.
     let _ = socket.read_to_end(&mut Vec::new());
 
-    goes_on(&mut client);
+    assert_still_serves(&mut client);
     let received = client.statuses().remove(0).expect("it is up").messages_received;
     assert_eq!(received, 4, "1, 3 and 4, and 1 of the new disk");
 }
@@ -94,9 +95,9 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
 #[test]
 #[ignore = "slow"]
 fn a_client_learns_the_leader_or_what_is_wrong_with_its_call() {
-    let config = config("client", false);
-    let mut client = started(&config);
-    run(async {
+    let config = plaintext_config("client");
+    let mut client = start_node(&config);
+    block_on(async {
         let call = async |json: String| {
             CallsClient::new(channel(&config, None))
                 .call(CallRequest { json, session: None })
@@ -113,27 +114,32 @@ fn a_client_learns_the_leader_or_what_is_wrong_with_its_call() {
         let put = KvClient::new(channel(&config, None)).put(PutRequest::default()).await;
         assert_eq!(put.expect_err("there is no store").code(), Code::Unimplemented);
     });
-    goes_on(&mut client);
+    assert_still_serves(&mut client);
 }
 
 #[test]
 #[ignore = "slow"]
 fn with_tls_a_peer_is_who_its_certificate_says() {
-    let (config, other) = (config("tls", true), config("tls-other", true));
-    let mut client = started(&config);
-    let of = |config: &synod_runtime::Config, name| config.certs.as_ref().map(|certs| certs.join(name));
-    run(async {
+    let (config, other) = (tls_config("tls"), tls_config("tls-other"));
+    let mut client = start_node(&config);
+    let cert_path =
+        |config: &synod_runtime::Config, name| config.certs.as_ref().map(|certs| certs.join(name));
+    block_on(async {
         for (name, code) in [
             ("n2.pem", Code::InvalidArgument),
             ("n1.pem", Code::PermissionDenied),
             ("client.pem", Code::PermissionDenied),
         ] {
-            let status = deliver(channel(&config, of(&config, name).as_deref()), hello(), vec![]).await;
+            let status =
+                deliver(channel(&config, cert_path(&config, name).as_deref()), hello(), vec![]).await;
             assert_eq!(status.code(), code, "{name}: {status}");
         }
         let answers = async |channel| AdminClient::new(channel).status(StatusRequest {}).await.is_ok();
-        assert!(answers(channel(&config, of(&config, "client.pem").as_deref())).await);
-        assert!(!answers(channel(&config, of(&other, "client.pem").as_deref())).await, "another authority");
+        assert!(answers(channel(&config, cert_path(&config, "client.pem").as_deref())).await);
+        assert!(
+            !answers(channel(&config, cert_path(&other, "client.pem").as_deref())).await,
+            "another authority"
+        );
         assert!(!answers(channel(&config, None)).await, "no certificate");
         assert!(
             !answers(channel(&synod_runtime::Config { certs: None, ..config.clone() }, None)).await,
@@ -141,11 +147,11 @@ fn with_tls_a_peer_is_who_its_certificate_says() {
         );
         certs::write(&config, SystemTime::now() - Duration::from_secs(60)).expect("they are written");
         assert!(
-            !answers(channel(&config, of(&config, "client.pem").as_deref())).await,
+            !answers(channel(&config, cert_path(&config, "client.pem").as_deref())).await,
             "an expired certificate"
         );
     });
-    goes_on(&mut client);
+    assert_still_serves(&mut client);
     let error = serve(config).expect_err("its own has expired too").to_string();
     assert_snapshot!(redacted(&error), @"[dir]/n1.pem: the certificate has expired; `synod certs` makes and renews these files");
 

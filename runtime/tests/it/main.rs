@@ -1,4 +1,4 @@
-//! The runtime with a small node of its own. The tests of the program have Raft, in real processes.
+//! Tests of the runtime, with the toy algorithm in `adder.rs`. The tests of the `synod` program run Raft in real processes.
 mod adder;
 mod driver;
 mod context;
@@ -27,6 +27,6 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-fn seeded() -> Config {
+fn seeded_proptest() -> Config {
     Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
 }

@@ -12,14 +12,14 @@ use synod_runtime::driver::{Life, Machine, Recorder, merge};
 use synod_tests_child::redacted;
 
 use crate::{
-    adder::{Adder, booting},
+    adder::{Adder, unbooted_adder},
     driver::{CALLER, Outbox, boot},
     folder,
 };
 
 /// Boots this incarnation of a toy node, `booted` seconds after 1970, with a recorder. For each request, the node sends n2 one message
 /// *early*, without waiting for its disk.
-fn recorded(folder: &Path, id: u32, incarnation: u64, booted: u64) -> Box<dyn Machine> {
+fn boot_with_recorder(folder: &Path, id: u32, incarnation: u64, booted: u64) -> Box<dyn Machine> {
     let cluster = "test".into();
     let algorithm = "adder".into();
     let booted = UNIX_EPOCH + Duration::from_secs(booted);
@@ -34,18 +34,18 @@ fn recorded(folder: &Path, id: u32, incarnation: u64, booted: u64) -> Box<dyn Ma
         booted,
     };
     let recorder = Recorder::create(folder, &head).expect("the folder takes it");
-    booting().boot(boot(id, incarnation, Some(recorder)), &mut Outbox::default())
+    unbooted_adder().boot(boot(id, incarnation, Some(recorder)), &mut Outbox::default())
 }
 
 /// n1 sends a message early and is killed before its sync. n2 gets it, and its clock is ten seconds behind.
-fn record(folder: &Path) {
-    let mut first = recorded(folder, 1, 1, 100);
-    let mut second = recorded(folder, 2, 1, 90);
+fn record_run(folder: &Path) {
+    let mut first = boot_with_recorder(folder, 1, 1, 100);
+    let mut second = boot_with_recorder(folder, 2, 1, 90);
     let mut outbox = Outbox::default();
     first.request(Time(5), CALLER, "7", None, &mut outbox).expect("it is a request");
     first.request(Time(6), CALLER, "7", None, &mut outbox).expect("it is a request");
     second.deliver(Time(9), NodeId(1), &outbox.parcels[0], &mut Outbox::default()).expect("it is a message");
-    for mut node in [first, second, recorded(folder, 1, 2, 105)] {
+    for mut node in [first, second, boot_with_recorder(folder, 1, 2, 105)] {
         node.flush(Time(9)).expect("the folder takes it");
     }
 }
@@ -53,7 +53,7 @@ fn record(folder: &Path) {
 #[test]
 fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
     let folder = folder("merged");
-    record(&folder);
+    record_run(&folder);
     let trace = folder.join("trace.jsonl");
     assert_eq!(merge(&folder, &trace).expect("they make a run").steps, 13);
     let text = fs::read_to_string(trace).expect("it is written");
@@ -77,7 +77,7 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
 #[test]
 fn a_torn_last_line_is_left_out_and_a_missing_recording_is_named() {
     let folder = folder("unmerged");
-    record(&folder);
+    record_run(&folder);
     let first = folder.join("n1-life-1.steps.jsonl");
     let trace = folder.join("trace.jsonl");
     let text = fs::read_to_string(&first).expect("it is there");

@@ -1,8 +1,8 @@
 //! A node refuses calls that it has no room for, and the client knows whether its call may have taken effect.
 //!
-//! The first test runs a real node, which sums its requests, never answers `u64::MAX`, and takes 1,024 open calls. `goes_on` asserts that
-//! it still answers, with its sum intact. The others run the real client against two mock nodes. Their `script` maps the number of a try,
-//! from 1, to its error. A client *starts over* when it takes a new session.
+//! The first test runs a real node, which sums its requests, never answers `u64::MAX`, and takes 1,024 open calls. `assert_still_serves`
+//! asserts that it still answers, with its sum intact. The others run the real client against two mock nodes. Their `script` maps the
+//! number of a try, from 1, to its error. A client *starts over* when it takes a new session.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, mpsc},
@@ -30,8 +30,8 @@ use tonic_prost::ProstCodec;
 use tonic_types::{ErrorDetails, StatusExt};
 
 use crate::{
-    calls::{code_and_reason, request, run},
-    served::{channel, config, goes_on, started},
+    calls::{block_on, code_and_reason, request},
+    served::{assert_still_serves, channel, plaintext_config, start_node},
 };
 
 pub(crate) fn refusal(code: Code, reason: &str, facts: &[(&str, &str)]) -> Status {
@@ -46,9 +46,9 @@ fn overloaded() -> Status {
 #[test]
 #[ignore = "slow"]
 fn a_full_node_refuses_a_call_which_then_has_no_effect() {
-    let config = config("full", false);
-    let mut client = started(&config);
-    run(async {
+    let config = plaintext_config("full");
+    let mut client = start_node(&config);
+    block_on(async {
         let mut open = JoinSet::new();
         // A connection carries at most 256 calls, so 5 × 205 calls are spread over five.
         for _ in 0..5 {
@@ -70,7 +70,7 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
         assert_eq!(added.map(drop).map_err(code_and_reason), Err(refused));
         assert!(refused_undecoded(channel(&config, None)).await > 0);
     });
-    goes_on(&mut client);
+    assert_still_serves(&mut client);
 }
 
 /// Sends a full node ten requests that it cannot decode, each a round trip after its headers, and counts the refusals for overload.
@@ -80,7 +80,7 @@ async fn refused_undecoded(channel: Channel) -> usize {
         let (sent, was_sent) = mpsc::channel();
         let calls = CallsClient::new(channel.clone());
         let body = tokio_stream::once((calls, sent)).then(|(mut calls, sent)| async move {
-            // This call also renews the refusal, which the server repeats only until the next pulse of the event loop.
+            // This call also renews the refusal, which the server repeats only until the next periodic check of the event loop.
             let _ = calls.call(request("100", None, &[])).await;
             let _ = sent.send(());
             // Field 1 is then a number, which it is not in a `CallRequest`.
@@ -100,14 +100,14 @@ async fn refused_undecoded(channel: Channel) -> usize {
 type Tries = Arc<Mutex<Vec<(usize, u64)>>>;
 
 /// One of two nodes that name n2 as their leader, and answer the tries of both as the script says.
-struct Scripted {
+struct MockNode {
     id: usize,
     script: fn(usize) -> Option<Status>,
     tries: Tries,
 }
 
 #[tonic::async_trait]
-impl Calls for Scripted {
+impl Calls for MockNode {
     async fn open(&self, _: Request<OpenRequest>) -> Result<Response<Session>, Status> {
         let number = 1 + self.tries.lock().expect("no thread panics").len() as u64;
         let mut response = Response::new(Session { client: 7, number });
@@ -136,21 +136,26 @@ impl Calls for Scripted {
     }
 }
 
-type Called = (Result<Outcome, CallError>, Vec<(usize, u64)>);
+type OutcomeAndTries = (Result<Outcome, CallError>, Vec<(usize, u64)>);
 
-fn call(test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called {
-    call_at(None, test, seconds, script)
+fn call(test: &str, timeout_secs: u64, script: fn(usize) -> Option<Status>) -> OutcomeAndTries {
+    call_at(None, test, timeout_secs, script)
 }
 
-fn call_at(node: Option<NodeId>, test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called {
-    let config = config(test, false);
+fn call_at(
+    node: Option<NodeId>,
+    test: &str,
+    timeout_secs: u64,
+    script: fn(usize) -> Option<Status>,
+) -> OutcomeAndTries {
+    let config = plaintext_config(test);
     let tries = Tries::default();
     for (member, id) in config.nodes.iter().zip(1..) {
         let port = std::net::TcpListener::bind(&member.address).expect("it is free");
         port.set_nonblocking(true).expect("it is a socket");
-        let service = CallsServer::new(Scripted { id, script, tries: tries.clone() });
+        let service = CallsServer::new(MockNode { id, script, tries: tries.clone() });
         thread::spawn(|| {
-            run(async {
+            block_on(async {
                 let port =
                     TcpIncoming::from(tokio::net::TcpListener::from_std(port).expect("it is a socket"));
                 Server::builder().add_service(service).serve_with_incoming(port).await
@@ -159,7 +164,7 @@ fn call_at(node: Option<NodeId>, test: &str, seconds: u64, script: fn(usize) -> 
     }
     let client = node.map_or_else(|| Client::new(&config), |node| Client::at(&config, node));
     let mut client = client.expect("it needs no certificate");
-    let result = client.call(&Operation::Call("1".into()), Duration::from_secs(seconds));
+    let result = client.call(&Operation::Call("1".into()), Duration::from_secs(timeout_secs));
     let tries = tries.lock().expect("no thread panics").clone();
     (result, tries)
 }

@@ -1,4 +1,5 @@
-//! The folders that a restore leaves. The tests of the program restore real data.
+//! The data folders that an interrupted restore from a backup leaves. `Salvaged` is the backup's data, and its `seed` writes it to a new
+//! node.
 use std::{
     fs,
     panic::{AssertUnwindSafe, catch_unwind},

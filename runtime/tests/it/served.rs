@@ -1,4 +1,5 @@
-//! Node 1 of a cluster of two, in a thread of the tests. The tests play node 2, and the clients.
+//! Helpers that run node 1 of a cluster of two in a thread. Its algorithm adds each request's number to a sum, and replies with the sum.
+//! The tests play node 2, and the clients.
 use std::{
     fs,
     path::Path,
@@ -10,9 +11,18 @@ use synod_protocol::NodeId;
 use synod_runtime::{Client, Config, Error, NodeOptions, Operation, Outcome, certs, free_ports};
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
-use crate::{adder::booting, folder};
+use crate::{adder::unbooted_adder, folder};
 
-pub(crate) fn config(test: &str, has_certs: bool) -> Config {
+pub(crate) fn plaintext_config(test: &str) -> Config {
+    config(test, false)
+}
+
+pub(crate) fn tls_config(test: &str) -> Config {
+    config(test, true)
+}
+
+/// Describes a cluster of two on free ports, in a folder that is named after the test.
+fn config(test: &str, has_certs: bool) -> Config {
     let port = free_ports(2).expect("there are ports");
     let node = |id: u16| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:{}\"\n", port + id - 1);
     let certs = if has_certs { "certs = \"certs\"" } else { "" };
@@ -36,11 +46,11 @@ pub(crate) fn serve(config: Config) -> Result<(), Error> {
         ends_with_stdin: false,
         meter: None,
     };
-    synod_runtime::serve(options, booting())
+    synod_runtime::serve(options, unbooted_adder())
 }
 
 /// Starts the node, which ends with the tests, and has it add 1.
-pub(crate) fn started(config: &Config) -> Client {
+pub(crate) fn start_node(config: &Config) -> Client {
     let own = config.clone();
     thread::spawn(|| serve(own).expect("the node runs"));
     let mut client = Client::new(config).expect("it has its certificate");
@@ -50,7 +60,7 @@ pub(crate) fn started(config: &Config) -> Client {
 }
 
 /// Asserts that the node still answers, and has lost nothing.
-pub(crate) fn goes_on(client: &mut Client) {
+pub(crate) fn assert_still_serves(client: &mut Client) {
     assert_eq!(
         client.call(&Operation::Call("2".into()), Duration::from_secs(30)),
         Ok(Outcome::Json("3".into()))

@@ -1,4 +1,6 @@
 //! Real nodes sign with Ed25519, and accept nothing else.
+//!
+//! An algorithm signs and verifies through its `Effects`. Without keys, those make the simulator's mock signatures.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;
@@ -12,22 +14,22 @@ use crate::adder::Adder;
 fn a_real_signature_binds_its_signer_and_survives_a_second_run_of_certs() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("signing");
     let _ = fs::remove_dir_all(&folder);
-    let node = |id: u32, is_real: bool| {
+    let signer = |id: u32, has_real_keys: bool| {
         let mut out = Effects::<Adder>::default();
         out.set_place(NodeId(id));
-        if is_real {
+        if has_real_keys {
             out.set_keys(signing::read(&folder, 3, NodeId(id)).unwrap());
         }
         out
     };
     signing::write(&folder, 3).unwrap();
-    let signature = node(1, true).sign(b"commit 7");
+    let signature = signer(1, true).sign(b"commit 7");
     signing::write(&folder, 4).unwrap();
-    let other = node(2, true);
+    let other = signer(2, true);
     assert!(other.verifies(NodeId(1), b"commit 7", &signature));
     assert!(!other.verifies(NodeId(1), b"commit 8", &signature));
     assert!([0, 2, 9].iter().all(|id| !other.verifies(NodeId(*id), b"commit 7", &signature)));
-    assert!(!other.verifies(NodeId(1), b"commit 7", &node(1, false).sign(b"commit 7")));
+    assert!(!other.verifies(NodeId(1), b"commit 7", &signer(1, false).sign(b"commit 7")));
 
     fs::copy(folder.join("n2.sign.key"), folder.join("n1.sign.key")).unwrap();
     let error = |nodes, id| signing::read(&folder, nodes, NodeId(id)).unwrap_err().to_string();

@@ -1,6 +1,6 @@
 //! The `tracing` spans of a node.
 //!
-//! The test starts node 1 in this process, and provokes each span: by a write (in `started`), a snapshot, and a stream from a mock peer
+//! The test starts node 1 in this process, and provokes each span: by a write (in `start_node`), a snapshot, and a stream from a mock peer
 //! (`deliver`).
 use std::{collections::BTreeSet, sync::Mutex};
 
@@ -14,9 +14,9 @@ use tracing_subscriber::{
 };
 
 use crate::{
-    calls::run,
+    calls::block_on,
     hostile::{deliver, hello},
-    served::{channel, config, started},
+    served::{channel, plaintext_config, start_node},
 };
 
 static SPANS: Mutex<BTreeSet<(&str, Level)>> = Mutex::new(BTreeSet::new());
@@ -38,10 +38,10 @@ fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
     let ours = Targets::new().with_target("synod_runtime", Level::TRACE);
     tracing_subscriber::registry().with(Collector).with(ours).init();
     tracing::callsite::rebuild_interest_cache();
-    let config = config("spans", false);
-    let client = started(&config);
+    let config = plaintext_config("spans");
+    let client = start_node(&config);
     client.snapshot(NodeId(1)).expect("a snapshot is written");
-    run(async { deliver(channel(&config, None), hello(), Vec::new()).await });
+    block_on(async { deliver(channel(&config, None), hello(), Vec::new()).await });
     let names = ["accept", "connect", "inbound", "outbound", "recovery", "snapshot", "sync"];
     let spans = SPANS.lock().expect("no thread panics with the lock").clone();
     assert_eq!(spans, names.map(|name| (name, Level::DEBUG)).into());

@@ -1,4 +1,7 @@
-//! A value that cannot be carried never arrives as another one, and a peer of an earlier release gets messages that it can read.
+//! A value that would not survive encoding and decoding never arrives as another one.
+//!
+//! A node encodes the names of fields, but a peer of an earlier release reads only the *compact* form, which has positions. A *typed*
+//! client decodes its answer to the algorithm's type, and gets the empty text in place of a changed value.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Answer, Caller, Durable, Effects, Loss, Never, Node, NodeId, Time, macros::Message};
 use synod_runtime::driver::{Machine, Parcel, Setup, Wire};
@@ -6,7 +9,7 @@ use synod_runtime_log::codec;
 
 use crate::driver::{CALLER, boot};
 
-/// No form carries `Small`, and the compact one does not carry `Debit` either.
+/// The enum is untagged, so `Small` always decodes as `Large`. Without names, `Debit` also decodes as `Credit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 #[serde(untagged)]
 enum Value {
@@ -102,7 +105,7 @@ fn start(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
     Setup::<Emitter> { config: (), leads: |_| false, tracer: None }.unbooted().boot(boot(id, 1, None), outbox)
 }
 
-fn after(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
+fn node_after_request(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
     let mut node = start(id, outbox);
     node.request(Time::ZERO, CALLER, &format!("{request:?}"), None, outbox).expect("it is a request");
     node
@@ -110,7 +113,9 @@ fn after(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
 
 #[test]
 fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
-    let error = after(1, "store", &mut Outbox::default()).flush(Time::ZERO).expect_err("it would be `Large`");
+    let error = node_after_request(1, "store", &mut Outbox::default())
+        .flush(Time::ZERO)
+        .expect_err("it would be `Large`");
     assert!(error.to_string().starts_with("a record cannot be encoded"), "{error}");
 }
 
@@ -118,8 +123,8 @@ fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
 fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
     for (has_typed_client, expected) in [(true, ""), (false, "5")] {
         let mut outbox = Outbox { has_typed_client, ..Outbox::default() };
-        after(1, "reply", &mut outbox);
-        after(2, "reply", &mut outbox);
+        node_after_request(1, "reply", &mut outbox);
+        node_after_request(2, "reply", &mut outbox);
         let relayed = outbox.parcels.remove(0);
         start(1, &mut outbox).deliver(Time::ZERO, NodeId(2), &relayed, &mut outbox).expect("it is an answer");
         assert_eq!(outbox.answers, [Answer::Done(expected.to_owned()), Answer::Done(expected.to_owned())]);
@@ -130,7 +135,7 @@ fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
 fn an_old_peer_gets_the_compact_form_unless_it_would_misread_that() {
     let sent = |has_old_peer, request| {
         let mut outbox = Outbox { has_old_peer, ..Outbox::default() };
-        after(1, request, &mut outbox);
+        node_after_request(1, request, &mut outbox);
         let payload = outbox.parcels.remove(0).payload;
         codec::read::<Value>(&payload).ok().map(|value| (value, codec::is_compact(&payload)))
     };

@@ -6,7 +6,7 @@ use std::{
 };
 
 /// The length of a `traceparent` of version 00.
-const LENGTH: usize = 55;
+const TRACEPARENT_LENGTH: usize = 55;
 
 /// A span in another process. As text it is W3C's `traceparent`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,8 @@ pub struct Headers {
 impl Context {
     /// Parses a `traceparent`. As W3C requires, an invalid header gives `None`, and the extra fields of later versions are ignored.
     pub fn parse(traceparent: &str) -> Option<Context> {
-        let (known, rest) = traceparent.trim_matches([' ', '\t']).as_bytes().split_at_checked(LENGTH)?;
+        let (known, rest) =
+            traceparent.trim_matches([' ', '\t']).as_bytes().split_at_checked(TRACEPARENT_LENGTH)?;
         let hex = |from: usize, to: usize| {
             let digit = |byte: &u8| match byte {
                 b'0'..=b'9' => Some(byte - b'0'),
@@ -69,7 +70,7 @@ impl Context {
 
     /// Reads the text of [`to_envelope`](Context::to_envelope).
     pub fn from_envelope(text: &str) -> Option<Context> {
-        let (traceparent, rest) = text.split_at_checked(LENGTH)?;
+        let (traceparent, rest) = text.split_at_checked(TRACEPARENT_LENGTH)?;
         let context = Context::parse(traceparent)?;
         if let Some(lines) = rest.strip_prefix('-') {
             let mut lines = lines.split('\n');
@@ -92,7 +93,7 @@ impl Context {
 
     /// Each traced message needs this text, and padded formatting takes several times as long as this loop.
     fn traceparent(self) -> String {
-        let mut text = vec![b'-'; LENGTH];
+        let mut text = vec![b'-'; TRACEPARENT_LENGTH];
         let high = (self.trace >> 64) as u64;
         let low = self.trace as u64;
         let flags = self.is_sampled.into();
@@ -109,26 +110,26 @@ impl Context {
 
     /// Returns the headers that were set for this span. The process forgets them after some thousand later ones.
     pub fn headers(self) -> Option<Headers> {
-        let table = table();
+        let cache = header_cache();
         let key = (self.trace, self.span);
-        table.young.get(&key).or_else(|| table.old.get(&key)).cloned()
+        cache.young.get(&key).or_else(|| cache.old.get(&key)).cloned()
     }
 
     /// Replaces the headers that this process keeps for the span. Headers of more than 32 KiB in all are dropped.
     pub fn set_headers(self, headers: Headers) {
-        let mut table = table();
+        let mut cache = header_cache();
         let key = (self.trace, self.span);
         let bytes = headers.tracestate.len() + headers.baggage.len() + headers.note.len();
         // A client may send the same `traceparent` again, with other headers or with none.
-        table.old.remove(&key);
-        table.young.remove(&key);
+        cache.old.remove(&key);
+        cache.young.remove(&key);
         if (1..=MAX_BYTES).contains(&bytes) {
-            if table.young.len() >= GENERATION_ENTRIES || table.bytes >= GENERATION_BYTES {
-                table.old = mem::take(&mut table.young);
-                table.bytes = 0;
+            if cache.young.len() >= GENERATION_ENTRIES || cache.bytes >= GENERATION_BYTES {
+                cache.old = mem::take(&mut cache.young);
+                cache.bytes = 0;
             }
-            table.bytes += bytes;
-            table.young.insert(key, headers);
+            cache.bytes += bytes;
+            cache.young.insert(key, headers);
         }
     }
 }
@@ -146,14 +147,15 @@ const GENERATION_ENTRIES: usize = 4_096;
 const GENERATION_BYTES: usize = 8 << 20;
 
 /// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span.
-struct Table {
+struct HeaderCache {
     young: BTreeMap<(u128, u64), Headers>,
     old: BTreeMap<(u128, u64), Headers>,
     /// The bytes that were added to `young`.
     bytes: usize,
 }
 
-fn table() -> MutexGuard<'static, Table> {
-    static TABLE: Mutex<Table> = Mutex::new(Table { young: BTreeMap::new(), old: BTreeMap::new(), bytes: 0 });
-    TABLE.lock().unwrap_or_else(PoisonError::into_inner)
+fn header_cache() -> MutexGuard<'static, HeaderCache> {
+    static CACHE: Mutex<HeaderCache> =
+        Mutex::new(HeaderCache { young: BTreeMap::new(), old: BTreeMap::new(), bytes: 0 });
+    CACHE.lock().unwrap_or_else(PoisonError::into_inner)
 }

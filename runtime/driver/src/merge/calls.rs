@@ -1,4 +1,5 @@
-//! Puts the calls of clients into the order that a trace has: a client has one call open, and each call ends once.
+//! Orders the calls of clients while the recordings of real nodes are merged. In a trace, a client has one call open, and each call ends
+//! once. A step is JSON here: `called` is an attempt, and `returned` a response.
 //!
 //! A node records an attempt when it receives it, and a response when it sends it. A paused node may thus receive an attempt long after the
 //! call was answered, and two nodes may answer one call. The merge moves such an attempt before the end of its call, and counts a second
@@ -10,10 +11,10 @@ use serde_json::{Value as Json, json};
 use super::kind_and_fields;
 
 #[derive(Default)]
-pub(super) struct Calls {
-    /// The tries that the trace does not have yet.
-    tries: HashMap<CallId, Vec<Attempt>>,
-    /// The latest try of each client's open call.
+pub(super) struct CallOrder {
+    /// The attempts that the trace does not have yet.
+    attempts: HashMap<CallId, Vec<Attempt>>,
+    /// The latest attempt of each client's open call.
     open: HashMap<u64, Json>,
 }
 
@@ -36,12 +37,12 @@ fn call_and_attempt(fields: &Json) -> (CallId, Attempt) {
     (call, Attempt { packet: fields["packet"].as_u64().unwrap_or(0), via: of_caller("via") })
 }
 
-impl Calls {
+impl CallOrder {
     /// Sees every step once before any is arranged.
     pub(super) fn scan(&mut self, step: &Json) {
         if let ("called", fields) = kind_and_fields(step) {
             let (call, attempt) = call_and_attempt(fields);
-            self.tries.entry(call).or_default().push(attempt);
+            self.attempts.entry(call).or_default().push(attempt);
         }
     }
 
@@ -55,14 +56,14 @@ impl Calls {
             .is_some_and(|open| call_and_attempt(kind_and_fields(open).1).0 == call);
         let mut steps = Vec::new();
         if name == "called" {
-            let tries = self.tries.get_mut(&call);
-            // `late_tries` has already moved this attempt forward.
-            if tries.and_then(|tries| tries.extract_if(.., |it| *it == attempt).next()).is_none() {
+            let attempts = self.attempts.get_mut(&call);
+            // `late_attempts` has already moved this attempt forward.
+            if attempts.and_then(|attempts| attempts.extract_if(.., |it| *it == attempt).next()).is_none() {
                 return steps;
             }
             // A client that begins another call has given up on the open one.
             if let Some(open) = self.open.insert(call.client, step.clone()).filter(|_| !is_open) {
-                steps = self.late_tries(&open);
+                steps = self.late_attempts(&open);
                 steps.push(json!({ "place": open["place"], "what": { "gave_up": { "caller": kind_and_fields(&open).1["caller"] } } }));
             }
         } else if !is_open {
@@ -70,21 +71,21 @@ impl Calls {
                 json!({ "place": "network", "what": { "dropped": { "packet": attempt.packet, "why": "down" } } }),
             ];
         } else if fields["answer"].get("Done").is_some() {
-            steps = self.open.remove(&call.client).map(|open| self.late_tries(&open)).unwrap_or_default();
+            steps = self.open.remove(&call.client).map(|open| self.late_attempts(&open)).unwrap_or_default();
         }
         steps.push(step);
         steps
     }
 
     /// Returns a `called` step for each attempt of this call that the trace still lacks.
-    fn late_tries(&mut self, open: &Json) -> Vec<Json> {
+    fn late_attempts(&mut self, open: &Json) -> Vec<Json> {
         let again = |Attempt { packet, via }: Attempt| {
             let mut step = open.clone();
             step["what"]["called"]["packet"] = json!(packet);
             step["what"]["called"]["caller"]["via"] = json!(via);
             step
         };
-        self.tries
+        self.attempts
             .remove(&call_and_attempt(kind_and_fields(open).1).0)
             .into_iter()
             .flatten()

@@ -2,7 +2,10 @@
 //!
 //! A *sealed* segment has a successor, and so must be complete. The last one must have the records that its marks have *promised* to be
 //! durable, and may end in a torn one.
-use super::{SEALED, SEGMENT, SNAPSHOT, damaged, disk_error, failed, name, numbers, open_tracking_errors};
+use super::{
+    SEALED, SEGMENT, SNAPSHOT, damage_error, disk_error, file_name, file_numbers, io_error_or_damage,
+    open_tracking_errors,
+};
 use crate::{
     File, Folder, LogError, Replay,
     segment::{self, Damage, FRAMES, Position},
@@ -20,13 +23,13 @@ pub(super) struct Contents {
 }
 
 /// Remembers whether `replay` has refused a frame. That frame's checksum was right, so the disk is not at fault.
-pub(super) struct Decoder<'a> {
+pub(super) struct RefusalTracker<'a> {
     pub(super) replay: &'a mut dyn Replay,
     pub(super) has_refused: bool,
 }
 
-impl Decoder<'_> {
-    pub(super) fn explain(&self, error: LogError) -> LogError {
+impl RefusalTracker<'_> {
+    pub(super) fn reclassify(&self, error: LogError) -> LogError {
         match error {
             LogError::Damaged { path, what, .. } if self.has_refused => LogError::Unreadable { path, what },
             other => other,
@@ -34,7 +37,7 @@ impl Decoder<'_> {
     }
 }
 
-impl Replay for Decoder<'_> {
+impl Replay for RefusalTracker<'_> {
     fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
         self.replay.snapshot(content).inspect_err(|_| self.has_refused = true)
     }
@@ -49,42 +52,46 @@ impl Replay for Decoder<'_> {
 }
 
 pub(super) fn read_all(
-    at: &dyn Folder,
+    dir: &dyn Folder,
     names: &[String],
     snapshot: Option<u64>,
     replay: &mut dyn Replay,
 ) -> Result<Contents, LogError> {
-    let snapshot_bytes = snapshot.map_or(Ok(0), |records| read_snapshot(at, records, replay))?;
+    let snapshot_bytes = snapshot.map_or(Ok(0), |records| read_snapshot(dir, records, replay))?;
     let mut first = snapshot.unwrap_or(0);
-    let segments: Vec<u64> = numbers(names, SEGMENT).into_iter().filter(|it| *it >= first).collect();
+    let segments: Vec<u64> = file_numbers(names, SEGMENT).into_iter().filter(|it| *it >= first).collect();
     if segments.first() != Some(&first) {
-        return Err(damaged(at, &name(SEGMENT, first))(Damage { offset: 0, what: "it is missing".into() }));
+        return Err(damage_error(dir, &file_name(SEGMENT, first))(Damage {
+            offset: 0,
+            what: "it is missing".into(),
+        }));
     }
     let mut take = |content: &[u8]| replay.record(content);
     let mut sealed_bytes = 0;
     for &next in &segments[1..] {
-        sealed_bytes += read_sealed(at, first, next, &mut take)?;
+        sealed_bytes += read_sealed(dir, first, next, &mut take)?;
         first = next;
     }
-    let last = name(SEGMENT, first);
-    let file = open_tracking_errors(at, &last)?;
+    let last = file_name(SEGMENT, first);
+    let file = open_tracking_errors(dir, &last)?;
     // `true` verifies the checksums.
     let scanned = check_last(&file)
         .and_then(|promised| segment::scan(&file, Position::first(first), promised, true, &mut take));
-    let end = scanned.map_err(failed(at, &last, &file))?.end;
+    let end = scanned.map_err(io_error_or_damage(dir, &last, &file))?.end;
     Ok(Contents { snapshot_bytes, segments, sealed_bytes, end })
 }
 
 /// Reads a segment that has a successor, and returns the length of its frames.
-fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
-    let name = name(SEGMENT, first);
-    let file = open_tracking_errors(at, &name)?;
+fn read_sealed(dir: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
+    let name = file_name(SEGMENT, first);
+    let file = open_tracking_errors(dir, &name)?;
     // All records before `next` must be there. `true` verifies their checksums.
-    let end =
-        segment::scan(&file, Position::first(first), next, true, take).map_err(failed(at, &name, &file))?.end;
+    let end = segment::scan(&file, Position::first(first), next, true, take)
+        .map_err(io_error_or_damage(dir, &name, &file))?
+        .end;
     if end.records != next {
         let what = format!("it has records up to {}, and the next segment begins with {next}", end.records);
-        return Err(damaged(at, &name)(Damage { offset: end.offset, what }));
+        return Err(damage_error(dir, &name)(Damage { offset: end.offset, what }));
     }
     Ok(end.offset - FRAMES)
 }
@@ -102,8 +109,10 @@ fn check_last(file: &dyn File) -> Result<u64, Damage> {
     Err(Damage { offset: 0, what: what.into() })
 }
 
-fn read_snapshot(at: &dyn Folder, records: u64, replay: &mut dyn Replay) -> Result<u64, LogError> {
-    let name = name(SNAPSHOT, records);
-    let file = at.open(&name).map_err(disk_error(at, &name))?;
-    snapshot_file::read(&*file, records, replay).map_err(disk_error(at, &name))?.map_err(damaged(at, &name))
+fn read_snapshot(dir: &dyn Folder, records: u64, replay: &mut dyn Replay) -> Result<u64, LogError> {
+    let name = file_name(SNAPSHOT, records);
+    let file = dir.open(&name).map_err(disk_error(dir, &name))?;
+    snapshot_file::read(&*file, records, replay)
+        .map_err(disk_error(dir, &name))?
+        .map_err(damage_error(dir, &name))
 }

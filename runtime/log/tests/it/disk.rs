@@ -17,10 +17,11 @@ pub(crate) struct Disk(Arc<Mutex<State>>);
 #[derive(Clone, Default)]
 pub(crate) struct State {
     pub(crate) files: Vec<Content>,
+    /// The index in `files` for each file name.
     pub(crate) names: BTreeMap<String, usize>,
     synced_names: BTreeMap<String, usize>,
     /// Operations fail when this has come down to zero.
-    pub(crate) left: Option<u64>,
+    pub(crate) operations_left: Option<u64>,
 }
 
 #[derive(Clone, Default)]
@@ -34,10 +35,10 @@ impl Disk {
         self.0.lock().expect("no test panics with the lock")
     }
 
-    fn operation(&self) -> io::Result<MutexGuard<'_, State>> {
+    fn count_operation(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.state();
-        if let Some(left) = &mut state.left {
-            *left = left.checked_sub(1).ok_or(io::ErrorKind::StorageFull)?;
+        if let Some(operations_left) = &mut state.operations_left {
+            *operations_left = operations_left.checked_sub(1).ok_or(io::ErrorKind::StorageFull)?;
         }
         Ok(state)
     }
@@ -78,54 +79,55 @@ impl Folder for Disk {
     }
 
     fn open(&self, name: &str) -> io::Result<Box<dyn File>> {
-        let state = &mut *self.operation()?;
+        let state = &mut *self.count_operation()?;
         let file = *state.names.entry(name.to_owned()).or_insert_with(|| {
             state.files.push(Content::default());
             state.files.len() - 1
         });
-        Ok(Box::new(Handle(self.clone(), file)))
+        Ok(Box::new(OpenFile(self.clone(), file)))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        let mut state = self.operation()?;
+        let mut state = self.count_operation()?;
         let file = state.names.remove(from).ok_or(io::ErrorKind::NotFound)?;
         state.names.insert(to.to_owned(), file);
         Ok(())
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        self.operation()?.names.remove(name).map(drop).ok_or(io::ErrorKind::NotFound.into())
+        self.count_operation()?.names.remove(name).map(drop).ok_or(io::ErrorKind::NotFound.into())
     }
 
     fn sync(&self) -> io::Result<()> {
-        let mut state = self.operation()?;
+        let mut state = self.count_operation()?;
         state.synced_names = state.names.clone();
         Ok(())
     }
 }
 
-struct Handle(Disk, usize);
+/// A disk, and an index into its `files`.
+struct OpenFile(Disk, usize);
 
-impl File for Handle {
+impl File for OpenFile {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         let bytes = &self.0.state().files[self.1].bytes;
         Ok(bytes[range.start.min(bytes.len())..range.end.min(bytes.len())].to_vec().into())
     }
 
     fn write(&mut self, at: usize, new: &[u8]) -> io::Result<()> {
-        let bytes = &mut self.0.operation()?.files[self.1].bytes;
+        let bytes = &mut self.0.count_operation()?.files[self.1].bytes;
         bytes.resize(bytes.len().max(at + new.len()), 0);
         bytes[at..at + new.len()].copy_from_slice(new);
         Ok(())
     }
 
     fn cut(&mut self, at: usize) -> io::Result<()> {
-        self.0.operation()?.files[self.1].bytes.truncate(at);
+        self.0.count_operation()?.files[self.1].bytes.truncate(at);
         Ok(())
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        let Content { bytes, synced } = &mut self.0.operation()?.files[self.1];
+        let Content { bytes, synced } = &mut self.0.count_operation()?.files[self.1];
         synced.clone_from(bytes);
         Ok(())
     }

@@ -1,12 +1,14 @@
 //! A snapshot of several parts is read back whole, or the folder is refused.
 //!
-//! `Disk` is a folder in memory. It fails after `left` more operations, and `lose_power(seed)` drops a random part of what was not
-//! synced. Segments end at 3,000 bytes here.
+//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)` drops a random part of what was
+//! not synced.
 use std::sync::Arc;
 
 use synod_runtime_log::{FORMAT, Folder, Log, LogError, Opened, Owner, Replay, frame};
 
 use crate::disk::Disk;
+
+const SEGMENT_BYTES: usize = 3_000;
 
 const SNAPSHOT: &str = "snapshot-00000000000000000001";
 
@@ -28,11 +30,11 @@ impl Replay for Replayed {
 fn open(disk: &Disk) -> Result<(Opened, Vec<String>), LogError> {
     let owner = Owner { cluster: "test".into(), algorithm: "parts".into(), node: 1, replaced_disk: None };
     let mut seen = Replayed::default();
-    Ok((Log::open(Arc::new(disk.clone()), &owner, 3_000, &mut seen)?, seen.0))
+    Ok((Log::open(Arc::new(disk.clone()), &owner, SEGMENT_BYTES, &mut seen)?, seen.0))
 }
 
 /// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part that cannot be made.
-fn write(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
+fn write_snapshot(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
     let mut log = open(disk)?.0.log;
     let mut frames = Vec::new();
     frame::append(&mut frames, 0, |bytes| bytes.extend(b"old"));
@@ -48,10 +50,10 @@ fn a_crash_at_any_operation_leaves_the_records_or_all_parts() {
     let mut outcomes = std::collections::BTreeSet::new();
     for operations in 0..60 {
         let disk = Disk::default();
-        disk.state().left = Some(operations);
-        let written = write(&disk, PARTS);
+        disk.state().operations_left = Some(operations);
+        let written = write_snapshot(&disk, PARTS);
         disk.lose_power(operations);
-        disk.state().left = None;
+        disk.state().operations_left = None;
         let seen = open(&disk).expect("it opens").1.join(", ");
         assert!(written.is_err() || seen == "state a, bb, c", "{operations}: {seen}");
         outcomes.insert(seen);
@@ -62,14 +64,14 @@ fn a_crash_at_any_operation_leaves_the_records_or_all_parts() {
 #[test]
 fn a_part_that_cannot_be_made_leaves_the_records() {
     let disk = Disk::default();
-    assert!(write(&disk, &[Some("a"), Some("b"), None]).is_err());
+    assert!(write_snapshot(&disk, &[Some("a"), Some("b"), None]).is_err());
     assert_eq!(open(&disk).expect("it opens").1, ["old"]);
 }
 
 #[test]
 fn a_snapshot_that_is_cut_or_changed_anywhere_is_refused() {
     let disk = Disk::default();
-    assert_eq!(write(&disk, PARTS).expect("the disk works"), 4);
+    assert_eq!(write_snapshot(&disk, PARTS).expect("the disk works"), 4);
     let mut file = disk.open(SNAPSHOT).expect("it is there");
     let whole = file.read(0..usize::MAX).expect("it is read").into_owned();
     for at in 0..whole.len() {
@@ -85,7 +87,7 @@ fn a_snapshot_that_is_cut_or_changed_anywhere_is_refused() {
 #[test]
 fn a_folder_of_format_1_is_migrated_and_a_later_one_is_refused() {
     let disk = Disk::default();
-    write(&disk, &[Some("a")]).expect("the disk works");
+    write_snapshot(&disk, &[Some("a")]).expect("the disk works");
     let identity = || disk.open("identity").expect("it is there");
     let text = || String::from_utf8_lossy(&identity().read(0..999).expect("it is read")).into_owned();
     let set_format = |format: u32| {

@@ -1,7 +1,7 @@
 //! A log recovers everything that it has committed, or refuses to open.
 //!
-//! `Disk` is a folder in memory. It fails after `left` more operations, and `lose_power(seed)` drops a random part of what was not
-//! synced. Segments end at 3,000 bytes here.
+//! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)` drops a random part of what was
+//! not synced.
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -9,6 +9,9 @@ use synod_runtime_log::{Folder, Forgetful, Log, LogError, Opened, OsFolder, Owne
 
 use crate::disk::Disk;
 
+const SEGMENT_BYTES: usize = 3_000;
+
+/// The state that the tests keep in the log. Each record appends one word.
 #[derive(Default)]
 struct Words(Vec<String>);
 
@@ -28,7 +31,7 @@ fn owner() -> Owner {
 
 fn open(folder: impl Folder + 'static) -> Result<(Opened, Vec<String>), LogError> {
     let mut words = Words::default();
-    Ok((Log::open(Arc::new(folder), &owner(), 3_000, &mut words)?, words.0))
+    Ok((Log::open(Arc::new(folder), &owner(), SEGMENT_BYTES, &mut words)?, words.0))
 }
 
 fn word(number: usize) -> String {
@@ -64,7 +67,7 @@ fn fill(folder: impl Folder + 'static, committed: &mut usize) -> Result<(), LogE
     log.close()
 }
 
-fn filled() -> Disk {
+fn filled_disk() -> Disk {
     let disk = Disk::default();
     fill(disk.clone(), &mut 0).expect("the disk works");
     disk
@@ -78,18 +81,18 @@ fn no_crash_at_any_operation_loses_what_was_committed() {
             let disk = Disk::default();
             let mut committed = 0;
             // The second incarnation crashes early too, in many cases during its recovery.
-            for left in [operations, (operations + seed * 3) % 25] {
-                disk.state().left = Some(left);
+            for operations_left in [operations, (operations + seed * 3) % 25] {
+                disk.state().operations_left = Some(operations_left);
                 match fill(disk.clone(), &mut committed) {
                     Ok(()) | Err(LogError::Disk { .. }) => {}
                     Err(error) => panic!("a full disk is called damage: {error}"),
                 }
                 // With seed 0 only the process dies, and the cache of the operating system stays.
                 if seed > 0 {
-                    disk.lose_power(seed * 1_000 + left);
+                    disk.lose_power(seed * 1_000 + operations_left);
                 }
             }
-            disk.state().left = None;
+            disk.state().operations_left = None;
             let (opened, read) = open(disk).unwrap_or_else(|error| panic!("{operations}, {seed}: {error}"));
             assert!(read.len() >= committed, "{operations}, {seed}: {} of {committed}", read.len());
             assert_eq!(read, words(read.len()));
@@ -101,7 +104,7 @@ fn no_crash_at_any_operation_loses_what_was_committed() {
 
 #[test]
 fn a_snapshot_replaces_the_segments_before_it() {
-    let names = filled().names().expect("it lists");
+    let names = filled_disk().names().expect("it lists");
     assert!(names.contains(&format!("snapshot-{:020}", 8)), "{names:?}");
     assert!(!names.contains(&format!("log-{:020}", 0)), "{names:?}");
     assert!(names.iter().filter(|name| name.starts_with("log-")).count() > 2, "{names:?}");
@@ -109,9 +112,9 @@ fn a_snapshot_replaces_the_segments_before_it() {
 
 #[test]
 fn any_missing_or_emptied_file_is_noticed() {
-    for name in filled().names().expect("it lists") {
-        let without = filled();
-        let emptied = filled();
+    for name in filled_disk().names().expect("it lists") {
+        let without = filled_disk();
+        let emptied = filled_disk();
         without.remove(&name).expect("it is there");
         emptied.open(&name).and_then(|mut file| file.cut(0)).expect("it is there");
         assert!(open(without).is_err() && open(emptied).is_err(), "{name}");
@@ -125,7 +128,7 @@ proptest! {
     fn damaged_bytes_are_refused_or_do_no_harm(
         file: prop::sample::Index, at: prop::sample::Index, noise in prop::collection::vec(any::<u8>(), 1..600),
     ) {
-        let disk = filled();
+        let disk = filled_disk();
         let names = disk.names().expect("it lists");
         let mut file = disk.open(&names[file.index(names.len())]).expect("it is there");
         let length = file.read(0..usize::MAX).expect("it is read").len();
@@ -136,7 +139,7 @@ proptest! {
     }
 }
 
-fn scratch(name: &str) -> PathBuf {
+fn temp_folder(name: &str) -> PathBuf {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("log").join(name);
     let _ = fs::remove_dir_all(&path);
     path
@@ -144,7 +147,7 @@ fn scratch(name: &str) -> PathBuf {
 
 #[test]
 fn a_damaged_middle_is_refused_with_file_and_offset() {
-    let path = scratch("damaged");
+    let path = temp_folder("damaged");
     fill(OsFolder::open(&path).expect("a folder"), &mut 0).expect("the disk works");
     let segment = path.join(format!("log-{:020}", 8));
     let mut bytes = fs::read(&segment).expect("it is there");
@@ -157,7 +160,7 @@ fn a_damaged_middle_is_refused_with_file_and_offset() {
 
 #[test]
 fn a_folder_has_one_owner_and_one_process() {
-    let path = scratch("owned");
+    let path = temp_folder("owned");
     let (first, _) = open(OsFolder::open(&path).expect("a folder")).expect("it is new");
     assert_eq!(OsFolder::open(&path).expect_err("it is locked").kind(), std::io::ErrorKind::WouldBlock);
     drop(first);
@@ -169,7 +172,7 @@ fn a_folder_has_one_owner_and_one_process() {
     ];
     for other in others {
         let folder = Arc::new(OsFolder::open(&path).expect("a folder"));
-        let opened = Log::open(folder, &other, 3_000, &mut Words::default());
+        let opened = Log::open(folder, &other, SEGMENT_BYTES, &mut Words::default());
         assert!(matches!(opened, Err(LogError::Foreign { .. })), "{other:?}");
     }
     assert_eq!(open(OsFolder::open(&path).expect("a folder")).expect("it is whole").0.identity.boots, 2);

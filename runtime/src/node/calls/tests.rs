@@ -1,6 +1,6 @@
 //! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
 //!
-//! `Calls` is under test: it refuses a call that would probably miss its deadline. `run(millis, rate, reads, timeout)` applies a load,
+//! `Calls` is under test: it refuses a call that would probably miss its deadline. `TestNode::run` applies a `Load`,
 //! and `in_time` and `late` count the writes answered before and after their deadlines.
 use std::collections::{HashSet, VecDeque};
 
@@ -11,7 +11,15 @@ const MILLIS_PER_WRITE: u32 = 5;
 
 type ReplyReceiver = oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>;
 
-struct Node {
+/// For `millis`, clients offer `rate` writes a second, and before each write `reads` reads, which are answered at once.
+struct Load {
+    millis: u32,
+    rate: u32,
+    reads: u32,
+    timeout: Duration,
+}
+
+struct TestNode {
     calls: Calls,
     now: Instant,
     millis: u32,
@@ -25,12 +33,12 @@ struct Node {
     late: u32,
 }
 
-impl Node {
-    fn new() -> Node {
+impl TestNode {
+    fn new() -> TestNode {
         let calls = Calls::new(NodeId(1), 0, 1..1_000);
         let log = VecDeque::new();
         let clients = Vec::new();
-        Node {
+        TestNode {
             calls,
             now: Instant::now(),
             millis: 0,
@@ -66,8 +74,7 @@ impl Node {
         self.calls.answer(caller, Answer::Done("null".into()), self.now);
     }
 
-    /// Offers `rate` writes a second, and before each write `reads` reads, which are answered at once.
-    fn run(&mut self, millis: u32, rate: u32, reads: u32, timeout: Duration) {
+    fn run(&mut self, Load { millis, rate, reads, timeout }: Load) {
         for _ in 0..millis {
             self.now += MS;
             self.millis += 1;
@@ -96,75 +103,75 @@ fn three_times_the_load_keeps_the_rate_of_useful_answers() {
     for (rate, reads, timeout) in
         [(600, 0, 1_000), (600, 9, 1_000), (600, 0, 250), (600, 0, 100), (2_000, 0, 1_000)]
     {
-        let mut node = Node::new();
-        node.run(10_000, rate, reads, timeout * MS);
+        let mut node = TestNode::new();
+        node.run(Load { millis: 10_000, rate, reads, timeout: timeout * MS });
         // The node can answer 2,000 writes in this time.
         assert!(node.in_time >= 1_600, "{} of {rate}/s, {reads} reads, {timeout} ms", node.in_time);
-        node.run(2_000, 100, reads, timeout * MS);
+        node.run(Load { millis: 2_000, rate: 100, reads, timeout: timeout * MS });
         let before = (node.calls.refused, node.late);
-        node.run(2_000, 100, reads, timeout * MS);
+        node.run(Load { millis: 2_000, rate: 100, reads, timeout: timeout * MS });
         assert_eq!((node.calls.refused, node.late), before, "the node recovers with the load");
     }
 }
 
 #[test]
 fn a_lasting_overload_does_not_fill_the_queue_again() {
-    let mut node = Node::new();
-    node.run(3_000, 600, 0, 100 * MS);
+    let mut node = TestNode::new();
+    node.run(Load { millis: 3_000, rate: 600, reads: 0, timeout: 100 * MS });
     let late = node.late;
-    node.run(9_000, 600, 0, 100 * MS);
+    node.run(Load { millis: 9_000, rate: 600, reads: 0, timeout: 100 * MS });
     assert_eq!(node.late, late);
 }
 
 #[test]
 fn answers_in_batches_do_not_mislead_the_estimate() {
     for batch in [4, 13, 19, 22, 30] {
-        let mut node = Node { batch, ..Node::new() };
-        node.run(10_000, 600, 0, 1_000 * MS);
+        let mut node = TestNode { batch, ..TestNode::new() };
+        node.run(Load { millis: 10_000, rate: 600, reads: 0, timeout: 1_000 * MS });
         assert!(node.in_time >= 1_800, "{} in batches of {batch}", node.in_time);
     }
 }
 
 #[test]
 fn calls_that_can_be_answered_in_time_are_not_refused() {
-    let mut node = Node::new();
-    node.run(5_000, 190, 0, 1_000 * MS);
-    node.run(100, 8_000, 0, CALL_TIMEOUT);
-    node.run(5_000, 10, 0, CALL_TIMEOUT);
-    node.run(MILLIS_PER_WRITE, 0, 0, CALL_TIMEOUT);
+    let mut node = TestNode::new();
+    node.run(Load { millis: 5_000, rate: 190, reads: 0, timeout: 1_000 * MS });
+    node.run(Load { millis: 100, rate: 8_000, reads: 0, timeout: CALL_TIMEOUT });
+    node.run(Load { millis: 5_000, rate: 10, reads: 0, timeout: CALL_TIMEOUT });
+    node.run(Load { millis: MILLIS_PER_WRITE, rate: 0, reads: 0, timeout: CALL_TIMEOUT });
     assert_eq!((node.calls.refused, node.late, node.in_time), (0, 0, 1_800));
 }
 
 #[test]
 fn a_stall_is_no_overload_until_all_places_are_taken() {
-    let mut node = Node::new();
-    node.run(1_000, 100, 0, 1_000 * MS);
+    let mut node = TestNode::new();
+    node.run(Load { millis: 1_000, rate: 100, reads: 0, timeout: 1_000 * MS });
     node.is_stalled = true;
-    node.run(3_000, 190, 0, 1_000 * MS);
+    node.run(Load { millis: 3_000, rate: 190, reads: 0, timeout: 1_000 * MS });
     assert_eq!(node.calls.refused, 0);
-    node.run(1_500, 2_000, 0, CALL_TIMEOUT);
+    node.run(Load { millis: 1_500, rate: 2_000, reads: 0, timeout: CALL_TIMEOUT });
     assert_eq!(node.calls.len(), MAX_CALLS);
     assert!(node.calls.refused > 0);
 }
 
 #[test]
 fn calls_that_the_algorithm_has_dropped_do_not_shut_out_new_ones() {
-    let mut node = Node::new();
+    let mut node = TestNode::new();
     node.is_stalled = true;
-    node.run(3_000, 900, 0, 1_000 * MS);
+    node.run(Load { millis: 3_000, rate: 900, reads: 0, timeout: 1_000 * MS });
     node.log.clear();
     node.is_stalled = false;
-    node.run(1_100, 0, 0, MS);
-    node.run(12_000, 190, 0, 1_000 * MS);
+    node.run(Load { millis: 1_100, rate: 0, reads: 0, timeout: MS });
+    node.run(Load { millis: 12_000, rate: 190, reads: 0, timeout: 1_000 * MS });
     assert_eq!((node.calls.refused, node.late), (0, 0));
 }
 
 #[test]
 fn a_dropped_call_does_not_hide_an_overload() {
-    let mut node = Node::new();
+    let mut node = TestNode::new();
     node.offer(None, 1_000 * MS).expect("the node is idle");
-    node.run(1_100, 100, 0, 1_000 * MS);
-    node.run(8_000, 600, 0, 1_000 * MS);
+    node.run(Load { millis: 1_100, rate: 100, reads: 0, timeout: 1_000 * MS });
+    node.run(Load { millis: 8_000, rate: 600, reads: 0, timeout: 1_000 * MS });
     assert!(node.in_time >= 1_000, "{}", node.in_time);
 }
 
@@ -186,8 +193,8 @@ fn calls_that_a_later_write_has_passed_are_no_queue() {
 
 #[test]
 fn a_further_try_of_an_open_call_is_admitted() {
-    let mut node = Node::new();
-    node.run(3_000, 600, 0, 1_000 * MS);
+    let mut node = TestNode::new();
+    node.run(Load { millis: 3_000, rate: 600, reads: 0, timeout: 1_000 * MS });
     let (open, _) = *node.log.back().expect("calls are open");
     assert_eq!(node.offer(Some(Session { client: 7, number: 1 }), 100 * MS), Err(Some(Reason::Overloaded)));
     assert_eq!(node.offer(Some(session_of(open)), 100 * MS), Ok(open));
@@ -195,7 +202,7 @@ fn a_further_try_of_an_open_call_is_admitted() {
 
 #[test]
 fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
-    let mut node = Node::new();
+    let mut node = TestNode::new();
     assert_eq!(node.offer(None, Duration::ZERO), Err(Some(Reason::NoAnswer)));
     let (reply, _) = oneshot::channel();
     assert_eq!(node.calls.admit(None, None, reply, node.now), None, "its client has gone");
@@ -203,7 +210,7 @@ fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
 }
 
 /// Offers writes as the server does, and returns how many of them reach the event loop.
-fn reach_the_loop(node: &mut Node, writes: usize) -> usize {
+fn count_reaching_loop(node: &mut TestNode, writes: usize) -> usize {
     let mut reached = 0;
     for _ in 0..writes {
         if node.calls.shedder.refuse(0).is_none() {
@@ -216,23 +223,23 @@ fn reach_the_loop(node: &mut Node, writes: usize) -> usize {
 
 #[test]
 fn the_loop_of_a_full_node_refuses_one_call_in_each_pulse() {
-    let mut node = Node::new();
-    assert_eq!(reach_the_loop(&mut node, 3 * MAX_CALLS), MAX_CALLS + 1);
+    let mut node = TestNode::new();
+    assert_eq!(count_reaching_loop(&mut node, 3 * MAX_CALLS), MAX_CALLS + 1);
     node.calls.expire(node.now);
-    assert_eq!(reach_the_loop(&mut node, 100), 1);
+    assert_eq!(count_reaching_loop(&mut node, 100), 1);
     assert_eq!(node.calls.refused, 2);
 }
 
 #[test]
 fn each_answer_of_a_full_node_makes_room_for_one_call() {
-    let mut node = Node::new();
-    reach_the_loop(&mut node, MAX_CALLS + 1);
+    let mut node = TestNode::new();
+    count_reaching_loop(&mut node, MAX_CALLS + 1);
     for at in 0..10 {
         node.answer(node.log[at].0);
     }
     let is_refused_behind = |queued| node.calls.shedder.refuse(queued).is_some();
     assert_eq!([9, 10].map(is_refused_behind), [false, true]);
-    assert_eq!(reach_the_loop(&mut node, 100), 10);
+    assert_eq!(count_reaching_loop(&mut node, 100), 10);
 }
 
 #[test]
@@ -240,7 +247,7 @@ fn a_repeated_refusal_has_the_same_facts_and_its_own_pushback() {
     let wait = Some(600 * MS);
     let first = overloaded(NodeId(1), "it is full", wait);
     let shedder = Shedder::default();
-    shedder.repeat(&first, wait);
+    shedder.cache_refusal(&first, wait);
     let mut pushbacks = HashSet::new();
     for _ in 0..20 {
         let response = shedder.refuse(MAX_CALLS).expect("there is no room");

@@ -1,4 +1,5 @@
-//! The handshake with which a node opens a stream to a peer, or asks whether the peer would admit it.
+//! `Greeting`: the handshake, in gRPC metadata, with which a node opens a stream to a peer. A *probe* sends it only to ask whether the
+//! peer would admit the node.
 use std::time::Duration;
 
 use prost::Message;
@@ -66,7 +67,7 @@ impl Greeting {
     }
 
     /// Returns the greeting and the endpoint for a peer, or `None` for this node itself.
-    pub(crate) fn to(
+    pub(crate) fn for_peer(
         &self,
         peer: NodeId,
         config: &Config,
@@ -99,7 +100,7 @@ pub(crate) async fn probe(
     time_limit: Duration,
 ) -> Result<Vec<GreetingReply>, Error> {
     let mut calls = JoinSet::new();
-    for peer in peers.iter().filter_map(|peer| greeting.to(*peer, config, tls)) {
+    for peer in peers.iter().filter_map(|peer| greeting.for_peer(*peer, config, tls)) {
         let (greeting, endpoint) = peer?;
         calls.spawn(timeout(time_limit, greeting.probe(endpoint)));
     }

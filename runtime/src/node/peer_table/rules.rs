@@ -1,4 +1,5 @@
-//! Decides which process stands for a peer, and whose word can stop this node.
+//! The rules by which a node admits or refuses a peer's handshake, and decides whether a peer's refusal must stop this node. Both sides
+//! send a `Profile`, with their own disk and what they know of the other's.
 //!
 //! Two processes can claim one id: a replaced machine that boots again, a copy of a data folder, or a node of another cluster with the
 //! same name. The rules tell them apart by `disk`, which counts a node's replacements, by the random id of each `folder`, and by the
@@ -7,7 +8,7 @@
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
-use super::{Changes, PeerHandshake, PeerTable, Peers};
+use super::{Changes, PeerHandshake, PeerTable, TableState};
 use crate::{
     error::{printable, reason},
     markers::WAS_REPLACED,
@@ -19,7 +20,7 @@ use crate::{
 };
 
 /// Calls from peers.
-impl Peers {
+impl TableState {
     /// Refuses the peer, or returns what has to be persisted about it.
     pub(super) fn check(
         &self,
@@ -77,7 +78,7 @@ impl Peers {
                  counts again. Leave this process off, or move its folder away to use the machine anew",
                 admitted.number
             ),
-            false => lost_folder(to, from, self.last_disk(from).unwrap_or(0)),
+            false => lost_folder_message(to, from, self.last_disk(from).unwrap_or(0)),
         }))
     }
 
@@ -89,7 +90,7 @@ impl Peers {
             Some(known) => {
                 !is_later && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
             }
-            // Hearsay is enough to refuse a folder that has nothing to lose.
+            // Another node's report is enough to refuse a folder that has nothing to lose.
             None => {
                 !handshake.has_records() && self.lineage().folder(from, disk).is_some_and(|it| it != folder)
             }
@@ -100,10 +101,10 @@ impl Peers {
             || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
         if (is_later || is_wrong) && is_mixed && !takes_replaced_disks {
             let remedy = "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk";
-            return Err(Status::data_loss(wrong_folder(to, from, remedy)));
+            return Err(Status::data_loss(wrong_folder_message(to, from, remedy)));
         }
         match is_wrong {
-            true => Err(Status::data_loss(lost_folder(to, from, self.last_disk(from).unwrap_or(0)))),
+            true => Err(Status::data_loss(lost_folder_message(to, from, self.last_disk(from).unwrap_or(0)))),
             false => Ok(()),
         }
     }
@@ -127,11 +128,15 @@ impl Peers {
 }
 
 /// Says that `peer` knows another folder of `node`, and how the node can rejoin.
-pub(in crate::node) fn lost_folder(peer: u32, node: u32, last_disk: u64) -> String {
-    wrong_folder(peer, node, &format!("start the node with --replaced-disk {}", last_disk.saturating_add(1)))
+pub(in crate::node) fn lost_folder_message(peer: u32, node: u32, last_disk: u64) -> String {
+    wrong_folder_message(
+        peer,
+        node,
+        &format!("start the node with --replaced-disk {}", last_disk.saturating_add(1)),
+    )
 }
 
-fn wrong_folder(peer: u32, node: u32, remedy: &str) -> String {
+fn wrong_folder_message(peer: u32, node: u32, remedy: &str) -> String {
     format!(
         "n{peer} knows n{node} with another or a newer data folder, so this one lacks what the node has promised. Bring that folder \
          back, or {remedy}"
@@ -139,7 +144,7 @@ fn wrong_folder(peer: u32, node: u32, remedy: &str) -> String {
 }
 
 /// The knowledge of this node.
-impl Peers {
+impl TableState {
     /// A folder of an earlier release has no stored lineage, and begins with the peers that it has met.
     fn lineage(&self) -> Lineage {
         let mut lineage = Lineage::default();
@@ -155,13 +160,13 @@ impl Peers {
     /// Returns the later of the disk that the algorithm has committed, and the one that this node has seen take part.
     fn admitted_disk(&self, node: u32) -> DiskId {
         let met = self.folders.get(&node).map(|known| disk_id(known.disk, known.folder));
-        let committed = self.report.as_ref().and_then(|report| find(&report.admitted_disks, node));
+        let committed = self.report.as_ref().and_then(|report| disk_of(&report.admitted_disks, node));
         met.into_iter().chain(committed).max_by_key(|disk| disk.number).unwrap_or_default()
     }
 
     fn last_disk(&self, node: u32) -> Option<u64> {
         let lists = self.report.iter().flat_map(|report| [&report.admitted_disks, &report.latest_disks]);
-        let logged = lists.filter_map(|disks| find(disks, node)).map(|disk| disk.number);
+        let logged = lists.filter_map(|disks| disk_of(disks, node)).map(|disk| disk.number);
         logged.chain(self.folders.get(&node).map(|known| known.disk)).chain(self.lineage().disk(node)).max()
     }
 
@@ -172,7 +177,7 @@ impl Peers {
     }
 }
 
-fn find(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
+fn disk_of(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
     disks.iter().find(|(it, _)| it.0 == node).map(|(_, disk)| *disk)
 }
 
@@ -229,7 +234,7 @@ impl PeerTable {
     }
 
     /// Says whether this error comes from a node of another cluster with the same name.
-    pub(in crate::node) fn is_of_namesake(&self, error: &Status) -> bool {
+    pub(in crate::node) fn is_from_other_cluster(&self, error: &Status) -> bool {
         Profile::read(error.metadata())
             .is_some_and(|it| it.has_records && it.lineage.is_foreign_to(&self.lock().lineage()))
     }
@@ -256,7 +261,9 @@ impl PeerTable {
         is_binding.then(|| Refusal {
             // On an open stream the peer cannot tell that this folder is empty.
             why: match replacement {
-                Some(disk) if !peers.has_records => lost_folder(peer.0, peers.hello.from, disk.number),
+                Some(disk) if !peers.has_records => {
+                    lost_folder_message(peer.0, peers.hello.from, disk.number)
+                }
                 _ => reason(error),
             },
             peer,

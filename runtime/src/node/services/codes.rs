@@ -9,7 +9,7 @@ use tonic::{
     codegen::http::{HeaderMap, HeaderName, Response},
 };
 
-use crate::{metrics::Histogram, store::Reason};
+use crate::{error_reason::Reason, metrics::Histogram};
 
 pub(super) const TIMEOUT: &str = "grpc-timeout";
 pub(in crate::node) const STATUS: HeaderName = HeaderName::from_static("grpc-status");
@@ -21,7 +21,7 @@ pub(in crate::node) struct Deadline(pub(super) Instant);
 impl Deadline {
     pub(in crate::node) fn of(headers: &HeaderMap) -> Option<Deadline> {
         let text = headers.get(const { HeaderName::from_static(TIMEOUT) })?.to_str().ok()?;
-        Instant::now().checked_add(timeout(text)?).map(Deadline)
+        Instant::now().checked_add(parse_timeout(text)?).map(Deadline)
     }
 }
 
@@ -29,6 +29,7 @@ impl Deadline {
 #[derive(Clone, Default)]
 pub(in crate::node) struct CallStats {
     pub(in crate::node) times: Histogram,
+    /// The number of calls for each of gRPC's status codes.
     pub(in crate::node) codes: [u64; 17],
 }
 
@@ -62,7 +63,7 @@ fn code(response: &Response<Body>) -> Code {
 }
 
 /// Waits for the answer, but not past the deadline.
-pub(in crate::node) async fn until(
+pub(in crate::node) async fn answer_by_deadline(
     deadline: Option<Deadline>,
     answer: impl Future<Output = Response<Body>>,
 ) -> Response<Body> {
@@ -84,9 +85,9 @@ pub(in crate::node) fn with_standard_code(response: Response<Body>) -> Response<
     response
 }
 
-/// Names the status code that a typed call with this answer gets, for its span.
+/// Names the status code that a call of `Kv` or `Admin` with this answer gets, for its span.
 pub(super) fn code_name_of_answer(json: &str) -> &'static str {
-    match crate::store::Response::read(json).map_err(|status| status.code()) {
+    match crate::kv_json::Response::read(json).map_err(|status| status.code()) {
         Ok(_) => "OK",
         Err(Code::ResourceExhausted) => "RESOURCE_EXHAUSTED",
         Err(Code::AlreadyExists) => "ALREADY_EXISTS",
@@ -96,7 +97,7 @@ pub(super) fn code_name_of_answer(json: &str) -> &'static str {
 }
 
 /// Reads a `grpc-timeout`: up to eight digits and a unit.
-fn timeout(text: &str) -> Option<Duration> {
+fn parse_timeout(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1).filter(|digits| *digits <= 8)?)?;
     let unit = match unit {
         "H" => Duration::from_secs(3_600),
@@ -118,7 +119,7 @@ mod tests {
     fn a_deadline_that_passes_is_exceeded() {
         let mut headers = HeaderMap::new();
         headers.insert(TIMEOUT, "1m".parse().expect("a value"));
-        let silent = until(Deadline::of(&headers), std::future::pending());
+        let silent = answer_by_deadline(Deadline::of(&headers), std::future::pending());
         let call = async { tokio::time::timeout(Duration::from_secs(60), silent).await };
         let response = crate::runtime().expect("a runtime").block_on(call).expect("it ends");
         assert_eq!(code(&response), Code::DeadlineExceeded);
@@ -129,10 +130,10 @@ mod tests {
         for (text, micros) in
             [("2H", 7_200_000_000), ("1M", 60_000_000), ("100m", 100_000), ("99999000n", 99_999)]
         {
-            assert_eq!(timeout(text), Some(Duration::from_micros(micros)));
+            assert_eq!(parse_timeout(text), Some(Duration::from_micros(micros)));
         }
         for text in ["", "S", "10", "1s", "-1S", "123456789S"] {
-            assert_eq!(timeout(text), None, "{text}");
+            assert_eq!(parse_timeout(text), None, "{text}");
         }
     }
 }

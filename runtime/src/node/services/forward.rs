@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 use super::codes::Deadline;
 use crate::{
     Config,
-    client::{CLUSTER, FORCE, FORWARD, NEVER, TYPED},
+    client::{CLUSTER, FORCE, FORWARD, NEVER, TYPED_CLIENT},
     error::reason,
     node::calls::{CALL_TIMEOUT, MAX_CALLS},
     tls::{self, Tls},
@@ -27,7 +27,7 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
-const FORWARDED_METADATA: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED];
+const FORWARDED_METADATA: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED_CLIENT];
 
 pub(super) struct Forwarder {
     id: NodeId,
@@ -36,7 +36,7 @@ pub(super) struct Forwarder {
     permits: Semaphore,
 }
 
-pub(super) fn is_wanted<T>(request: &Request<T>) -> bool {
+pub(super) fn is_allowed<T>(request: &Request<T>) -> bool {
     request.metadata().get(FORWARD).is_none_or(|value| value != NEVER)
 }
 
@@ -125,9 +125,9 @@ mod tests {
             request.metadata_mut().append(name, MetadataValue::from_static("x"));
         }
         request.extensions_mut().insert(Deadline(Instant::now()));
-        assert!(is_wanted(&request));
+        assert!(is_allowed(&request));
         let request = forwarded_request(request, "demo");
-        assert!(!is_wanted(&request));
+        assert!(!is_allowed(&request));
         let count = |name| request.metadata().get_all(name).iter().count();
         assert_eq!(
             ["traceparent", "tracestate", "baggage", "authorization", CLUSTER].map(count),

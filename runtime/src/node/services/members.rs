@@ -1,4 +1,5 @@
-//! The guard that every change of members passes, whether it came by `Members`, by `EditMembers` or as JSON.
+//! The guard that every change of a cluster's members passes at the leader, whether it came by the gRPC call `Members`, by `EditMembers`
+//! or as JSON. Each becomes an `Edit`. The algorithm's `Report` has the current members.
 //!
 //! The guard finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the edit.
 //! In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
@@ -14,19 +15,21 @@ use synod_protocol::{
 use synod_runtime_driver::Method;
 use tonic::{Code, Request, Status};
 
-use super::{Answered, Call, Control, Reason, Services, Unanswered, ask, codes, done, shut_down_error};
+use super::{
+    Control, Reason, RpcResult, Services, SessionRequest, Unanswered, ask, codes, done, shut_down_error,
+};
 use crate::{
     Config,
-    client::{FORCE, MAX_PROBE},
+    client::{FORCE, MAX_PROBE_TIMEOUT},
     error::printable,
+    kv_json,
     node::{outbound, start::GreetingReply},
     proto::{Done, EditMembersRequest, MemberList, MembersRequest, member_list::Roles},
-    store,
 };
 
 /// A node counts as live if it answers within the shortest election timeout, or at least this long. A refusal then arrives within the
 /// first try of any call.
-const MIN_PROBE: Duration = Duration::from_millis(700);
+const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// This has the JSON of Raft's `MembersEdit`. A client cannot set the fields that the guard fills in.
 #[derive(Default, Serialize, Deserialize)]
@@ -37,8 +40,10 @@ pub(super) struct Edit {
     remove: Vec<NodeId>,
     remove_others: bool,
     addresses: Vec<(NodeId, String)>,
+    /// The addresses that this node knows for the members.
     #[serde(skip_deserializing)]
     default_addresses: Vec<(NodeId, String)>,
+    /// The nodes that have answered a probe. `None` skips the check for a live majority.
     #[serde(skip_deserializing)]
     live: Option<Vec<NodeId>>,
 }
@@ -53,7 +58,7 @@ fn numbers(ids: &[NodeId]) -> Vec<u32> {
 
 impl From<&MembersRequest> for Edit {
     fn from(request: &MembersRequest) -> Edit {
-        Edit::exactly(ids(&request.voters), ids(&request.learners))
+        Edit::replacing_all(ids(&request.voters), ids(&request.learners))
     }
 }
 
@@ -70,7 +75,7 @@ impl From<&EditMembersRequest> for Edit {
 }
 
 impl Edit {
-    fn exactly(voters: Vec<NodeId>, learners: Vec<NodeId>) -> Edit {
+    fn replacing_all(voters: Vec<NodeId>, learners: Vec<NodeId>) -> Edit {
         Edit { voters, learners, remove_others: true, ..Edit::default() }
     }
 
@@ -87,7 +92,7 @@ impl Edit {
             return Ok(None);
         }
         match Change::deserialize(call) {
-            Ok(Change::ChangeMembers { voters, learners }) => Ok(Some(Edit::exactly(voters, learners))),
+            Ok(Change::ChangeMembers { voters, learners }) => Ok(Some(Edit::replacing_all(voters, learners))),
             Ok(Change::EditMembers(edit)) => Ok(Some(edit)),
             Err(why) => Err(Reason::UnknownRequest
                 .status(printable(&format!("this is not a change of members: {why}")), [])),
@@ -107,7 +112,7 @@ fn members(report: &Report) -> impl Iterator<Item = NodeId> {
     report.voters.iter().chain(&report.learners).copied()
 }
 
-fn denied(why: Json) -> String {
+fn denial_json(why: Json) -> String {
     json!({ "denied_by_raft": why }).to_string()
 }
 
@@ -146,39 +151,41 @@ impl Services {
         })
     }
 
-    pub(super) async fn typed_edit(
+    pub(super) async fn serve_members_edit(
         &self,
         path: &'static str,
         edit: Edit,
-        of: Request<impl Call>,
-    ) -> Answered<Done> {
-        let answer = self.change_members((&path[1..], codes::code_name_of_answer), &of, edit).await;
-        let read = |json: String| Ok(done(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
-        self.or_forward(answer.and_then(read), path, of).await
+        rpc: Request<impl SessionRequest>,
+    ) -> RpcResult<Done> {
+        let answer = self.change_members((&path[1..], codes::code_name_of_answer), &rpc, edit).await;
+        let read = |json: String| {
+            Ok(done(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
+        };
+        self.respond_or_forward(answer.and_then(read), path, rpc).await
     }
 
     /// Checks a change of members, passes it to the algorithm, and returns the answer in JSON.
     pub(super) async fn change_members(
         &self,
         method: Method,
-        of: &Request<impl Call>,
+        rpc: &Request<impl SessionRequest>,
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
         let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
-        let is_forced = of.metadata().get(FORCE).is_some_and(|it| it == "true");
+        let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
         if report.leader != Some(id) && report.needs.iter().any(|it| matches!(it, Need::Leader { .. })) {
             // The algorithm must not see the call, because this node could become the leader first.
             let (new_session, _) =
                 ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
-            return Err(Unanswered::Elsewhere(of.get_ref().session().unwrap_or(new_session), report.leader));
+            return Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader));
         }
         let involved: BTreeSet<_> = members(&report).chain(edit.added()).collect();
         let config = self.config_after(&edit, &involved)?;
-        let is_stranger =
+        let is_unknown =
             |node: &NodeId| config.member(*node).is_none() && members(&report).all(|it| it != *node);
-        if let Some(stranger) = edit.added().find(is_stranger) {
-            return Ok(denied(json!({ "Stranger": stranger })));
+        if let Some(unknown) = edit.added().find(is_unknown) {
+            return Ok(denial_json(json!({ "Stranger": unknown })));
         }
 
         // A stream outlives a frozen peer by seconds, so each peer is asked now.
@@ -187,7 +194,7 @@ impl Services {
         let peers: Vec<_> = involved.iter().copied().filter(may_be_up).collect();
         let now = self.info.live_config.get();
         let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
-        let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE, MAX_PROBE);
+        let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT);
         let answers = outbound::probe(&config, now.tls.as_ref(), &self.info.greeting, &peers, limit).await;
         let answers = answers.map_err(|error| Status::internal(error.to_string()))?;
         let is_up =
@@ -199,7 +206,7 @@ impl Services {
             tracing::warn!("{id} is {how} to change the members, and does not reach {down}");
         }
 
-        let no_live_majority = denied(json!("NoLiveMajority"));
+        let no_live_majority = denial_json(json!("NoLiveMajority"));
         let answer = if self.info.members.are_replicated() {
             if !is_forced {
                 self.check_new_addresses(&edit, &report, &reached, &answers)?;
@@ -207,13 +214,13 @@ impl Services {
             }
             self.fill_in_addresses(&mut edit, &config, &report, &involved)?;
             let Some(_pins) = self.pin_addresses(&edit, &report) else {
-                return Ok(denied(json!("ChangeUnderWay")));
+                return Ok(denial_json(json!("ChangeUnderWay")));
             };
-            self.call_with_json(method, of, edit.to_json()).await?
+            self.call_with_json(method, rpc, edit.to_json()).await?
         } else if is_forced || report.voters.is_empty() || has_majority(&edit.voters, &live) {
             // Another algorithm takes only whole lists, and knows nothing of live nodes.
-            let request = store::Request::ChangeMembers { voters: &edit.voters, learners: &edit.learners };
-            self.in_any_form(method, of, request).await?
+            let request = kv_json::Request::ChangeMembers { voters: &edit.voters, learners: &edit.learners };
+            self.call_in_any_form(method, rpc, request).await?
         } else {
             no_live_majority.clone()
         };

@@ -1,4 +1,7 @@
 //! Has Raft compact its log before the node writes a snapshot. That log is part of the durable state, and holds deleted values.
+//!
+//! This is the first half of the gRPC call `Admin/Snapshot`. Only Raft replicates its members, and its report has the end of its log in
+//! `Need::Leader`.
 use std::time::Duration;
 
 use synod_protocol::deployment::Need;
@@ -6,7 +9,7 @@ use tokio::time::sleep;
 use tonic::{Request, Status};
 
 use super::{Services, Unanswered, codes};
-use crate::{proto::CallRequest, store};
+use crate::{kv_json, proto::CallRequest};
 
 /// In this time a leader's followers get the entries that are in flight, and so need no snapshot. A follower learns that they are
 /// committed, for which it may wait several times.
@@ -26,10 +29,12 @@ impl Services {
             }
         }
         let call = Request::new(CallRequest::default());
-        let request = store::Request::CompactLog(last_index);
-        match self.in_any_form(("synod.v1.Admin/Snapshot", codes::code_name_of_answer), &call, request).await
+        let request = kv_json::Request::CompactLog(last_index);
+        match self
+            .call_in_any_form(("synod.v1.Admin/Snapshot", codes::code_name_of_answer), &call, request)
+            .await
         {
-            Ok(json) => store::Response::read(&json).map(drop),
+            Ok(json) => kv_json::Response::read(&json).map(drop),
             Err(Unanswered::Failed(status)) => Err(status),
             Err(Unanswered::Elsewhere(..)) => {
                 Err(Status::unavailable("another call compacts the log; try again"))

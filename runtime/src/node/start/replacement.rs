@@ -6,13 +6,13 @@ use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
 
-use super::{GreetingReply, Start, profile_in};
+use super::{GreetingReply, Startup, profile_in};
 use crate::{
     Error,
     backup::DiscardRecords,
     node::{
         meta::Meta,
-        peer_table::{IDENTITY, identity, lost_folder, next_disk},
+        peer_table::{IDENTITY, identity, lost_folder_message, next_disk},
         profile::Refusal,
     },
     proto::Hello,
@@ -21,14 +21,15 @@ use crate::{
 };
 
 #[derive(PartialEq)]
-enum Condition {
+enum FolderCondition {
     /// The folder has records, all its checksums are right, and no peer that is up refuses it.
     Sound,
     Empty,
+    /// The log is damaged, or a peer refuses the folder.
     Unusable,
 }
 
-impl Start<'_> {
+impl Startup<'_> {
     /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have had its id, so
     /// even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
@@ -53,26 +54,27 @@ impl Start<'_> {
         if let Some(disk) = given.filter(|_| !self.members.are_replicated()) {
             return Ok(Some(disk));
         }
-        // The question is a probe by a disk that is later than any other. It names no algorithm, so earlier releases refuse it: the first
+        // The probe comes from a disk that is later than any other. It names no algorithm, so earlier releases refuse it: the first
         // one would note that disk.
-        let mut question =
+        let mut probe =
             self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), 0);
-        question.hello.algorithm.clear();
-        let answers = (self.greet)(&question, PING_TIMEOUT)?;
-        let told = Vec::from_iter(answers.iter().filter_map(|answer| Some((answer.0, profile_in(answer)?))));
-        let last = told.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
+        probe.hello.algorithm.clear();
+        let answers = (self.greet)(&probe, PING_TIMEOUT)?;
+        let profiles =
+            Vec::from_iter(answers.iter().filter_map(|answer| Some((answer.0, profile_in(answer)?))));
+        let last = profiles.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
         // A member's folder may only be unmounted, and a new disk would shut it out for good.
         let misses_folder =
-            told.iter().find(|(_, it)| it.is_member && it.you_are_member && it.your_last_disk.is_some());
+            profiles.iter().find(|(_, it)| it.is_member && it.you_are_member && it.your_last_disk.is_some());
         if let Some((peer, _)) = misses_folder.filter(|_| !self.is_declared_lost()) {
-            return Err(Error::Refused(lost_folder(peer.0, id.0, last.unwrap_or(0))));
+            return Err(Error::Refused(lost_folder_message(peer.0, id.0, last.unwrap_or(0))));
         }
-        if !self.is_declared_lost() && told.iter().all(|(_, it)| !it.is_member) {
+        if !self.is_declared_lost() && profiles.iter().all(|(_, it)| !it.is_member) {
             return Ok(None);
         }
         // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
         let silent =
-            config.nodes.iter().find(|peer| peer.id != id && told.iter().all(|(it, _)| *it != peer.id));
+            config.nodes.iter().find(|peer| peer.id != id && profiles.iter().all(|(it, _)| *it != peer.id));
         if let Some(peer) = silent.filter(|_| !self.members.are_replicated()) {
             return Err(Error::Setup(format!(
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
@@ -85,7 +87,7 @@ impl Start<'_> {
     }
 
     /// Lifts a refusal if the peer's own folder was the wrong one: the peer now runs with another, which knows this folder and admits it.
-    /// This question counts as no boot, or an old copy could outgrow the peers' notes by being restarted often enough.
+    /// This probe counts as no boot, or an old copy could outgrow the peers' notes by being restarted often enough.
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
         let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };
@@ -123,8 +125,8 @@ impl Start<'_> {
                 return Ok(None);
             }
             let condition = self.condition()?;
-            is_empty = condition == Condition::Empty;
-            if condition == Condition::Sound {
+            is_empty = condition == FolderCondition::Empty;
+            if condition == FolderCondition::Sound {
                 warn(&format!(
                     "the data folder of {} is sound, so --replaced-disk leaves it alone",
                     self.options.id
@@ -161,18 +163,18 @@ impl Start<'_> {
         ))
     }
 
-    fn condition(&self) -> Result<Condition, Error> {
+    fn condition(&self) -> Result<FolderCondition, Error> {
         // This boot only verifies the checksums.
-        let mut started = match self.boot(None, &mut DiscardRecords) {
-            Err(Error::Log(LogError::Damaged { .. })) => return Ok(Condition::Unusable),
+        let mut data_folder = match self.boot(None, &mut DiscardRecords) {
+            Err(Error::Log(LogError::Damaged { .. })) => return Ok(FolderCondition::Unusable),
             booted => booted?,
         };
-        if started.opened.log.records() == 0 {
-            return Ok(Condition::Empty);
+        if data_folder.opened.log.records() == 0 {
+            return Ok(FolderCondition::Empty);
         }
-        match started.check_refusals(&(self.greet)(&started.greeting, PING_TIMEOUT)?) {
-            Err(Error::Refused(_)) => Ok(Condition::Unusable),
-            checked => checked.map(|()| Condition::Sound),
+        match data_folder.check_refusals(&(self.greet)(&data_folder.greeting, PING_TIMEOUT)?) {
+            Err(Error::Refused(_)) => Ok(FolderCondition::Unusable),
+            checked => checked.map(|()| FolderCondition::Sound),
         }
     }
 }

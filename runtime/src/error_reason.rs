@@ -1,4 +1,4 @@
-//! The reasons that errors carry in their `google.rpc.ErrorInfo`, and the status code of each.
+//! Why a node fails a client's call. Each `Reason` has a gRPC status code, and a name that travels in `google.rpc.ErrorInfo`.
 use std::collections::HashMap;
 
 use tonic::{Code, Status};
@@ -10,18 +10,25 @@ pub(crate) enum Reason {
     NotLeader,
     /// The node knows no leader, or cannot reach it.
     NoLeader,
+    /// The call has timed out.
     NoAnswer,
+    /// The client has already used a higher call number.
     SessionOutdated,
+    /// Raft has dropped the client's session.
     SessionExpired,
     RequestTooLong,
+    /// The replicated store has refused a write for its own size limit.
     StoreFull,
     ValueTooLong,
+    /// Another key has the same hash.
     KeyCollides,
+    /// A member runs a release that could not read this request.
     NotUpgraded,
     /// The node has not passed this attempt to its algorithm.
     Overloaded,
     /// The leader has refused a forwarded call. The node that forwarded it may have led when it took the call.
     LeaderOverloaded,
+    /// After this change of members, no majority of the voters would be reachable.
     NoLiveMajority,
     /// The node has refused this try for `store_limit`. Unlike `StoreFull`, that says nothing about earlier tries.
     StoreLimit,
@@ -29,7 +36,7 @@ pub(crate) enum Reason {
     UnknownRequest,
 }
 
-const ALL: [(Reason, &str, Code); 15] = [
+const NAMES_AND_CODES: [(Reason, &str, Code); 15] = [
     (Reason::NotLeader, "NOT_LEADER", Code::FailedPrecondition),
     (Reason::NoLeader, "NOT_LEADER", Code::Unavailable),
     (Reason::NoAnswer, "NO_ANSWER", Code::DeadlineExceeded),
@@ -51,16 +58,20 @@ impl Reason {
     pub(crate) fn status(
         self,
         why: impl Into<String>,
-        facts: impl IntoIterator<Item = (&'static str, String)>,
+        metadata: impl IntoIterator<Item = (&'static str, String)>,
     ) -> Status {
-        let (_, name, code) = ALL.into_iter().find(|(reason, ..)| *reason == self).expect("all are listed");
-        let facts: HashMap<_, _> = facts.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-        Status::with_error_details(code, why, ErrorDetails::with_error_info(name, "synod", facts))
+        let (_, name, code) =
+            NAMES_AND_CODES.into_iter().find(|(reason, ..)| *reason == self).expect("all are listed");
+        let metadata: HashMap<_, _> =
+            metadata.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+        Status::with_error_details(code, why, ErrorDetails::with_error_info(name, "synod", metadata))
     }
 
     pub(crate) fn of(status: &Status) -> Option<Reason> {
         let info = status.get_details_error_info()?;
-        let found = ALL.into_iter().find(|(_, name, code)| *name == info.reason && *code == status.code());
+        let found = NAMES_AND_CODES
+            .into_iter()
+            .find(|(_, name, code)| *name == info.reason && *code == status.code());
         found.map(|(reason, ..)| reason)
     }
 }

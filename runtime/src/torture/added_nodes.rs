@@ -1,4 +1,5 @@
-//! The mistake of adding `[[node]]` entries to a config. The new nodes are a majority of that config, and must not begin a second cluster.
+//! A fault of the torture test: an operator adds `[[node]]` entries to a config by mistake, and starts those nodes. They are a majority
+//! of that config, and must not begin a second cluster. The test judges them by phrases in their logs.
 use std::{
     fs::{self, File},
     io,
@@ -11,7 +12,7 @@ use std::{
 use synod_protocol::NodeId;
 use tokio::time::sleep;
 
-use super::mistakes::{EXIT_REFUSED, POLL, TIMEOUT};
+use super::mistakes::{EXIT_REFUSED, POLL_INTERVAL, TIMEOUT};
 use crate::{
     Config, Error, Launch, Member, certs,
     config::MOST_NODES,
@@ -34,12 +35,12 @@ impl Drop for ExtraNode {
     }
 }
 
-/// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `are_reached`. Returns how many
-/// they were, and a message about each one that takes part. Returns `None` if the cluster cannot grow that much.
+/// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `reach_old_nodes`. Returns how
+/// many they were, and a message about each one that takes part. Returns `None` if the cluster cannot grow that much.
 pub(super) async fn add_nodes(
     old: &Config,
     launch: &Launch,
-    are_reached: bool,
+    reach_old_nodes: bool,
     ports: Option<std::ops::Range<u16>>,
 ) -> Result<Option<(usize, Vec<String>)>, Error> {
     let folder = launch.logs.join("added");
@@ -63,7 +64,8 @@ pub(super) async fn add_nodes(
     for (port, id) in (port..).zip(old.nodes.len() as u32 + 1..).take(count) {
         let id = NodeId(id);
         let address = format!("127.0.0.1:{port}");
-        let routes = old.nodes.iter().filter(|_| !are_reached).map(|it| (it.id, nowhere.clone())).collect();
+        let routes =
+            old.nodes.iter().filter(|_| !reach_old_nodes).map(|it| (it.id, nowhere.clone())).collect();
         let listen = address.clone();
         let data = id.to_string().into();
         config.nodes.push(Member { id, address, listen, metrics: None, data, routes });
@@ -126,7 +128,7 @@ impl ExtraNode {
                 Some(status) => break format!("ended ({status})"),
                 None if log.contains(WAITS_FOR_MEMBERS) => return None,
                 None if began.elapsed() > TIMEOUT => break "neither ends nor says that it waits".to_owned(),
-                None => sleep(POLL).await,
+                None => sleep(POLL_INTERVAL).await,
             }
         };
         Some(format!("the added node {} {what}; see {}", self.id, self.log.display()))

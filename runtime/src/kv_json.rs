@@ -1,7 +1,7 @@
-//! The typed API as requests and responses in JSON: those of `synod-kv`'s store, and those by which Raft changes members and leader.
+//! The JSON into which a node translates the calls of the gRPC services `Kv` and `Admin`, and the JSON of the algorithm's responses.
 //!
-//! Any algorithm whose requests have this format gets the typed API, with the store's commands either bare or inside `{"Command":…}`. Any
-//! other one refuses them, and has the service `Calls`.
+//! The runtime depends on no algorithm, so `Request` and `Response` mirror the types of the key-value store `synod-kv`, and Raft's
+//! requests to change members and leader. An algorithm may take the store's commands bare, or wrapped in `{"Command":…}`.
 //!
 //! The first release addressed keys only *by number*. Later ones send the key's text, its *name*, which the store maps to the same
 //! number.
@@ -10,9 +10,10 @@ use serde_json::{Value as Json, json};
 use synod_protocol::NodeId;
 use tonic::Status;
 
-mod reason;
-pub(crate) use reason::Reason;
+use crate::error_reason::Reason;
 
+/// A request to the algorithm. `Named` and `List` address keys by name, and `Get` to `Cas` by number. The others are Raft's: `CompactLog`
+/// has the last index to discard, and `TransferLeadership` a node's id.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request<'a> {
@@ -29,6 +30,7 @@ pub(crate) enum Request<'a> {
     TransferLeadership(u32),
 }
 
+/// An operation on a named key. A compare-and-set without `from` expects the key to be absent.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Op<'a> {
@@ -53,7 +55,7 @@ impl<'a> Request<'a> {
     /// Returns the same command in the form of the first release, if that has one. It finds the same value, and stores no name.
     pub(crate) fn by_number(self) -> Option<Request<'a>> {
         let Request::Named { name, op } = self else { return None };
-        let key = key(name);
+        let key = key_number(name);
         Some(match op {
             Op::Get => Request::Get { key },
             Op::Put(value) => Request::Put { key, value },
@@ -75,7 +77,7 @@ pub(crate) fn needs_names(json: &str) -> bool {
 /// The writes by number that can grow the store.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum ByNumber {
+enum WriteByNumber {
     Put {
         key: u64,
         value: Json,
@@ -89,6 +91,7 @@ enum ByNumber {
         from: Json,
         to: Json,
     },
+    /// The store uses this command for an entry of a snapshot. From a client, it is a put.
     Load {
         key: u64,
         value: Json,
@@ -96,19 +99,21 @@ enum ByNumber {
         _name: Option<String>,
     },
     #[serde(rename = "Command")]
-    Wrapped(Box<ByNumber>),
+    Wrapped(Box<WriteByNumber>),
 }
 
-impl ByNumber {
-    fn named(self) -> Option<Json> {
+impl WriteByNumber {
+    fn into_named(self) -> Option<Json> {
         let (key, op) = match self {
-            ByNumber::Wrapped(write) => return write.named().map(|named| json!({ "Command": named })),
-            ByNumber::Put { key, value } | ByNumber::Load { key, value, .. } => {
+            WriteByNumber::Wrapped(write) => {
+                return write.into_named().map(|named| json!({ "Command": named }));
+            }
+            WriteByNumber::Put { key, value } | WriteByNumber::Load { key, value, .. } => {
                 (key, json!({ "put": value }))
             }
-            ByNumber::Append { key, text } => (key, json!({ "append": text })),
-            ByNumber::Cas { from: Json::Null, .. } => return None,
-            ByNumber::Cas { key, from, to } => (key, json!({ "cas": { "from": from, "to": to } })),
+            WriteByNumber::Append { key, text } => (key, json!({ "append": text })),
+            WriteByNumber::Cas { from: Json::Null, .. } => return None,
+            WriteByNumber::Cas { key, from, to } => (key, json!({ "cas": { "from": from, "to": to } })),
         };
         (key < 1 << 63).then(|| json!({ "named": { "name": key.to_string(), "op": op } }))
     }
@@ -116,8 +121,8 @@ impl ByNumber {
 
 /// Turns a write by number into the same write by name, to which the store's size limits always apply. The store cannot always enforce
 /// them on writes by number, because old logs must replay unchanged. A key from 2⁶³ on is a hash, and has no such form.
-pub(crate) fn limited(json: &str) -> Option<String> {
-    serde_json::from_str::<ByNumber>(json).ok()?.named().map(|named| named.to_string())
+pub(crate) fn rewrite_by_name(json: &str) -> Option<String> {
+    serde_json::from_str::<WriteByNumber>(json).ok()?.into_named().map(|named| named.to_string())
 }
 
 /// Says whether a request is a write that may grow the store, however it is wrapped.
@@ -141,11 +146,16 @@ pub(crate) enum Response {
     #[serde(alias = "members_changed", alias = "leadership_transferred")]
     #[serde(alias = "members_change_cancelled", alias = "log_compacted")]
     Done,
+    /// The result of a read, which is null for an absent key.
     Value(Json),
-    Set(bool),
+    /// Whether a compare-and-set has found the expected value, and has written.
+    #[serde(rename = "set")]
+    WasSet(bool),
+    /// One page of a listing.
     Page {
         names: Vec<String>,
         more: bool,
+        /// How many keys no listing shows, because the first release stored only their numbers.
         unnamed: u64,
     },
     Refused(Refusal),
@@ -168,12 +178,12 @@ impl Response {
     /// Parses a response. A denial or a refusal becomes an error.
     pub(crate) fn read(json: &str) -> Result<Response, Status> {
         let foreign = "this algorithm does not answer as the key-value store does; use synod.v1.Calls";
-        serde_json::from_str::<Response>(json).map_err(|_| Status::unimplemented(foreign))?.checked()
+        serde_json::from_str::<Response>(json).map_err(|_| Status::unimplemented(foreign))?.into_result()
     }
 
-    fn checked(self) -> Result<Response, Status> {
+    fn into_result(self) -> Result<Response, Status> {
         let (reason, why) = match self {
-            Response::Wrapped(response) => return response.checked(),
+            Response::Wrapped(response) => return response.into_result(),
             Response::Refused(Refusal::StoreFull { limit }) => (
                 Reason::StoreFull,
                 format!("the store would grow past its limit of {limit} bytes; delete keys"),
@@ -187,7 +197,7 @@ impl Response {
             }
             Response::DeniedByRaft(why) => {
                 let Some(up_to) = why.pointer("/SessionExpired/up_to") else {
-                    return Err(Status::aborted(format!("denied: {}", denial(&why))));
+                    return Err(Status::aborted(format!("denied: {}", describe_denial(&why))));
                 };
                 let why = format!(
                     "denied: the sessions of the clients up to {up_to} have expired; take a session from synod.v1.Calls/Open, or a \
@@ -201,15 +211,15 @@ impl Response {
     }
 }
 
-/// A repeated session gets the answer of its first call, whatever it asks now.
-pub(crate) fn unexpected() -> Status {
+/// Returns the error for a response of the wrong kind. A repeated session gets the answer of its first call, whatever it asks now.
+pub(crate) fn reused_session_error() -> Status {
     Status::invalid_argument(
         "this session and number were used for another kind of call; give each new call a higher number",
     )
 }
 
 /// Turns `{"NotAVoter":4}` into `not a voter: 4`, and adds the remedy if there is one.
-fn denial(why: &Json) -> String {
+fn describe_denial(why: &Json) -> String {
     let variant = why.as_object().and_then(|variant| variant.iter().next());
     let name = variant.map_or(why.as_str().unwrap_or_default(), |(name, _)| name);
     let remedy = match (name, variant) {
@@ -230,7 +240,7 @@ fn denial(why: &Json) -> String {
 }
 
 /// Returns a stored value as text. Calls in JSON can store numbers too.
-pub(crate) fn text(value: Json) -> Option<String> {
+pub(crate) fn value_as_text(value: Json) -> Option<String> {
     match value {
         Json::Null => None,
         Json::String(text) => Some(text),
@@ -239,7 +249,7 @@ pub(crate) fn text(value: Json) -> Option<String> {
 }
 
 /// Returns the number that a name stands for, as in `synod_kv::Name`.
-fn key(name: &str) -> u64 {
+fn key_number(name: &str) -> u64 {
     match name.parse::<u64>() {
         Ok(number) if number < 1 << 63 && number.to_string() == name => number,
         _ => {
@@ -256,9 +266,9 @@ mod tests {
     /// Data folders hold these numbers, so they must never change.
     #[test]
     fn a_name_always_stands_for_the_same_key() {
-        assert_eq!(key("7"), 7);
-        assert_eq!(key("abc"), 0xba78_16bf_8f01_cfea);
-        assert!(key("07") >= 1 << 63 && key("+7") >= 1 << 63);
+        assert_eq!(key_number("7"), 7);
+        assert_eq!(key_number("abc"), 0xba78_16bf_8f01_cfea);
+        assert!(key_number("07") >= 1 << 63 && key_number("+7") >= 1 << 63);
     }
 
     #[test]
@@ -277,7 +287,8 @@ mod tests {
 
     #[test]
     fn a_write_by_number_becomes_the_same_write_by_name() {
-        let read = |call: &str| limited(call).and_then(|text| serde_json::from_str::<Json>(&text).ok());
+        let read =
+            |call: &str| rewrite_by_name(call).and_then(|text| serde_json::from_str::<Json>(&text).ok());
         for (call, op) in [
             (r#"{"put":{"key":17,"value":1}}"#, json!({ "put": 1 })),
             (r#"{"put":[17,"a"]}"#, json!({ "put": "a" })),
@@ -294,7 +305,7 @@ mod tests {
             r#"{"cas":{"key":17,"from":null,"to":2}}"#,
             r#"{"put":{"key":9223372036854775808,"value":1}}"#,
         ] {
-            assert_eq!(limited(call), None, "{call}");
+            assert_eq!(rewrite_by_name(call), None, "{call}");
         }
     }
 

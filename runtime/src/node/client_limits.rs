@@ -1,4 +1,5 @@
-//! Applies the limits of `slots.rs` to the calls of clients. A call that exceeds a limit fails with `RESOURCE_EXHAUSTED`.
+//! Fails a client's call with `RESOURCE_EXHAUSTED` if the node has too many connections, or too many unread answers. Each connection has
+//! a `Slot`, which keeps the counts.
 //!
 //! A long answer counts against its connection until the client has read it, so clients that stop reading cannot use up the memory.
 use std::{collections::HashMap, sync::Arc};
@@ -33,18 +34,18 @@ fn too_much_unread() -> Status {
 }
 
 pub(super) fn too_many_connections(slot: &Slot) -> Status {
-    let why = format!("this node has {} connections of clients, and takes no more", slot.allowed());
+    let why = format!("this node has {} connections of clients, and takes no more", slot.client_limit());
     warn(&format!("a call is refused: {why}"));
     exhausted("TOO_MANY_CONNECTIONS", why)
 }
 
 /// The bytes of an answer, with their charge. HTTP/2 drops both when it has written the bytes to the socket.
-struct Counted {
+struct UnreadBytes {
     bytes: Bytes,
     _unread: Unread,
 }
 
-impl AsRef<[u8]> for Counted {
+impl AsRef<[u8]> for UnreadBytes {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
@@ -63,17 +64,17 @@ pub(super) async fn count_until_read(
         first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > SHORT_ANSWER_BYTES)
     {
         let unread = slot.count_unread(bytes.len()).ok_or_else(too_much_unread)?;
-        *bytes = Bytes::from_owner(Counted { bytes: std::mem::take(bytes), _unread: unread });
+        *bytes = Bytes::from_owner(UnreadBytes { bytes: std::mem::take(bytes), _unread: unread });
     }
     let frames = tokio_stream::iter(first.map(Ok)).chain(BodyStream::new(body));
     Ok(http::Response::from_parts(head, Body::new(StreamBody::new(frames))))
 }
 
-/// Bounds the long answers between the event loop and the gate. One step of a node may answer a thousand reads.
+/// Bounds the long answers between the event loop and `count_until_read`. One step of a node may answer a thousand reads.
 pub(super) struct LongAnswerBudget(Arc<Semaphore>);
 
 impl LongAnswerBudget {
-    const LONG: usize = 64 << 10;
+    const LONG_ANSWER_BYTES: usize = 64 << 10;
     const MAX_BYTES: usize = 64 << 20;
 
     pub(super) fn new() -> LongAnswerBudget {
@@ -81,9 +82,9 @@ impl LongAnswerBudget {
     }
 
     /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are ready now have run, which is
-    /// about when the answer reaches the gate.
+    /// about when the answer reaches `count_until_read`.
     pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
-        if bytes > LongAnswerBudget::LONG {
+        if bytes > LongAnswerBudget::LONG_ANSWER_BYTES {
             let room = self.0.clone().try_acquire_many_owned(bytes.min(LongAnswerBudget::MAX_BYTES) as u32);
             let room = room.map_err(|_| too_much_unread())?;
             tokio::spawn(async move { drop(room) });

@@ -1,6 +1,7 @@
-//! Faults of one node's machine. A file in the data folder turns each fault of the disk or the clock on, for a node under torture.
+//! The torture test's faults of one node's machine: disk, clock, stderr and open files. A file in the data folder turns each fault of the
+//! disk or the clock on.
 //!
-//! Each entry of `report.missing` fails the test.
+//! `Operator` acts on the node `id`, one of the child processes in `local`. Each entry of `report.missing` fails the test.
 use std::{
     fs,
     io::{self, Write},
@@ -15,7 +16,7 @@ use tokio::time::sleep;
 
 use super::{
     Fault,
-    mistakes::{EXIT_FAILED, Operator, POLL, TIMEOUT},
+    mistakes::{EXIT_FAILED, Operator, POLL_INTERVAL, TIMEOUT},
 };
 use crate::{Error, markers::DISK_HANGS};
 
@@ -27,7 +28,7 @@ impl Operator<'_> {
     pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let member = &self.config.nodes[self.id.0 as usize - 1];
-        let switch = member.data.join(fault.name());
+        let trigger_file = member.data.join(fault.name());
         let failed = Error::file(&member.data);
         if !self.wait_until_peers_know_boot().await {
             return Ok(None);
@@ -35,17 +36,17 @@ impl Operator<'_> {
         if fault != Fault::HungDisk {
             self.kill();
         }
-        fs::write(&switch, "").map_err(&failed)?;
+        fs::write(&trigger_file, "").map_err(&failed)?;
         let what = match fault {
-            Fault::HungDisk => self.hang().await,
+            Fault::HungDisk => self.check_hung_disk().await,
             Fault::FullDisk => {
                 self.local.restart(id)?;
                 self.must_exit(EXIT_FAILED, "with a full disk").await;
                 // This is the error at the end of the node's log.
-                let words = self.local.last_words(id);
+                let last_error = self.local.last_words(id);
                 self.report.missing.extend(
-                    (!words.contains(FULL_DISK_REMEDY))
-                        .then(|| format!("{id} misreads a full disk: {words}")),
+                    (!last_error.contains(FULL_DISK_REMEDY))
+                        .then(|| format!("{id} misreads a full disk: {last_error}")),
                 );
                 "was started with a full disk"
             }
@@ -54,13 +55,13 @@ impl Operator<'_> {
                 let stderr = pipe.try_clone().map_err(&failed)?;
                 thread::spawn(move || pipe.write_all(&vec![b'.'; 2 << 20]));
                 // The node keeps its disk and its limit on open files. Its stderr is the full pipe, which nobody reads.
-                self.local.restart_in(id, None, None, Some(stderr.into()))?;
+                self.local.restart_constrained(id, None, None, Some(stderr.into()))?;
                 self.must_keep_answering("with a full stderr").await;
                 "was started with a full stderr"
             }
             Fault::FewFiles => {
                 let max_files = 200 + 4 * self.config.nodes.len();
-                self.local.restart_in(id, None, Some(max_files), None)?;
+                self.local.restart_constrained(id, None, Some(max_files), None)?;
                 self.wait_until_peers_know_boot().await;
                 let address = member.address.clone();
                 let leak = move || {
@@ -81,12 +82,12 @@ impl Operator<'_> {
         if fault != Fault::HungDisk && self.local.pid(id).is_some() {
             self.kill();
         }
-        fs::remove_file(&switch).map_err(failed)?;
+        fs::remove_file(&trigger_file).map_err(failed)?;
         Ok(Some(format!("{id} {what}")))
     }
 
     /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
-    async fn hang(&mut self) -> &'static str {
+    async fn check_hung_disk(&mut self) -> &'static str {
         let began = Instant::now();
         while began.elapsed() < DETECTION_TIMEOUT {
             if self.status().await.is_some_and(|it| it.not_ready_because.contains(DISK_HANGS)) {
@@ -94,7 +95,7 @@ impl Operator<'_> {
                 self.must_exit(EXIT_FAILED, "after SIGTERM, with a hung disk").await;
                 return "noticed that its disk hung, and was stopped";
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         // A voter of a replicated log writes whenever a client does, so it must have noticed.
         if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
@@ -109,7 +110,7 @@ impl Operator<'_> {
         let mut answers = 0;
         while answers < 2 && began.elapsed() < TIMEOUT {
             answers += u32::from(self.status().await.is_some());
-            sleep(if answers == 1 { Duration::from_secs(2) } else { POLL }).await;
+            sleep(if answers == 1 { Duration::from_secs(2) } else { POLL_INTERVAL }).await;
         }
         self.report.missing.extend((answers < 2).then(|| format!("{} does not answer {how}", self.id)));
     }
