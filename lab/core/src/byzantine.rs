@@ -21,7 +21,7 @@ pub(crate) use compat::{plan_in, with_plan, without_plan};
 pub const PREFIX: &str = "liars.";
 
 /// The key of the draws for liars. `draw.rs` has the other keys.
-const LIARS: u64 = 1_054;
+const LIARS_KEY: u64 = 1_054;
 
 /// The facts about an algorithm from which the lab draws its liars.
 #[derive(Clone, Copy, Debug)]
@@ -54,7 +54,7 @@ impl ByzantineModel {
     /// whether the algorithm gets the liars that it tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
     pub(crate) fn plan(&self, config: &mut Config, by_default: bool) {
         let nodes = config.nodes;
-        let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS, 0);
+        let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS_KEY, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut settings = config.liars.clone();
         if settings.twins.is_none() && settings.mutations.is_none() && by_default && tolerated > 0 {
@@ -119,26 +119,26 @@ impl ByzantineModel {
         match (&settings.side, end) {
             _ if twins == 0 => {}
             (Some(side), _) => plan = plan.split(&side.iter().copied().map(NodeId).collect::<Vec<_>>()),
-            (None, Some(end)) => plan.splits = splits(&plan, end, draws),
+            (None, Some(end)) => plan.splits = draw_splits(&plan, end, draws),
             (None, None) => {}
         }
         for &liar in &liars[..mutating] {
             if self.composes && end.is_some() && draws.chance(0.5) {
-                let rule = self.mutation(liar, nodes, true, draws);
+                let rule = self.draw_mutation(liar, nodes, true, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
                 let to = if draws.chance(0.5) { all } else { rule.to };
                 plan.mutations.push(Mutation { kind: None, to, one_in: 1, change: Change::COMPOSE, ..rule });
                 continue;
             }
             for _ in 0..if end.is_some() { 1 + draws.below(5) } else { 1 } {
-                plan.mutations.push(self.mutation(liar, nodes, end.is_some(), draws));
+                plan.mutations.push(self.draw_mutation(liar, nodes, end.is_some(), draws));
             }
         }
         Some(plan)
     }
 
     /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time and remembers no messages.
-    fn mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
+    fn draw_mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
         let changes =
@@ -156,7 +156,7 @@ impl ByzantineModel {
 }
 
 /// Draws up to six periods that end with the faults, or earlier.
-fn splits(plan: &Liars, end: Time, draws: &mut Draws) -> Vec<Split> {
+fn draw_splits(plan: &Liars, end: Time, draws: &mut Draws) -> Vec<Split> {
     let periods = [0, 1, 1, 2, 3, 6][draws.below(6) as usize];
     let mut ends: Vec<Time> =
         (0..periods).map(|nth| if nth == 0 { end } else { Time(draws.below(end.0.max(1))) }).collect();

@@ -288,7 +288,7 @@ struct Packet {
 
 impl Packet {
     /// Names the message with its sender and receiver, because several of one kind are in flight at a time.
-    fn between(&self) -> String {
+    fn describe(&self) -> String {
         let Packet { what, from, to, .. } = self;
         format!("{what} from {} to {}", name(*from), name(*to))
     }
@@ -306,7 +306,7 @@ impl EventBuilder {
         let sent = arrived.and_then(|packet| self.packets.get(&packet));
         let has_unknown_sender = arrived.is_some() && sent.is_none();
         let (sent_by, message) =
-            sent.map_or((None, "a message".to_owned()), |sent| (Some(sent.sent_by), sent.between()));
+            sent.map_or((None, "a message".to_owned()), |sent| (Some(sent.sent_by), sent.describe()));
         let text = match what {
             UntypedKind::Booted { effects } => {
                 self.note_outputs(number, &effects);
@@ -333,7 +333,7 @@ impl EventBuilder {
             }
             UntypedKind::Called { packet, caller, request } => {
                 let what = format!("call {}", caller.number);
-                let text = format!("makes {what} at {}: {}", caller.via, brief(&request));
+                let text = format!("makes {what} at {}: {}", caller.via, format_request(&request));
                 let to = Place::Node(caller.via);
                 self.packets.insert(packet, Packet { sent_by: self.events.len(), what, from: place, to });
                 text
@@ -401,7 +401,7 @@ fn event_names(effects: &[Json]) -> Vec<String> {
 }
 
 /// Formats a request briefly: `{"Put":{"key":6,"value":1}}` is `put key 6, value 1`.
-fn brief(value: &Json) -> String {
+fn format_request(value: &Json) -> String {
     fn words(value: &Json) -> String {
         match value {
             Json::Object(fields) => {

@@ -1,4 +1,7 @@
 //! Puts a load on an algorithm that replicates the key–value store, and measures it, so that several algorithms can be compared.
+//!
+//! This is the library behind `synod compare`. A [`Contestant`] is one such algorithm without its type. It is simulated under a [`Load`],
+//! which may crash one server, the [`Victim`].
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},

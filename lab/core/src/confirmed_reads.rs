@@ -17,7 +17,7 @@ use synod_protocol::{
 /// Identifies the read-only calls, and the quorum that must confirm each before it is answered.
 pub struct ConfirmedReads<N: Node> {
     is_read: fn(&N::Request) -> bool,
-    by: fn(&N) -> Option<Quorum>,
+    quorum: fn(&N) -> Option<Quorum>,
 }
 
 /// A derive would require `N: Copy`.
@@ -29,10 +29,10 @@ impl<N: Node> Clone for ConfirmedReads<N> {
 impl<N: Node> Copy for ConfirmedReads<N> {}
 
 impl<N: Node> ConfirmedReads<N> {
-    /// Creates the check. `by` returns the quorum that must confirm a read before this node answers it; the node itself always does.
+    /// Creates the check. `quorum` returns the quorum that must confirm a read before this node answers it; the node itself always does.
     /// `None`: the node needs no confirmation, for example because it may hold a lease.
-    pub const fn new(is_read: fn(&N::Request) -> bool, by: fn(&N) -> Option<Quorum>) -> Self {
-        ConfirmedReads { is_read, by }
+    pub const fn new(is_read: fn(&N::Request) -> bool, quorum: fn(&N) -> Option<Quorum>) -> Self {
+        ConfirmedReads { is_read, quorum }
     }
 }
 
@@ -116,14 +116,15 @@ impl<N: Node> ReadQuorumCheck<N> {
     }
 
     fn check_answer(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
-        let Some(asked_in) = self.tracker.asked_in(caller) else { return Ok(()) };
-        (self.reads.by)(node).map_or(Ok(()), |by| self.tracker.check_quorum(&by, id, caller, asked_in))
+        let Some(start_step) = self.tracker.start_step(caller) else { return Ok(()) };
+        (self.reads.quorum)(node)
+            .map_or(Ok(()), |quorum| self.tracker.check_quorum(&quorum, id, caller, start_step))
     }
 }
 
 impl Tracker {
     /// Returns the step in which this read began, if it is pending.
-    fn asked_in(&self, caller: Caller) -> Option<u64> {
+    fn start_step(&self, caller: Caller) -> Option<u64> {
         self.pending_reads
             .get(&caller.client)
             .filter(|(number, _)| *number == caller.number)
@@ -132,7 +133,7 @@ impl Tracker {
 
     /// Notes a client's call, and opens it if it is a read. A retry keeps the step in which the read first began.
     fn on_call(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
-        if self.asked_in(caller).is_none() {
+        if self.start_step(caller).is_none() {
             self.close_read(caller.client);
             if is_read() {
                 self.pending_reads.insert(caller.client, (caller.number, step));
@@ -174,22 +175,23 @@ impl Tracker {
         }
     }
 
-    /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `asked_in`, in which the read began.
+    /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `start_step`, in which the read began.
     fn check_quorum(
         &mut self,
-        by: &Quorum,
+        quorum: &Quorum,
         id: NodeId,
         caller: Caller,
-        asked_in: u64,
+        start_step: u64,
     ) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
         self.has_checked = true;
         let received = entry_of(&mut self.received, id);
-        let mut confirms = |member| member == id || entry_of(received, member).has_seen > asked_in;
-        if by.reached(&mut confirms) {
+        let mut confirms = |member| member == id || entry_of(received, member).has_seen > start_step;
+        if quorum.reached(&mut confirms) {
             return Ok(());
         }
-        let silent: Vec<_> = by.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
+        let silent: Vec<_> =
+            quorum.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
         let silent =
             if silent.is_empty() { "its quorum, which has no members,".into() } else { silent.join(", ") };
         let message = format!("{id} answered read {number} of {client}, and {silent} had not confirmed it");
@@ -198,12 +200,12 @@ impl Tracker {
 }
 
 /// Returns this node's entry.
-fn entry_of<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
+fn entry_of<T: Clone + Default>(entries: &mut Vec<T>, id: NodeId) -> &mut T {
     let index = id.0 as usize;
-    if index >= kept.len() {
-        kept.resize(index + 1, T::default());
+    if index >= entries.len() {
+        entries.resize(index + 1, T::default());
     }
-    &mut kept[index]
+    &mut entries[index]
 }
 
 impl<N: Node> Observer<N> for ReadQuorumCheck<N> {

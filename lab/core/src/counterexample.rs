@@ -143,7 +143,7 @@ impl Counterexample {
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
         let causes = self
-            .open_loop()
+            .open_loop_cause()
             .into_iter()
             .chain(self.mixed_settings())
             .chain(self.old_disk_cause())
@@ -176,7 +176,7 @@ impl Counterexample {
         }
         parts.extend((!self.liars().is_empty()).then(|| "Byzantine faults".to_owned()));
         parts.extend(config.is_mixed().then(|| "mixed settings".to_owned()));
-        parts.extend(self.cut_off().map(|nodes| format!("{nodes} cut off")));
+        parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
         if parts.is_empty() {
             // Any property may fail during the liveness phase, whose partition is a fault too.
             let needed = config.tolerance.needed.unwrap_or(majority(self.nodes as usize) as u32);
@@ -195,7 +195,7 @@ impl Counterexample {
     }
 
     /// Names the correct nodes that the liveness phase cut off, if the others then failed to make progress.
-    fn cut_off(&self) -> Option<String> {
+    fn cut_off_nodes(&self) -> Option<String> {
         let ViolationKind::Stalled { healed, .. } = self.violation.kind() else { return None };
         let liars = self.liars();
         let correct = (1..=self.nodes).map(NodeId).filter(|id| !liars.is_liar(*id));
@@ -206,7 +206,7 @@ impl Counterexample {
 
     /// Explains why nodes are cut off, and how to prevent it.
     fn cut_off_note(&self) -> Vec<String> {
-        let Some(nodes) = self.cut_off() else { return Vec::new() };
+        let Some(nodes) = self.cut_off_nodes() else { return Vec::new() };
         vec![
             format!("  note: the liveness phase cuts off {nodes} to check that the other nodes make progress alone."),
             "        If the algorithm needs more nodes, or specific ones, declare that in `Simulated::tolerance`.".to_owned(),
@@ -231,19 +231,23 @@ impl Counterexample {
     }
 
     /// Names the load of an open loop. Its calls are not deviations, and the violation may need nothing else.
-    fn open_loop(&self) -> Option<String> {
+    fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = &self.course else { return None };
         Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.safety))
     }
 
     /// Returns the last `max` rows of the diagram, and its total number of steps.
     pub fn diagram(&self, subject: &Subject, max: usize) -> (Vec<String>, usize) {
-        let (lines, steps, _) = self.drawn(subject, max);
+        let (lines, steps, _) = self.diagram_with_last_node(subject, max);
         (lines, steps)
     }
 
     /// Returns the diagram, its number of steps, and the node that took the last step.
-    pub(crate) fn drawn(&self, subject: &Subject, max: usize) -> (Vec<String>, usize, Option<NodeId>) {
+    pub(crate) fn diagram_with_last_node(
+        &self,
+        subject: &Subject,
+        max: usize,
+    ) -> (Vec<String>, usize, Option<NodeId>) {
         match (subject.replay)(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
                 // A timed run is full of heartbeats, which `telling` leaves out.

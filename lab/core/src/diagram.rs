@@ -65,7 +65,7 @@ pub struct Rows {
     /// The node whose old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
     /// This field is no part of the diagram. Only `data::compat` uses it, for `Replayed::verdicts`.
-    pub(crate) compat: Verdicts,
+    pub(crate) replay_verdicts: Verdicts,
 }
 
 #[derive(Clone, Debug)]
@@ -77,7 +77,7 @@ struct Row {
     from: Option<NodeId>,
     mark: &'static str,
     text: String,
-    is_bad: bool,
+    is_failure: bool,
     /// Whether the step is routine, like a heartbeat: it has no record or event, and the node has handled this kind of input before.
     is_quiet: bool,
     is_timer: bool,
@@ -110,7 +110,7 @@ impl<A: Simulated> Diagram<A> {
             liveness_phase: None,
             is_stalled: false,
             old_disk_of: None,
-            compat: Verdicts::default(),
+            replay_verdicts: Verdicts::default(),
         };
         Diagram { rows, algorithm: PhantomData }
     }
@@ -264,9 +264,9 @@ impl Rows {
         is_new
     }
 
-    /// Adds a row that corresponds to no step. `is_bad` means that the run fails there.
-    pub(crate) fn add_extra(&mut self, ExtraRow { at, from, text }: ExtraRow, is_bad: bool) {
-        let mark = match (at, is_bad) {
+    /// Adds a row that corresponds to no step. `is_failure` means that the run fails there.
+    pub(crate) fn add_extra(&mut self, ExtraRow { at, from, text }: ExtraRow, is_failure: bool) {
+        let mark = match (at, is_failure) {
             (None, _) => "",
             (Some(_), true) => CRASH,
             (Some(_), false) => STEP,
@@ -297,14 +297,14 @@ impl Rows {
     }
 
     fn add_row(&mut self, at: Option<NodeId>, from: Option<NodeId>, mark: &'static str, text: String) {
-        let is_bad = mark == CRASH;
+        let is_failure = mark == CRASH;
         self.rows.push(Row {
             lanes: self.is_up.clone(),
             at,
             from,
             mark,
             text,
-            is_bad,
+            is_failure,
             is_quiet: false,
             is_timer: false,
             has_event: false,

@@ -60,7 +60,7 @@ impl Overrides {
     }
 
     fn node_overrides(&self) -> Vec<Override> {
-        node_knobs::given(self.scenario.as_ref().map(|(_, scenario)| scenario), &self.set)
+        node_knobs::node_overrides(self.scenario.as_ref().map(|(_, scenario)| scenario), &self.set)
     }
 
     /// Lists the overrides for the sweep report. Only reports with equal lists can be merged. A scenario appears with its file name and a

@@ -7,10 +7,10 @@ const TOTAL_BYTES: i64 = 1_920_000;
 const MAX_STRETCH_BYTES: i64 = 60_000;
 
 /// How many steps before its moment a stretch begins, because what led to an election matters as much as the election.
-const BEFORE: u64 = 20;
+const LEAD_IN_STEPS: u64 = 20;
 
 /// How many steps at the end are kept in any case, because they show what ended the run.
-const AT_THE_END: u64 = 100;
+const TAIL_STEPS: u64 = 100;
 
 /// Picks the steps one after the other.
 #[derive(Clone, Debug)]
@@ -18,11 +18,11 @@ pub(crate) struct Excerpt {
     /// The steps of the moments that are still to come.
     moments: VecDeque<u64>,
     /// How many bytes each stretch has.
-    stretch: i64,
+    bytes_per_stretch: i64,
     /// How many bytes the present stretch may still write. Below zero after a long line, which the next stretch pays for.
     credit: i64,
     /// The first of the last steps, which are kept in any case.
-    end: u64,
+    tail_start: u64,
 }
 
 impl Excerpt {
@@ -34,18 +34,18 @@ impl Excerpt {
         let picked = (1..stretches).map(|nth| moments[(nth - 1) * moments.len() / (stretches - 1)]);
         Excerpt {
             moments: std::iter::once(0).chain(picked).collect(),
-            stretch: MAX_STRETCH_BYTES.min(TOTAL_BYTES / stretches as i64),
+            bytes_per_stretch: MAX_STRETCH_BYTES.min(TOTAL_BYTES / stretches as i64),
             credit: 0,
-            end: steps.saturating_sub(AT_THE_END),
+            tail_start: steps.saturating_sub(TAIL_STEPS),
         }
     }
 
     /// Returns whether to write this step. Call it with ascending step numbers.
     pub(crate) fn keeps(&mut self, step: u64) -> bool {
-        while self.moments.pop_front_if(|moment| moment.saturating_sub(BEFORE) <= step).is_some() {
-            self.credit += self.stretch;
+        while self.moments.pop_front_if(|moment| moment.saturating_sub(LEAD_IN_STEPS) <= step).is_some() {
+            self.credit += self.bytes_per_stretch;
         }
-        self.credit > 0 || step >= self.end
+        self.credit > 0 || step >= self.tail_start
     }
 
     /// Notes that a step was written, and how many bytes it took.

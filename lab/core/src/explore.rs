@@ -30,8 +30,8 @@ pub(crate) mod faults;
 pub use faults::split_wipes;
 
 mod lies;
-mod small;
-pub(crate) use small::small;
+mod default_scope;
+pub(crate) use default_scope::default_model_checker;
 
 /// Gives an algorithm named scopes for `synod check`. A test needs only [`ModelCheck`](crate::ModelCheck).
 pub trait Explored: Simulated {
@@ -59,11 +59,11 @@ pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
 
 /// A scope with the fault model under which it is searched.
-type Model<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algorithm>::Node>);
+type ScopeWithFaults<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algorithm>::Node>);
 
-/// Selects one of the algorithm's own scopes, as [`scope`] does.
-fn own_scope<A: Explored>(options: &Options) -> Result<Model<A>, OptionError> {
-    let (scope, mut faults) = scope::<A>(A::scopes(), A::resized_opening, options)?;
+/// Selects one of the algorithm's own scopes, as [`select_scope`] does.
+fn own_scope<A: Explored>(options: &Options) -> Result<ScopeWithFaults<A>, OptionError> {
+    let (scope, mut faults) = select_scope::<A>(A::scopes(), A::resized_opening, options)?;
     if A::CRASHES_SPARED_NODES {
         faults.spared.clear();
     }
@@ -71,11 +71,11 @@ fn own_scope<A: Explored>(options: &Options) -> Result<Model<A>, OptionError> {
 }
 
 /// Finds the scope that the options name, and gives it the number of nodes and the budget that they ask for.
-fn scope<A: Simulated>(
+fn select_scope<A: Simulated>(
     mut scopes: Vec<Scope<A::Node>>,
     resized_opening: ResizedOpening<A>,
     options: &Options,
-) -> Result<Model<A>, OptionError> {
+) -> Result<ScopeWithFaults<A>, OptionError> {
     let index = match &options.scope {
         None => 0,
         Some(asked) => scopes.iter().position(|scope| scope.name == asked).ok_or_else(|| {
@@ -131,10 +131,10 @@ pub struct Listed {
 
 /// Lists the scopes in the recommended order.
 pub fn scopes<A: Explored>() -> Vec<Listed> {
-    listed(A::scopes())
+    list_scopes(A::scopes())
 }
 
-fn listed<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
+fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
     let list = |scope: Scope<N>| {
         let Scope { name, about, budget, scripts, opening, .. } = scope;
         let made = opening.iter().filter(|part| matches!(part, Opening::Call(..))).count();
@@ -187,10 +187,10 @@ pub fn model_check<A: Explored>(
         _ => return explore_replaying::<A, A::Memory>(scope, faults, options, should_continue),
     };
     let skipped = invariant_names::<A>(&scope.config);
-    let mut explored =
+    let mut report =
         explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
-    skipped.iter().for_each(|name| explored.mark_unchecked(name, reason));
-    Ok(explored)
+    skipped.iter().for_each(|name| report.mark_unchecked(name, reason));
+    Ok(report)
 }
 
 /// Does the same as [`model_check`], and returns the result as an [`Exploration`].
@@ -212,12 +212,12 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
-    let mut explored =
+    let mut report =
         explore_scope::<A, M>(scope, faults, None, invariants::check::<A, M>, options, should_continue)?;
-    let exempt = explored.verdicts();
+    let exempt = report.verdicts();
     let is_checked = |name: &&str| !matches!(exempt.get(name), Some(Verdict::NotChecked(_)));
-    explored.always.splice(0..0, invariants.into_iter().filter(is_checked));
-    Ok(explored)
+    report.always.splice(0..0, invariants.into_iter().filter(is_checked));
+    Ok(report)
 }
 
 /// Explores a scope as [`explore`] does, and returns only the model checker's own result. It compiles much sooner, because it does not
@@ -252,7 +252,7 @@ pub fn explore_with_invariants<A: Simulated>(
     };
     let scope = Scope { liars: byzantine::with_mutator::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
-    let faults = faults::declared::<A>(&scope);
+    let faults = faults::without_wipes::<A>(&scope);
     explore_scope::<A, ()>(scope, faults, None, invariants::check::<A, ()>, &options, &|_| true)
         .map(Exploration::from)
 }
@@ -277,12 +277,12 @@ pub fn as_a_word(name: &str) -> String {
 }
 
 /// The result of a search, with the path to the requested coverage goal.
-type Searched<N> = Result<(Checked<N>, Option<Way<N>>), CheckError>;
+type SearchResult<N> = Result<(Checked<N>, Option<Way<N>>), CheckError>;
 
 /// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the verdicts each of those invariants
 /// that some path did not check.
 type Search<N, M> =
-    fn(Cluster<N, M>, &str, Engine, usize, &Limits, &Progress<'_>, &mut Verdicts) -> Searched<N>;
+    fn(Cluster<N, M>, &str, Engine, usize, &Limits, &Progress<'_>, &mut Verdicts) -> SearchResult<N>;
 
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
@@ -294,7 +294,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
 ) -> Result<CheckReport, OptionError> {
     let mut budget = scope.budget.parts().to_vec();
     budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
-    let restrictions = if scope.budget.crashes > 0 { faults::restrictions(&faults) } else { String::new() };
+    let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
     let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
     let first_steps = cluster.opening().len() as u64;
     let goal = match &options.show {
@@ -328,7 +328,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         count(scope.scripts.len() as u64, "client"),
         count(calls as u64, "call")
     );
-    let mut explored = CheckReport {
+    let mut report = CheckReport {
         scope: scope.name,
         about: scope.about,
         nodes: scope.nodes,
@@ -343,11 +343,11 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         shown,
     };
     let promise = A::promise();
-    explored.always.retain(|name| !promise.is_nothing() || *name != promise.property());
+    report.always.retain(|name| !promise.is_nothing() || *name != promise.property());
     let has_settled = has_settled.load(Ordering::Relaxed);
-    let search = synod_model_check::Search::new(scope.budget, has_settled, &explored.sometimes);
+    let search = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
     // A property that the search never exercised holds vacuously, so it must not be reported as checked.
-    for name in &explored.always {
+    for name in &report.always {
         let reason = M::not_checked(name, &search);
         let is_idle = *name == promise.property() && !search.reached("a call returned");
         let unanswered = is_idle.then_some("no call is ever answered");
@@ -358,11 +358,11 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     // Only a search that has seen every state knows that a check never applies.
     for (name, verdict) in skipped.iter() {
         match verdict {
-            Verdict::NotChecked(reason) if checked.is_exhausted => explored.mark_unchecked(name, reason),
+            Verdict::NotChecked(reason) if checked.is_exhausted => report.mark_unchecked(name, reason),
             _ => {}
         }
     }
-    Ok(explored)
+    Ok(report)
 }
 
 /// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be listened at.

@@ -171,7 +171,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         if let (Some(replicas), Ok(mut config)) = (self.replicas.take(), from_json::<Config>(&self.config)) {
             // A trace cannot store the function that mutates Byzantine nodes' messages, so `with_mutator` restores it.
             config.liars.plan = byzantine::with_mutator::<A>(config.liars.plan);
-            replicas::simulated_again::<A>(&config, replicas.config, moments, found);
+            replicas::rows_by_resimulation::<A>(&config, replicas.config, moments, found);
         }
     }
 }

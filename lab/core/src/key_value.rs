@@ -55,12 +55,12 @@ pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
 ///
 /// # Errors
 /// Fails on an unknown parameter or an invalid value. The error lists what is allowed.
-pub fn read(words: &WorkloadParams) -> Result<Workload, KnobError> {
+pub fn read(params: &WorkloadParams) -> Result<Workload, KnobError> {
     let mut keys = 10;
     let mut skew = Skew::Zipf;
     let mut reads = 50;
     let mut values = Values::Unique;
-    for (name, value) in words {
+    for (name, value) in params {
         let wrong =
             |expected| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due: expected };
         match name.as_str() {
@@ -100,13 +100,13 @@ pub fn read(words: &WorkloadParams) -> Result<Workload, KnobError> {
 /// order of writes.
 pub fn drawn(draws: &mut Draws) -> WorkloadParams {
     let mut pick = |among: &[&str]| draws.pick(among).copied().unwrap_or_default().to_owned();
-    let words = [
+    let params = [
         ("keys", pick(&["1", "3", "10", "10", "100"])),
         ("skew", pick(&["zipf", "uniform"])),
         ("reads", pick(&["10", "50", "50", "90"])),
         ("values", pick(&["unique", "unique", "unique", "few 3"])),
     ];
-    words.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    params.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
 /// The parameter that lets a client keep its id after it abandons a call. The simulator reads it, so the workload ignores it.
@@ -114,9 +114,9 @@ const KEEPS_ID: &str = "client.keeps_id";
 
 /// Draws parameters like [`drawn`]. In one seed of four, clients also abandon calls early and continue under the same id.
 pub fn drawn_with_deadlines(draws: &mut Draws) -> WorkloadParams {
-    let mut words = drawn(draws);
-    words.extend((draws.below(4) == 0).then(|| (KEEPS_ID.to_owned(), "true".to_owned())));
-    words
+    let mut params = drawn(draws);
+    params.extend((draws.below(4) == 0).then(|| (KEEPS_ID.to_owned(), "true".to_owned())));
+    params
 }
 
 /// Returns the clients that run this workload.
@@ -141,8 +141,8 @@ mod tests {
             assert!(read(&drawn(&mut draws)).is_ok());
         }
         let refused = |name: &str, value: &str| {
-            let words = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
-            read(&words).expect_err("it makes no sense")
+            let params = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
+            read(&params).expect_err("it makes no sense")
         };
         assert!(matches!(refused("key", "3"), KnobError::Load { name, .. } if name == "key"));
         insta::assert_snapshot!(refused("reads", "101"), @r#"load.reads cannot be "101"; write the percentage of calls that read"#);

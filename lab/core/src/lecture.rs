@@ -1,4 +1,4 @@
-//! The built-in scenarios of `synod run --lecture`.
+//! The built-in fault scripts of `synod run --lecture`, a run that is small enough to show to a class.
 
 /// The default lecture scenario.
 pub(crate) const CRASH: &str = include_str!("lecture/crash.toml");

@@ -76,20 +76,20 @@ pub fn table(
         (subject.sample)(&config, &node, plan.bytes).map_err(|error| error.to_string())
     };
     let mut rows = Vec::new();
-    let mut sum = Sum::default();
+    let mut row = RowBuilder::default();
     let mut error = None;
     // `hunt` makes the runs on several threads, and hands their results to the closure in order.
     hunt(0..count * values.len() as u64, thread_count(plan), interrupted, &run, &mut |number, sample| {
         let (value, seed) = run_of(number);
         match sample {
-            Ok(sample) => sum.add(seed, sample, plan),
+            Ok(sample) => row.add(seed, sample, plan),
             Err(why) => {
                 error = Some(refused(value, why));
                 return ControlFlow::Break(());
             }
         }
         if seed + 1 == seeds.to {
-            rows.push(std::mem::take(&mut sum).into_row(value));
+            rows.push(std::mem::take(&mut row).into_row(value));
         }
         progress();
         ControlFlow::Continue(())
@@ -110,7 +110,7 @@ fn thread_count(plan: &Plan) -> usize {
 
 /// The runs of one value so far.
 #[derive(Default)]
-struct Sum {
+struct RowBuilder {
     /// The samples of each column, from which the table takes its means.
     readings: Readings,
     /// The latencies of all answered calls, in nanoseconds.
@@ -120,7 +120,7 @@ struct Sum {
     undecided: Vec<u64>,
 }
 
-impl Sum {
+impl RowBuilder {
     fn add(&mut self, seed: u64, sample: Sample, plan: &Plan) {
         let Sample { ended, waits, messages, bytes, readings } = sample;
         if let Some(violation) = ended.violation {
@@ -143,7 +143,7 @@ impl Sum {
     }
 
     fn into_row(self, value: &str) -> Row {
-        let Sum { mut readings, waits, violated, undecided } = self;
+        let RowBuilder { mut readings, waits, violated, undecided } = self;
         if let Some(Waits { half_ns, most_ns, .. }) = Waits::of(waits) {
             readings.sample("p50_ms", half_ns as f64 / 1e6);
             readings.sample("p99_ms", most_ns as f64 / 1e6);

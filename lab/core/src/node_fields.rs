@@ -112,7 +112,7 @@ pub(crate) fn is_within(inner: &str, outer: &str) -> bool {
 }
 
 /// Returns the fields of a structure. A time or a range of times counts as one value.
-fn parts(value: &Json) -> Option<&Map<String, Json>> {
+fn struct_fields(value: &Json) -> Option<&Map<String, Json>> {
     value.as_object().filter(|_| time(value).is_none())
 }
 
@@ -120,7 +120,7 @@ fn parts(value: &Json) -> Option<&Map<String, Json>> {
 pub(crate) fn leaves(node: &Json) -> Vec<(String, &Json)> {
     let mut found = Vec::new();
     for (name, value) in node.as_object().into_iter().flatten() {
-        match parts(value) {
+        match struct_fields(value) {
             Some(_) => {
                 found.extend(leaves(value).into_iter().map(|(part, leaf)| (format!("{name}.{part}"), leaf)))
             }
@@ -142,7 +142,7 @@ pub(crate) fn differences<'a>(old: &'a Json, new: &'a Json) -> Vec<Difference<'a
     let mut found = Vec::new();
     for (name, old) in old.as_object().into_iter().flatten().filter(|(name, old)| **old != new[name]) {
         let new = &new[name];
-        if parts(old).zip(parts(new)).is_some_and(|(old, new)| old.keys().eq(new.keys())) {
+        if struct_fields(old).zip(struct_fields(new)).is_some_and(|(old, new)| old.keys().eq(new.keys())) {
             let within = differences(old, new).into_iter();
             found.extend(within.map(|it| Difference { setting: format!("{name}.{}", it.setting), ..it }));
         } else {

@@ -1,4 +1,6 @@
 //! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of each node.
+//!
+//! A knob is a setting, and to turn it is to override it. An `Override` is a name and a value, both as text.
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, Scenario};
 
@@ -18,7 +20,7 @@ pub fn is_of_nodes((name, _): &Override) -> bool {
 }
 
 /// Returns the settings of the nodes in a scenario and on the command line, in the order in which they apply.
-pub(crate) fn given(scenario: Option<&Scenario>, set: &[Override]) -> Vec<Override> {
+pub(crate) fn node_overrides(scenario: Option<&Scenario>, set: &[Override]) -> Vec<Override> {
     scenario.into_iter().flat_map(|it| &it.knobs).chain(set).filter(|it| is_of_nodes(it)).cloned().collect()
 }
 

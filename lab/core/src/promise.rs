@@ -1,4 +1,6 @@
-//! Consistency guarantees, and the checks of a history against them.
+//! A [`Promise`] is the consistency guarantee that an algorithm gives its clients, such as linearizability.
+//!
+//! It maps the calls of a run to a [`History`]. The check of that history ends in a [`Judged`]: kept, broken or undecided.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
@@ -53,6 +55,7 @@ pub type Meaning<N> = fn(&<N as Node>::Request, Option<&<N as Node>::Response>) 
 /// A custom checker, which receives all calls that may have taken effect.
 pub type Judge<N> = fn(&[&ClientCall<N>]) -> Judged;
 
+/// Maps a client's call to an operation for the linearizability checker.
 pub(crate) enum Interpreter<N: Node> {
     /// All calls are about one object.
     Meaning(Meaning<N>),
@@ -178,7 +181,7 @@ impl<N: Node> Promise<N> {
 
     /// Returns whether strict serializability is promised, and the calls are only serializable.
     pub(crate) fn fails_only_strictness(&self, calls: &[ClientCall<N>]) -> bool {
-        let Ok(History::Transactions(model, history)) = self.plain_history(calls) else { return false };
+        let Ok(History::Transactions(model, history)) = self.raw_history(calls) else { return false };
         is_only_serializable(model, &transactions::check(&history))
     }
 
@@ -211,7 +214,7 @@ impl<N: Node> Promise<N> {
             Kind::Own { judge, .. } => {
                 History::Own(judge(&possibly_executed(calls).collect::<Vec<_>>()), Vec::new())
             }
-            _ => self.plain_history(calls)?,
+            _ => self.raw_history(calls)?,
         };
         Ok(anomalies::judge(&history, self.property(), self.expected_anomalies, steps))
     }
@@ -222,7 +225,7 @@ impl<N: Node> Promise<N> {
     /// # Errors
     /// Fails if a client has two concurrent calls, which is a bug in the harness.
     pub fn history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
-        let history = self.plain_history(calls)?;
+        let history = self.raw_history(calls)?;
         if self.expected_anomalies.is_empty() {
             return Ok(history);
         }
@@ -233,7 +236,7 @@ impl<N: Node> Promise<N> {
     }
 
     /// Returns the history without regard to expected anomalies.
-    pub(crate) fn plain_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
+    pub(crate) fn raw_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
         let possibly_executed = possibly_executed(calls);
         let abandoned_calls = abandoned_calls(
             &mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())),
@@ -253,7 +256,7 @@ impl<N: Node> Promise<N> {
                             .map(|it| Operation { client: client(call, it.client), ..it }),
                     );
                 }
-                History::Objects(of_objects(*data_type, &operations).map_err(invalid_history)?)
+                History::Objects(object_history(*data_type, &operations).map_err(invalid_history)?)
             }
             Kind::Transactions { model, transaction } => {
                 let mut transactions = Vec::new();
@@ -292,7 +295,10 @@ fn possibly_executed<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &
     calls.iter().filter(|call| call.returned.is_some() || call.reached)
 }
 
-fn of_objects(data_type: Option<DataType>, operations: &[Operation]) -> Result<lin::History, HistoryError> {
+fn object_history(
+    data_type: Option<DataType>,
+    operations: &[Operation],
+) -> Result<lin::History, HistoryError> {
     let of = |data_type: Option<DataType>| {
         let mut history = lin::HistoryBuilder::default();
         if let Some(data_type) = data_type {
@@ -410,7 +416,8 @@ mod tests {
     fn clients_who_only_read_break_no_promise() {
         let read = |client, output: Output| Operation::called(client, 0, Op::Read).returned(1, output);
         for output in [Output::Value(0.into()), Output::Null] {
-            let history = of_objects(None, &[read(1, output.clone()), read(2, output)]).expect("a history");
+            let history =
+                object_history(None, &[read(1, output.clone()), read(2, output)]).expect("a history");
             assert!(matches!(History::Objects(history).judge(1_000), Judged::Kept(_)));
         }
     }

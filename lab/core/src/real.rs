@@ -30,7 +30,7 @@ pub struct Real {
     pub signs: bool,
     /// Draws the `nth` request of a client from a seed.
     pub request: fn(u64, ClientId, u64) -> String,
-    /// Reads a request that a person typed. The error has examples.
+    /// Reads a request that a user has entered. The error has examples.
     pub typed: fn(&str) -> Result<String, String>,
     /// Says whether a client that gets this response can make no further call.
     pub ends_session: fn(&str) -> bool,
@@ -98,11 +98,11 @@ fn read<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {
 }
 
 fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
-    let mut typed = Vec::with_capacity(calls.len());
+    let mut parsed = Vec::with_capacity(calls.len());
     for &Call { client, number, ref request, called, ref returned } in calls {
         let returned =
             returned.as_ref().map(|(at, response)| read(response).map(|it| (*at, it))).transpose()?;
-        typed.push(ClientCall::<A::Node> {
+        parsed.push(ClientCall::<A::Node> {
             client,
             number,
             request: read(request)?,
@@ -112,7 +112,7 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
             reached: true,
         });
     }
-    A::promise().history(&typed)
+    A::promise().history(&parsed)
 }
 
 /// Connects the runtime to the span builder, since neither depends on the other.

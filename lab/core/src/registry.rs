@@ -1,4 +1,4 @@
-//! Registers an algorithm with the program, as a table of functions that are compiled for its node.
+//! Registers an algorithm with the program. Its [`Entry`] is a table of the functions that are compiled for its node.
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
@@ -111,12 +111,12 @@ impl Entry {
             #[cfg(feature = "nodes")]
             real: crate::real::Real::of::<A>(),
         };
-        entry.with_model_checker(explore::small::<A>())
+        entry.with_model_checker(explore::default_model_checker::<A>())
     }
 
     const fn with_model_checker(mut self, checker: ModelChecker) -> Entry {
-        self.subject.set_model_checker(Some((checker.run, checker.view.explore)));
-        Entry { check: Some(checker.view), ..self }
+        self.subject.set_model_checker(Some((checker.run, checker.public.explore)));
+        Entry { check: Some(checker.public), ..self }
     }
 
     /// Disables `synod check`, for an algorithm that has too many states even with a few calls.
@@ -163,13 +163,13 @@ impl Entry {
 }
 
 const fn model_checker<A: Explored>() -> ModelChecker {
-    let view = Check {
+    let public = Check {
         scopes: explore::scopes::<A>,
         explore: explore::explore::<A>,
         #[cfg(feature = "stateright")]
         serve: explore::serve::<A>,
     };
-    ModelChecker { run: explore::model_check::<A>, view }
+    ModelChecker { run: explore::model_check::<A>, public }
 }
 
 /// An [`Entry`] in the list of this repository's algorithms, with what only that list says of it.

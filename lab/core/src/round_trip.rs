@@ -45,14 +45,14 @@ impl ShortTimers {
         let client = client.map(|(name, time)| (name.to_owned(), time..time));
         short.extend(client.into_iter().filter(|(_, timeout)| self.is_short(timeout)));
         let short: Vec<String> =
-            short.iter().map(|(name, timeout)| format!("{name} ({})", text(timeout))).collect();
-        let round_trip = text(&self.round_trip);
+            short.iter().map(|(name, timeout)| format!("{name} ({})", format_range(timeout))).collect();
+        let round_trip = format_range(&self.round_trip);
         (!short.is_empty())
             .then(|| format!("a round trip takes {round_trip}, which can outlast {}", short.join(", ")))
     }
 }
 
-fn text(&Range { start, end }: &Range<Duration>) -> String {
+fn format_range(&Range { start, end }: &Range<Duration>) -> String {
     if start == end { span(start) } else { format!("{}..{}", span(start), span(end)) }
 }
 

@@ -1,4 +1,6 @@
-//! Simulates, summarizes and checks one run.
+//! Simulates, summarizes and checks one run for `synod run`: [`run`] sets up the observers, and returns a [`Run`].
+//!
+//! `Storyteller` is the observer that collects the main events into a list of lines, a `Story`.
 use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
@@ -132,7 +134,7 @@ pub fn has_enough_nodes(subject: &Subject, config: &Config) -> Result<(), String
 /// A [`run`] reports its progress each time that the simulator has handled this many events.
 pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 
-/// Runs a configuration, and checks responses as they arrive. It calls `progress` periodically with the virtual time. With `everything`,
+/// Runs a configuration, and checks responses as they arrive. It calls `progress` periodically with the virtual time. With `verbose`,
 /// the summary includes details.
 ///
 /// # Errors
@@ -141,19 +143,19 @@ pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 pub fn run<A: Simulated>(
     config: &Config,
     node: &Value,
-    everything: bool,
+    verbose: bool,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
     let main_events =
-        WithFirstEvents { collector: Storyteller::new(A::summary(), everything), describe: A::describe };
+        WithFirstEvents { collector: Storyteller::new(A::summary(), verbose), describe: A::describe };
     let counters = (Counting::new(A::sometimes()), Counter::new(config, A::count, A::takes_effect));
     let causes = (FaultPeriods::default(), ShortTimers::new(config));
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
     // A pair of observers is an observer, hence the nesting.
     let observers = RefCell::new(((main_events, counters), (causes, checks)));
-    let typed_node = node_config_from_json::<A>(node);
-    let properties = Properties::of::<A>(&typed_node);
-    let mut simulation = simulation::<A>(config, typed_node, &observers)?;
+    let node_config = node_config_from_json::<A>(node);
+    let properties = Properties::of::<A>(&node_config);
+    let mut simulation = simulation::<A>(config, node_config, &observers)?;
     let mut events = 0u64;
     while simulation.step() {
         events += 1;
@@ -167,10 +169,10 @@ pub fn run<A: Simulated>(
     let ((WithFirstEvents { collector, .. }, (mut counting, counter)), (causes, (invariants, _))) =
         observers.into_inner();
     let (fault_periods, short_timers) = causes;
-    let (events_summary, algorithm) = collector.finish(outcome.end, counter.counted.finish(outcome.end));
+    let (events_summary, algorithm) = collector.finish(outcome.end, counter.builder.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
     let promise = A::promise();
-    let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;
+    let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
     let (result, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut counting.tally);

@@ -119,11 +119,11 @@ fn add_at(sums: &mut Vec<u64>, row: usize, amount: u64) {
 pub(crate) struct Counter<N: Node> {
     count: fn(&N::Event, &mut Series),
     takes_effect: fn(&N::Response) -> bool,
-    pub(crate) counted: Counted,
+    pub(crate) builder: SeriesBuilder,
 }
 
 /// The counts so far.
-pub(crate) struct Counted {
+pub(crate) struct SeriesBuilder {
     of_clients: Series,
     of_algorithm: Series,
     /// The number of each client's newest call.
@@ -142,41 +142,41 @@ impl<N: Node> Counter<N> {
         count: fn(&N::Event, &mut Series),
         takes_effect: fn(&N::Response) -> bool,
     ) -> Self {
-        Counter { count, takes_effect, counted: Counted::new(config) }
+        Counter { count, takes_effect, builder: SeriesBuilder::new(config) }
     }
 }
 
 impl<N: Node> Observer<N> for Counter<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        let counted = &mut self.counted;
-        if !counted.advance(step.at) {
+        let builder = &mut self.builder;
+        if !builder.advance(step.at) {
             return Ok(());
         }
         match (&step.what, step.place) {
-            (StepKind::Called { caller, .. }, _) => counted.called(*caller),
+            (StepKind::Called { caller, .. }, _) => builder.called(*caller),
             (StepKind::Returned { answer, .. }, _) => {
                 if matches!(&**answer, Answer::Done(response) if (self.takes_effect)(response)) {
-                    counted.of_clients.add(ANSWERS, 1);
+                    builder.of_clients.add(ANSWERS, 1);
                 }
             }
-            _ if let Some(event) = step.fault_event(nodes) => counted.on_fault(step.at, &event),
-            (StepKind::Booted { .. }, Place::Node(node)) => counted.outages.set_up(node, true),
+            _ if let Some(event) = step.fault_event(nodes) => builder.on_fault(step.at, &event),
+            (StepKind::Booted { .. }, Place::Node(node)) => builder.outages.set_up(node, true),
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
-                counted.outages.set_up(node, false)
+                builder.outages.set_up(node, false)
             }
             _ => {}
         }
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
-                (self.count)(event, &mut counted.of_algorithm);
+                (self.count)(event, &mut builder.of_algorithm);
             }
         }
         Ok(())
     }
 }
 
-impl Counted {
-    fn new(config: &Config) -> Counted {
+impl SeriesBuilder {
+    fn new(config: &Config) -> SeriesBuilder {
         let of_clients = Series {
             width: config.safety.as_secs().div_ceil(MAX_ROWS).max(1).saturating_mul(SECOND),
             columns: COUNTS.map(|name| (name, Vec::new())).into(),
@@ -185,7 +185,14 @@ impl Counted {
         };
         let end = Time::ZERO.after(config.safety).0;
         let outages = Outages::default();
-        Counted { of_clients, of_algorithm: Series::default(), newest: Vec::new(), outages, until: 0, end }
+        SeriesBuilder {
+            of_clients,
+            of_algorithm: Series::default(),
+            newest: Vec::new(),
+            outages,
+            until: 0,
+            end,
+        }
     }
 
     /// Advances to this time, and returns whether it is in the main phase.

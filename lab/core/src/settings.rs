@@ -48,7 +48,8 @@ impl Settings {
         let mut config = self.merge(subject, seed)?;
         check_size(subject, &config)?;
         self.derive_pace(&mut config);
-        let node = configure(subject, &mut config, &node_knobs::given(self.active_scenario(), &self.set))?;
+        let node =
+            configure(subject, &mut config, &node_knobs::node_overrides(self.active_scenario(), &self.set))?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
             config.tolerance.needed = Some(config.nodes);

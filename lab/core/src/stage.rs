@@ -2,6 +2,8 @@
 //!
 //! A session is a list of actions on an untimed cluster. It is stored as a [`Counterexample`], so it can be saved and replayed
 //! like anything that a sweep finds.
+//!
+//! Playing the list yields a [`Scene`]: the violation, if any, and the enabled actions, each as a [`Choice`].
 use std::{cell::RefCell, io::Write, mem};
 
 use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
@@ -55,12 +57,12 @@ pub(crate) fn play<A: Simulated>(
     let actions = actions::from_lines::<A::Node>(session.actions());
     // The nodes repeat the random choices that the actions record.
     let random_choices = actions::random_choices(&actions);
-    let mut world = checker.world(session.nodes, &observers, random_choices);
-    let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut world)).collect();
+    let mut cluster = checker.world(session.nodes, &observers, random_choices);
+    let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
-    let more = world.go_on(&auto_steps.cut_off, auto_steps.most);
-    let violation = world.violation().cloned().or_else(|| checker.verdict(world.calls()));
-    let choices = if world.violation().is_some() { Vec::new() } else { choices::<A, _>(&world) };
+    let more = cluster.go_on(&auto_steps.cut_off, auto_steps.most);
+    let violation = cluster.violation().cloned().or_else(|| checker.verdict(cluster.calls()));
+    let choices = if cluster.violation().is_some() { Vec::new() } else { choices::<A, _>(&cluster) };
     // After a violation, the user is offered the messages that never arrived.
     let missing = if violation.is_some() { missing::missing::<A>(session) } else { Vec::new() };
     (Scene { violation, choices, skipped, missing }, actions::to_lines(&more))
@@ -90,10 +92,10 @@ impl<N: Node> Observer<N> for TraceSink<'_> {
     }
 }
 
-fn choices<A: Simulated, O: Observer<A::Node>>(world: &UntimedCluster<A::Node, O>) -> Vec<Choice> {
-    let mut possible = world.possible();
-    possible.extend(retries(world));
-    possible.extend(requests::<A, O>(world));
+fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node, O>) -> Vec<Choice> {
+    let mut possible = cluster.possible();
+    possible.extend(retries(cluster));
+    possible.extend(requests::<A, O>(cluster));
     let lines = actions::to_lines(&possible);
     let choices = possible.iter().zip(lines).map(|(action, Line { json, text })| {
         let at = |place| if let Place::Node(id) = place { Some(id) } else { None };
@@ -107,7 +109,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(world: &UntimedCluster<A::Node, O
             Action::Request { via, .. } | Action::Retry { via, .. } => ("ask", Some(*via)),
         };
         let text = match action {
-            Action::Deliver(address) => match world.on_its_way(address) {
+            Action::Deliver(address) => match cluster.on_its_way(address) {
                 Some(Input::Message(_, message)) => format!("{text}: {}", A::label(message)),
                 Some(Input::Request(_, request)) => {
                     format!("{text}: {}", debugger_request_text::<A>(request))
@@ -126,9 +128,9 @@ fn choices<A: Simulated, O: Observer<A::Node>>(world: &UntimedCluster<A::Node, O
 }
 
 /// Lists the possible retries. After a redirect or a timeout, a client may retry its pending call at any running node.
-fn retries<N: Node, O: Observer<N>>(world: &UntimedCluster<N, O>) -> Vec<Action<N>> {
-    let up: Vec<_> = world.nodes().iter().map(|(id, _)| id).collect();
-    let open = world.calls().iter().filter(|call| call.returned.is_none());
+fn retries<N: Node, O: Observer<N>>(cluster: &UntimedCluster<N, O>) -> Vec<Action<N>> {
+    let up: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
+    let open = cluster.calls().iter().filter(|call| call.returned.is_none());
     let retries = open.flat_map(|call| {
         let client = call.client;
         up.iter().map(move |via| Action::Retry { client, via: *via, arrives: true })
@@ -137,8 +139,10 @@ fn retries<N: Node, O: Observer<N>>(world: &UntimedCluster<N, O>) -> Vec<Action<
 }
 
 /// Lists a request of each kind for each running node, from a client without a pending call.
-fn requests<A: Simulated, O: Observer<A::Node>>(world: &UntimedCluster<A::Node, O>) -> Vec<Action<A::Node>> {
-    let calls = world.calls();
+fn requests<A: Simulated, O: Observer<A::Node>>(
+    cluster: &UntimedCluster<A::Node, O>,
+) -> Vec<Action<A::Node>> {
+    let calls = cluster.calls();
     let client = (1..)
         .map(synod_protocol::ClientId)
         .find(|client| calls.iter().all(|call| call.client != *client || call.returned.is_some()));
@@ -163,7 +167,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(world: &UntimedCluster<A::Node, 
             requests.push(request);
         }
     }
-    let up: Vec<_> = world.nodes().iter().map(|(id, _)| id).collect();
+    let up: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
     let asks = up.into_iter().flat_map(|via| {
         let of = |request: &_| Action::Request { client, via, request: Clone::clone(request), arrives: true };
         requests.iter().map(of).collect::<Vec<_>>()

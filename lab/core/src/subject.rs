@@ -97,11 +97,11 @@ pub struct Subject {
 }
 
 /// The key of the draws for the nodes' settings.
-const NODES: u64 = 1_001;
+const NODE_SETTINGS_KEY: u64 = 1_001;
 
 /// Returns the seed's random node configuration, adapted to the run's faults.
 pub(crate) fn drawn_node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
-    let node = A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODES, 0));
+    let node = A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
     adapted_to_faults::<A>(config, node)
 }
 

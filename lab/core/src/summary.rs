@@ -1,9 +1,12 @@
-//! Summarizes a run as a list of its main events.
+//! Summarizes a run as the list of its main events that `synod run` prints.
 //!
-//! `synod run` prints this list. A `Story` holds its lines, and the `Storyteller` is the observer that collects them. A `Note` is an
-//! algorithm's description of an event, with its importance. A moment is a step around which the trace of a long run keeps an excerpt.
+//! - [`Summary`] is the algorithm's part: it turns events into [`Line`]s, by default from each event's description, a `Note`.
+//! - [`Storyteller`] is the observer that collects these lines, and adds those of faults, crashes and restarts.
+//! - [`Story`] is the resulting list of lines.
+//!
+//! A moment is a step around which the trace of a long run keeps an excerpt.
 pub(crate) mod compat;
-mod firsts;
+mod first_events;
 mod leaders;
 mod outage;
 mod waits;
@@ -47,7 +50,7 @@ pub trait Summary<N: Node> {
 
 #[doc(hidden)]
 pub use Summary as Chronicle;
-pub(crate) use firsts::WithFirstEvents;
+pub(crate) use first_events::WithFirstEvents;
 pub use leaders::{Elected, Leaders};
 pub(crate) use outage::FaultPeriods;
 pub use outage::LongestOutage;
@@ -147,9 +150,9 @@ pub struct Storyteller<N: Node> {
 }
 
 impl<N: Node> Storyteller<N> {
-    /// Creates the observer. Without `everything`, it keeps only the lines that are printed without `--verbose`.
-    pub fn new(algorithm: Box<dyn Summary<N>>, everything: bool) -> Self {
-        Storyteller { algorithm, lines: Story { everything, ..Story::default() } }
+    /// Creates the observer. Without `verbose`, it keeps only the lines that are printed without `--verbose`.
+    pub fn new(algorithm: Box<dyn Summary<N>>, verbose: bool) -> Self {
+        Storyteller { algorithm, lines: Story { verbose, ..Story::default() } }
     }
 
     /// Returns the summary of a run that ended at this time.
@@ -182,19 +185,19 @@ impl<N: Node> Observer<N> for Storyteller<N> {
             }
             _ => None,
         };
-        // A fault, crash or restart begins a new period, for which `firsts` again collects the first minor events.
+        // A fault, crash or restart begins a new period, for which `first_events` again collects the first minor events.
         if line.as_ref().is_some_and(|line| !line.is_detail) {
-            self.lines.firsts.begin_again();
+            self.lines.first_events.start_period();
         }
         let step_line = self.algorithm.watch(step, nodes);
-        self.lines.firsts.major += step_line.iter().filter(|line| !line.is_detail).count();
+        self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
         line.into_iter().chain(step_line).for_each(|line| self.lines.push(step.number, step.at, line));
         if let Place::Node(node) = step.place {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect
                     && let Some(line) = self.algorithm.tell(step.at, node, event)
                 {
-                    self.lines.firsts.major += usize::from(!line.is_detail);
+                    self.lines.first_events.major_count += usize::from(!line.is_detail);
                     self.lines.push(step.number, step.at, line);
                 }
             }
@@ -207,39 +210,39 @@ impl<N: Node> Observer<N> for Storyteller<N> {
 #[derive(Clone, Debug, Default)]
 pub struct Story {
     /// Whether to keep details and the middle of a long summary.
-    everything: bool,
+    verbose: bool,
     lines: Vec<(Time, Line)>,
     /// The last lines of a summary that is too long to be printed as a whole.
-    end: VecDeque<(Time, Line)>,
+    tail: VecDeque<(Time, Line)>,
     /// The steps around which the files of a long run keep others.
     moments: Vec<u64>,
     /// The number of lines other than details, including those that were dropped.
-    plain: usize,
+    main_line_count: usize,
     series: Series,
     /// The first minor events after each fault, which fill up the summary of a short run for teaching.
-    firsts: firsts::FirstEvents,
-    /// This field is no part of the summary. Only `run::compat` uses it.
-    pub(crate) compat: compat::RunFindings,
+    first_events: first_events::FirstEvents,
+    /// The verdicts and other results of the run. They are stored here because the released `Run` cannot gain a field.
+    pub(crate) run_findings: compat::RunFindings,
 }
 
 /// The maximum number of lines that are printed in full. A longer summary shows only its beginning and its end.
 const MAX_LINES: usize = 40;
-const AT_THE_BEGINNING: usize = 13;
-const AT_THE_END: usize = 6;
+const HEAD_LINES: usize = 13;
+const TAIL_LINES: usize = 6;
 
 impl Story {
-    /// Adds a line. Unless everything is kept, details are dropped, and of the lines beyond `MAX_LINES` only the last few stay.
+    /// Adds a line. Without `verbose`, details are dropped, and of the lines beyond `MAX_LINES` only the last few stay.
     fn push(&mut self, step: u64, at: Time, line: Line) {
-        self.plain += usize::from(!line.is_detail);
+        self.main_line_count += usize::from(!line.is_detail);
         if line.is_moment {
             self.moments.push(step);
         }
-        if self.everything || (!line.is_detail && self.lines.len() < MAX_LINES) {
+        if self.verbose || (!line.is_detail && self.lines.len() < MAX_LINES) {
             self.lines.push((at, line));
         } else if !line.is_detail {
-            self.end.push_back((at, line));
-            if self.end.len() > AT_THE_END {
-                self.end.pop_front();
+            self.tail.push_back((at, line));
+            if self.tail.len() > TAIL_LINES {
+                self.tail.pop_front();
             }
         }
     }
@@ -254,17 +257,17 @@ impl Story {
         &self.series
     }
 
-    /// Returns the lines as text. Without `everything`, it omits details and the middle of a long summary.
-    pub fn text(&self, everything: bool) -> Vec<String> {
-        let plain = |(_, line): &&(Time, Line)| everything || !line.is_detail;
-        let lines = self.lines.iter().chain(&self.end).filter(plain);
+    /// Returns the lines as text. Without `verbose`, it omits details and the middle of a long summary.
+    pub fn text(&self, verbose: bool) -> Vec<String> {
+        let is_shown = |(_, line): &&(Time, Line)| verbose || !line.is_detail;
+        let lines = self.lines.iter().chain(&self.tail).filter(is_shown);
         let lines: Vec<String> = lines.map(|(at, line)| format!("{at:>8}  {}", line.text)).collect();
-        if everything || self.plain <= MAX_LINES {
+        if verbose || self.main_line_count <= MAX_LINES {
             return lines;
         }
-        let left_out = self.plain - AT_THE_END - AT_THE_BEGINNING;
+        let left_out = self.main_line_count - TAIL_LINES - HEAD_LINES;
         let gap = format!("       …  {left_out} more lines (--verbose shows them)");
-        [&lines[..AT_THE_BEGINNING], &[gap], &lines[lines.len() - AT_THE_END..]].concat()
+        [&lines[..HEAD_LINES], &[gap], &lines[lines.len() - TAIL_LINES..]].concat()
     }
 }
 
@@ -287,8 +290,8 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
 mod tests {
     use super::*;
 
-    fn summary_of(lines: u64, everything: bool) -> Story {
-        let mut summary = Story { everything, ..Story::default() };
+    fn summary_of(lines: u64, verbose: bool) -> Story {
+        let mut summary = Story { verbose, ..Story::default() };
         for number in 0..lines {
             summary.push(number, Time(number), Line::new(format!("line {number}")));
             summary.push(number, Time(number), Line::detail("a detail"));
@@ -308,12 +311,12 @@ mod tests {
 
     /// A long summary takes bounded memory, and prints as if every line had been kept.
     #[test]
-    fn a_long_story_is_cut_while_it_is_told() {
+    fn a_long_summary_is_cut_while_it_is_collected() {
         for lines in [0, 1, 40, 41, 45, 46, 47, 10_000] {
             let cut = summary_of(lines, false);
             let whole = summary_of(lines, true);
             assert_eq!(cut.text(false), whole.text(false), "{lines} lines");
-            assert!(cut.lines.len() + cut.end.len() <= MAX_LINES + AT_THE_END);
+            assert!(cut.lines.len() + cut.tail.len() <= MAX_LINES + TAIL_LINES);
             assert_eq!(whole.text(true).len() as u64, 2 * lines);
             assert_eq!(cut.moments().len() as u64, lines);
         }

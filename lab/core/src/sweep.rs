@@ -16,7 +16,7 @@ use std::{
 
 use serde_json::{Map, Value};
 use synod_protocol::verdicts::Verdicts;
-use synod_simulator::{Config, ConfigError, Fault, Tally as Sometimes, panic_place};
+use synod_simulator::{Config, ConfigError, Fault, Tally as GoalCounts, panic_place};
 use tracing::dispatcher::with_default;
 
 use crate::{
@@ -33,7 +33,7 @@ pub mod hunt;
 mod mixed;
 pub mod plan;
 mod progress_log;
-mod repeated;
+mod determinism;
 mod searches;
 pub mod tally;
 mod untimed;
@@ -129,7 +129,7 @@ pub fn sweep_with_coverage(
     let context = context::current();
     // A search of a later seed need not finish once the sweep has its result.
     let has_ended = Arc::new(AtomicBool::new(false));
-    let monitor = searches::until(has_ended.clone(), progress.search_monitor());
+    let monitor = searches::cancellable(has_ended.clone(), progress.search_monitor());
     // `hunt` runs the seeds in parallel, and hands their results to the last closure in seed order.
     hunt(
         options.seeds.of(options.shard),
@@ -197,15 +197,15 @@ fn run_seed(
     let mut violation = ended.violation;
     let mut is_undecided = ended.is_undecided;
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
-    if repeated::is_run_twice(seed, options.seeds)
+    if determinism::is_run_twice(seed, options.seeds)
         && subject.timed_run(&config, node.as_ref())?.ended.trace_hash != trace_hash
     {
-        violation = Some(repeated::violation(subject));
+        violation = Some(determinism::violation(subject));
     }
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
-        let result = searches::counted(seed, monitor, &mut counts, |progress| {
+        let result = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });
         let Ok(found) = result else { return Ok(None) };
@@ -224,10 +224,10 @@ fn run_seed(
 }
 
 /// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests nothing.
-fn rules_that_fired(rules: usize, idle: &[usize]) -> Sometimes {
+fn rules_that_fired(rules: usize, idle: &[usize]) -> GoalCounts {
     let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
     let names: Vec<String> = (1..=rules).map(name).collect();
-    let mut tally = Sometimes::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
+    let mut tally = GoalCounts::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
     (1..=rules).filter(|rule| !idle.contains(rule)).for_each(|rule| tally.reach(&name(rule)));
     tally
 }
@@ -304,8 +304,8 @@ impl Report {
         let node = options.overrides.node(subject, &config).ok()?;
         let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the untimed runs, the mixed run.
-        let timed =
-            repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
+        let timed = determinism::counterexample_of(subject, &config, &node)
+            .or_else(|| search::investigate(subject, &config, &node));
         let is_timed = timed.is_some();
         let found = timed
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
@@ -335,7 +335,7 @@ impl Report {
         lines.push(String::new());
         let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
         // `last` is the node that took the last step. The report offers a command that shows its state.
-        let (diagram, steps, last) = counterexample.drawn(subject, max);
+        let (diagram, steps, last) = counterexample.diagram_with_last_node(subject, max);
         lines.extend(diagram);
         lines.push(String::new());
         let again = options.again(subject, seed);

@@ -8,20 +8,20 @@ use crate::{Subject, measure::Table, simulated::Simulated, step_log};
 
 mod explored;
 mod hung;
-mod kept;
+mod saved_failures;
 mod measured;
 #[cfg(feature = "stateright")]
 mod model;
 mod model_check;
-mod repeated;
+mod determinism;
 mod report;
 mod steps;
 mod swept;
 pub use explored::{Effort, explored};
-pub use kept::Test;
 #[cfg(feature = "stateright")]
 pub use model::model;
 pub use model_check::ModelCheck;
+pub use saved_failures::Test;
 pub use swept::Sweep;
 
 /// Simulates one small cluster for each seed, with its own size, clients and faults. [`Sweep`] has more options.
@@ -63,10 +63,10 @@ impl Sweep {
     /// # Errors
     /// It fails as [`run`](Sweep::run) does.
     pub fn run_as_asked(self, seeds: Range<u64>) -> Result<(), String> {
-        let alone = number("SYNOD_SEED", "a seed must be a non-negative integer");
+        let only_seed = env_number("SYNOD_SEED", "a seed must be a non-negative integer");
         let _printing = step_log::print_if_asked();
         let sweep = self.with_environment();
-        match alone {
+        match only_seed {
             Some(seed) => sweep.seeds(seed..u64::saturating_add(seed, 1)),
             None => sweep.run(seeds),
         }
@@ -104,7 +104,7 @@ pub fn measure<A: Simulated>(over: &str, seeds: Range<u64>, set: &[&str]) -> Tab
 }
 
 /// Reads a number from the environment, and panics with the remedy if the variable holds something else.
-fn number(name: &str, remedy: &str) -> Option<u64> {
+fn env_number(name: &str, remedy: &str) -> Option<u64> {
     let value = env::var(name).ok()?;
     Some(value.trim().replace('_', "").parse().unwrap_or_else(|_| panic!("{name}={value}: {remedy}")))
 }

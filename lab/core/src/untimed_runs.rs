@@ -36,10 +36,10 @@ pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<Found> {
 }
 
 /// A run that ends in a violation, and the settings of its nodes.
-type Failing<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::Node>, ConfigOf<A>);
+type FailingRun<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::Node>, ConfigOf<A>);
 
 #[inline(never)]
-fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<Failing<A>> {
+fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
     if why_only_timed::<A>().is_some() {
         return None;
     }
@@ -54,11 +54,11 @@ fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) ->
 }
 
 /// The keys of the draws for the run with late replies, the walks, the guided search, the old disk and the race. `draw.rs` has the others.
-const LATE: u64 = 1_006;
-const WALKS: u64 = 1_009;
-const SEARCH: u64 = 1_010;
-const OLD_DISK: u64 = 1_020;
-const RACE: u64 = 1_021;
+const LATE_REPLIES_KEY: u64 = 1_006;
+const WALKS_KEY: u64 = 1_009;
+const SEARCH_KEY: u64 = 1_010;
+const OLD_DISK_KEY: u64 = 1_020;
+const RACE_KEY: u64 = 1_021;
 
 /// The default of `old_disk.share`.
 const OLD_DISK_SHARE: f64 = 0.25;
@@ -69,18 +69,18 @@ const WALKED_STEPS: u64 = 2_000;
 /// A cluster may take hardly any step in a walk.
 const MAX_WALKS: u64 = 8;
 
-fn walks<A: Simulated>(run: &Config) -> Option<Failing<A>> {
+fn walks<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
     let mut steps = 0;
     for nth in 0..MAX_WALKS {
-        let draws = &mut Draws::new(run.seed, Site::Swarm, WALKS, nth);
+        let draws = &mut Draws::new(run.seed, Site::Swarm, WALKS_KEY, nth);
         let setup = Setup::<A>::for_walks(run, draws);
         let invariants = RefCell::new(setup.checker.watch());
-        let mut world = setup.world(&invariants);
-        let actions = setup.walk(&mut world, &mut Walker::default(), &WalkSegment::blind_walk(draws));
-        steps += world.steps();
+        let mut cluster = setup.boot(&invariants);
+        let actions = setup.walk(&mut cluster, &mut Walker::default(), &WalkSegment::blind_walk(draws));
+        steps += cluster.steps();
         // The fault-free phase costs about as much as a short walk, so only the first walk has one.
         let checks = if nth == 0 { Checks::SafetyAndLiveness } else { Checks::Safety };
-        let failing = setup.check(&mut world, actions, checks);
+        let failing = setup.check(&mut cluster, actions, checks);
         if failing.is_some() || steps >= WALKED_STEPS {
             return failing;
         }
@@ -88,25 +88,26 @@ fn walks<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     None
 }
 
-fn late_replies<A: Simulated>(run: &Config) -> Option<Failing<A>> {
-    let setup = Setup::<A>::for_late_replies(run, &mut Draws::new(run.seed, Site::Swarm, LATE, 0));
+fn late_replies<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
+    let setup =
+        Setup::<A>::for_late_replies(run, &mut Draws::new(run.seed, Site::Swarm, LATE_REPLIES_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());
-    let mut world = setup.world(&invariants);
-    let actions = setup.with_late_replies(&mut world, run.seed);
-    setup.check(&mut world, actions, Checks::SafetyAndLiveness)
+    let mut cluster = setup.boot(&invariants);
+    let actions = setup.run_with_late_replies(&mut cluster, run.seed);
+    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }
 
-fn race<A: Simulated>(run: &Config) -> Option<Failing<A>> {
-    let setup = Setup::<A>::for_walks(run, &mut Draws::new(run.seed, Site::Swarm, RACE, 0));
+fn race<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
+    let setup = Setup::<A>::for_walks(run, &mut Draws::new(run.seed, Site::Swarm, RACE_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());
-    let mut world = setup.world(&invariants);
-    let actions = setup.with_race(&mut world, run.seed);
+    let mut cluster = setup.boot(&invariants);
+    let actions = setup.run_with_race(&mut cluster, run.seed);
     // A race must stay cheap, so it has no fault-free phase.
-    setup.check(&mut world, actions, Checks::Safety)
+    setup.check(&mut cluster, actions, Checks::Safety)
 }
 
-fn old_disk<A: Simulated>(run: &Config) -> Option<Failing<A>> {
-    let draws = &mut Draws::new(run.seed, Site::Swarm, OLD_DISK, 0);
+fn old_disk<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
+    let draws = &mut Draws::new(run.seed, Site::Swarm, OLD_DISK_KEY, 0);
     let default = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
     if !Setup::<A>::may_lose_disks(run) || draws.unit() >= run.extra().old_disk_share.unwrap_or_else(default)
     {
@@ -114,7 +115,7 @@ fn old_disk<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     }
     let setup = Setup::<A>::for_old_disk(run, draws);
     let invariants = RefCell::new(setup.checker.watch());
-    let mut world = setup.world(&invariants);
-    let actions = setup.with_old_disk(&mut world, run.seed);
-    setup.check(&mut world, actions, Checks::SafetyAndLiveness)
+    let mut cluster = setup.boot(&invariants);
+    let actions = setup.run_with_old_disk(&mut cluster, run.seed);
+    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }

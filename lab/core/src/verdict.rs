@@ -1,4 +1,7 @@
 //! The checks of a run: its invariants, its consistency guarantee, and liveness after the faults end.
+//!
+//! `CheckedRun` checks a timed run after its end, and [`Ended`] is the result. `UntimedChecker` builds and checks the cluster of an
+//! untimed run. It implements the simulator's trait `Judge`, through which the shrinker replays lists of actions.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -221,11 +224,11 @@ impl<A: Simulated> UntimedChecker<A> {
 
     /// Continues the run without faults. Returns any safety or liveness violation, and the actions that were taken.
     pub(crate) fn run_liveness_phase(
-        world: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>,
+        cluster: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>,
     ) -> (Option<Violation>, Vec<Action<A::Node>>) {
         let within = serves_within::<A>();
         // Only a third-party library has a run-time deadline, and its clients follow redirects in this phase.
-        world.follows_redirects = within.is_some();
+        cluster.follows_redirects = within.is_some();
         let expected = LivenessCheck {
             clients: CLIENTS,
             request: &A::request,
@@ -233,9 +236,9 @@ impl<A: Simulated> UntimedChecker<A> {
             disagreement: A::disagreement(),
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
-        let (liveness, done) = run_fault_free(world, &expected);
-        let late = || liveness::failure::<A>(&liveness, &world.open_calls()).map(Failure::into_violation);
-        (world.violation().cloned().or_else(late), done)
+        let (liveness, done) = run_fault_free(cluster, &expected);
+        let late = || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);
+        (cluster.violation().cloned().or_else(late), done)
     }
 }
 
@@ -251,6 +254,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         }
     }
 
+    /// Boots a cluster with the fault model of the algorithm.
     fn world<'a>(
         &self,
         nodes: u32,
@@ -259,11 +263,11 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     ) -> UntimedCluster<A::Node, DynObserver<'a, A::Node>> {
         let config = self.config(nodes);
         let max_down = A::max_down(&config);
-        let mut world = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
-        world.promise = A::liveness();
-        world.max_down = max_down;
-        world.has_rejoined = A::has_rejoined;
-        world
+        let mut cluster = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
+        cluster.promise = A::liveness();
+        cluster.max_down = max_down;
+        cluster.has_rejoined = A::has_rejoined;
+        cluster
     }
 
     fn asks_in_order(&self) -> bool {
@@ -290,10 +294,12 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         A::repeats()
     }
 
+    /// Returns the checks that run after each step.
     fn watch(&self) -> Self::Watch {
         safety_checks::<A>()
     }
 
+    /// Returns the violation in the clients' history, if any.
     fn verdict(&self, calls: &[ClientCall<A::Node>]) -> Option<Violation> {
         match history_verdict::<A>(calls) {
             HistoryVerdict::Consistent | HistoryVerdict::Undecided => None,
@@ -302,7 +308,10 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     }
 
     /// Runs the liveness check after the last action if `has_liveness_phase` asks for it, and returns its violation.
-    fn afterwards(&self, world: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>) -> Option<Violation> {
-        if self.has_liveness_phase { Self::run_liveness_phase(world).0 } else { None }
+    fn afterwards(
+        &self,
+        cluster: &mut UntimedCluster<A::Node, DynObserver<'_, A::Node>>,
+    ) -> Option<Violation> {
+        if self.has_liveness_phase { Self::run_liveness_phase(cluster).0 } else { None }
     }
 }

@@ -26,12 +26,12 @@ const HELP: &str =
 /// Fails if reading the input or writing the output fails.
 pub fn walk(
     subject: &Subject,
-    found: &Counterexample,
+    counterexample: &Counterexample,
     input: &mut dyn BufRead,
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let play = |row: usize, state: Option<NodeId>| -> io::Result<Replayed> {
-        (subject.replay)(found, Until { row: Some(row), state }).map_err(io::Error::other)
+        (subject.replay)(counterexample, Until { row: Some(row), state }).map_err(io::Error::other)
     };
     let mut step = 0;
     // After which step each node was shown last, and its state then.
@@ -62,12 +62,14 @@ pub fn walk(
             ["q"] => return Ok(()),
             [node] => {
                 match node.strip_prefix('n').unwrap_or(node).parse().map(NodeId) {
-                    Ok(id) if (1..=found.nodes).contains(&id.0) => {
+                    Ok(id) if (1..=counterexample.nodes).contains(&id.0) => {
                         let fields = state::fields(&play(step, Some(id))?.state.unwrap_or_default());
                         let before = shown.insert(id, (step, fields.clone()));
                         print_state(id, &fields, before.filter(|(at, _)| *at != step), out)?;
                     }
-                    Ok(id) => writeln!(out, "there is no {id}: the nodes are n1 to n{}", found.nodes)?,
+                    Ok(id) => {
+                        writeln!(out, "there is no {id}: the nodes are n1 to n{}", counterexample.nodes)?
+                    }
                     Err(_) => writeln!(out, "{HELP}")?,
                 }
                 continue;

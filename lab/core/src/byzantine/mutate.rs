@@ -20,6 +20,7 @@ use crate::simulated::{Parts, Simulated, to_json};
 /// The number of parts to try, because a change may not fit the message's type, as -1 does not fit an unsigned number.
 const TRIES: u64 = 4;
 
+/// `Change::Earlier` takes its values from at most this many of the latest messages.
 const MAX_EARLIER: usize = 512;
 
 /// Returns the mutated message, or `None` if the rule cannot change it. This is an algorithm's [`Mutate`](synod_protocol::liars::Mutate)

@@ -14,22 +14,23 @@ const NODES: u32 = 3;
 
 /// Answers a call when a majority said yes. A question has the number of its call; only a careful server compares it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Asker {
+struct Server {
     id: NodeId,
     is_careful: bool,
-    asked: Option<Caller>,
-    yes: BTreeSet<NodeId>,
+    pending_call: Option<Caller>,
+    confirmed_by: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
-enum Talk {
+enum Confirmation {
     Ask(u64),
     Yes(u64),
 }
 
-impl Node for Asker {
+impl Node for Server {
+    /// Whether the server is careful.
     type Config = bool;
-    type Message = Talk;
+    type Message = Confirmation;
     type Timer = Never;
     /// Whether the call is a read.
     type Request = bool;
@@ -40,20 +41,20 @@ impl Node for Asker {
     type View = ();
 
     fn boot(id: NodeId, is_careful: &bool, (): (), _: &mut Effects<Self>) -> Self {
-        Asker { id, is_careful: *is_careful, asked: None, yes: BTreeSet::new() }
+        Server { id, is_careful: *is_careful, pending_call: None, confirmed_by: BTreeSet::new() }
     }
 
-    fn on_message(&mut self, from: NodeId, message: &Talk, out: &mut Effects<Self>) {
-        match (message, self.asked) {
-            (Talk::Ask(number), _) => out.send(from, Talk::Yes(*number)),
-            (Talk::Yes(number), Some(caller)) if !self.is_careful || *number == caller.number => {
-                self.yes.insert(from);
-                if self.yes.len() as u32 > NODES / 2 {
-                    self.asked = None;
+    fn on_message(&mut self, from: NodeId, message: &Confirmation, out: &mut Effects<Self>) {
+        match (message, self.pending_call) {
+            (Confirmation::Ask(number), _) => out.send(from, Confirmation::Yes(*number)),
+            (Confirmation::Yes(number), Some(caller)) if !self.is_careful || *number == caller.number => {
+                self.confirmed_by.insert(from);
+                if self.confirmed_by.len() as u32 > NODES / 2 {
+                    self.pending_call = None;
                     out.reply(caller, ());
                 }
             }
-            (Talk::Yes(_), _) => {}
+            (Confirmation::Yes(_), _) => {}
         }
     }
 
@@ -62,15 +63,19 @@ impl Node for Asker {
     }
 
     fn on_request(&mut self, from: Caller, _: &bool, out: &mut Effects<Self>) {
-        (self.asked, self.yes) = (Some(from), BTreeSet::from([self.id]));
+        (self.pending_call, self.confirmed_by) = (Some(from), BTreeSet::from([self.id]));
         // The second question leaves first, and must not make the monitor forget the other.
-        out.send(NodeId(2), Talk::Ask(from.number));
-        out.send_early(NodeId(3), Talk::Ask(from.number));
+        out.send(NodeId(2), Confirmation::Ask(from.number));
+        out.send_early(NodeId(3), Confirmation::Ask(from.number));
     }
 
     fn view(&self) {}
 }
 
+const CAREFUL: bool = true;
+const CARELESS: bool = false;
+const READ: bool = true;
+const WRITE: bool = false;
 const N1: NodeId = NodeId(1);
 const CLIENT: ClientId = ClientId(1);
 
@@ -79,11 +84,14 @@ fn in_flight(from: u32, to: u32, kind: &'static str) -> Address {
 }
 
 /// n2 confirms the first read, and a duplicate of its confirmation arrives after the second read began.
-fn second_call(is_careful: bool, reads: bool) -> UntimedCluster<Asker, ReadQuorumCheck<Asker>> {
-    let majority = |_: &Asker| Some(Quorum::majority_of(&[N1, NodeId(2), NodeId(3)]));
-    let watch = ReadQuorumCheck::new(ConfirmedReads::new(|reads| *reads, majority));
-    let mut world = UntimedCluster::new(NODES, is_careful, watch);
-    let asks = Action::Request { client: CLIENT, via: N1, request: reads, arrives: true };
+fn run_with_stale_confirmation(
+    is_careful: bool,
+    is_read: bool,
+) -> UntimedCluster<Server, ReadQuorumCheck<Server>> {
+    let majority = |_: &Server| Some(Quorum::majority_of(&[N1, NodeId(2), NodeId(3)]));
+    let check = ReadQuorumCheck::new(ConfirmedReads::new(|is_read| *is_read, majority));
+    let mut cluster = UntimedCluster::new(NODES, is_careful, check);
+    let asks = Action::Request { client: CLIENT, via: N1, request: is_read, arrives: true };
     let answer = Address::new(Place::Node(N1), Place::Client(CLIENT), Address::ANSWER);
     let late = Address { older: 0, again: true, ..in_flight(2, 1, "Yes") };
     for action in [
@@ -94,14 +102,15 @@ fn second_call(is_careful: bool, reads: bool) -> UntimedCluster<Asker, ReadQuoru
         asks,
         Action::Deliver(in_flight(2, 1, "Yes")),
     ] {
-        assert!(world.act(&action), "{action} cannot happen");
+        assert!(cluster.act(&action), "{action} cannot happen");
     }
-    world
+    cluster
 }
 
 #[test]
-fn an_old_word_confirms_no_later_read() {
-    let violation = second_call(false, true).violation().cloned().expect("the read was not confirmed");
+fn an_old_confirmation_counts_for_no_later_read() {
+    let violation =
+        run_with_stale_confirmation(CARELESS, READ).violation().cloned().expect("the read was not confirmed");
     assert_eq!(
         violation.to_string(),
         "Confirmed Reads violated: n1 answered read 2 of c1, and n2, n3 had not confirmed it"
@@ -110,15 +119,18 @@ fn an_old_word_confirms_no_later_read() {
 
 #[test]
 fn a_read_that_was_confirmed_may_be_answered() {
-    let mut world = second_call(true, true);
-    assert_eq!(world.violation(), None);
+    let mut cluster = run_with_stale_confirmation(CAREFUL, READ);
+    assert_eq!(cluster.violation(), None);
     for address in [in_flight(1, 3, "Ask"), in_flight(3, 1, "Yes")] {
-        assert!(world.act(&Action::Deliver(address)));
+        assert!(cluster.act(&Action::Deliver(address)));
     }
-    assert_eq!((world.violation(), world.nodes().get(N1).map(|node| node.asked)), (None, Some(None)));
+    assert_eq!(
+        (cluster.violation(), cluster.nodes().get(N1).map(|node| node.pending_call)),
+        (None, Some(None))
+    );
 }
 
 #[test]
 fn calls_that_write_are_not_judged() {
-    assert_eq!(second_call(false, false).violation(), None);
+    assert_eq!(run_with_stale_confirmation(CARELESS, WRITE).violation(), None);
 }

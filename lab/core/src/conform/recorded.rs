@@ -76,8 +76,8 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     let mut values = reader.values();
     while let Some(value) = values.next() {
         let line = values.line();
-        let typed = |value| from_json(&value).map_err(|why| TraceFileError::BadStep { line, why });
-        let step: Step<'static, A::Node> = match value.and_then(typed) {
+        let parse_step = |value| from_json(&value).map_err(|why| TraceFileError::BadStep { line, why });
+        let step: Step<'static, A::Node> = match value.and_then(parse_step) {
             // The steps before the gap can still be validated.
             Err(TraceFileError::LeftOut { from, .. }) => {
                 left_out_from = Some(from);

@@ -17,7 +17,7 @@ pub(super) struct Synchrony {
     /// The harness's time and the node's own, at its last step.
     clocks: BTreeMap<NodeId, (Time, Time)>,
     /// The earliest step that was not synchronous, and why.
-    first: Option<(u64, String)>,
+    first_breach: Option<(u64, String)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -38,7 +38,7 @@ impl Synchrony {
             in_flight: BTreeMap::new(),
             has_packets: false,
             clocks: BTreeMap::new(),
-            first: None,
+            first_breach: None,
         }
     }
 
@@ -58,7 +58,7 @@ impl Synchrony {
             (StepKind::Dropped { packet, why: Loss::Down }, _) => self.arrived(*packet),
             (StepKind::Dropped { packet, .. }, _) => {
                 if let Some(envelope) = self.in_flight.remove(packet) {
-                    self.blame(envelope, "was lost");
+                    self.record_breach(envelope, "was lost");
                 }
             }
             (StepKind::Handled { clock, packet, .. }, Place::Node(id)) => {
@@ -87,24 +87,24 @@ impl Synchrony {
     pub(super) fn finish(mut self) -> Option<(u64, String)> {
         if self.has_packets {
             let open: Vec<_> = self.unsent.values().chain(self.in_flight.values()).copied().collect();
-            open.into_iter().for_each(|envelope| self.blame_if_late(envelope));
+            open.into_iter().for_each(|envelope| self.record_if_late(envelope));
         }
-        self.first
+        self.first_breach
     }
 
     fn arrived(&mut self, packet: PacketId) {
         if let Some(envelope) = self.in_flight.remove(&packet) {
-            self.blame_if_late(envelope);
+            self.record_if_late(envelope);
         }
     }
 
-    fn blame_if_late(&mut self, envelope: Envelope) {
+    fn record_if_late(&mut self, envelope: Envelope) {
         if Duration::from_nanos(self.now.0.saturating_sub(envelope.at.0)) > self.bound {
-            self.blame(envelope, &format!("took more than {:?}", self.bound));
+            self.record_breach(envelope, &format!("took more than {:?}", self.bound));
         }
     }
 
-    fn blame(&mut self, Envelope { step, from, to, kind, .. }: Envelope, what: &str) {
+    fn record_breach(&mut self, Envelope { step, from, to, kind, .. }: Envelope, what: &str) {
         self.keep_earliest(step, format!("the {kind} that {from} sent {to} in step {step} {what}"));
     }
 
@@ -121,8 +121,8 @@ impl Synchrony {
     }
 
     fn keep_earliest(&mut self, step: u64, why: String) {
-        if self.first.as_ref().is_none_or(|(first, _)| step < *first) {
-            self.first = Some((step, why));
+        if self.first_breach.as_ref().is_none_or(|(first_breach, _)| step < *first_breach) {
+            self.first_breach = Some((step, why));
         }
     }
 }

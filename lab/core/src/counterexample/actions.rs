@@ -27,10 +27,10 @@ pub(crate) struct Scheduled<N: Node> {
 
 impl<N: Node> Scheduled<N> {
     /// Executes the action, and returns whether it could happen.
-    pub(crate) fn execute<O: Observer<N>>(&self, world: &mut UntimedCluster<N, O>) -> bool {
+    pub(crate) fn execute<O: Observer<N>>(&self, cluster: &mut UntimedCluster<N, O>) -> bool {
         match self.at_us {
-            Some(at_us) => world.act_at(&self.action, Time::ZERO.after(Duration::from_micros(at_us))),
-            None => world.act(&self.action),
+            Some(at_us) => cluster.act_at(&self.action, Time::ZERO.after(Duration::from_micros(at_us))),
+            None => cluster.act(&self.action),
         }
     }
 
@@ -82,7 +82,7 @@ fn line<N: Node>(action: &Action<N>) -> Line {
 }
 
 /// Reads lines of a replay file. An error has the index of the line.
-pub(crate) fn parsed<'l, N: Node>(
+pub(crate) fn parse_lines<'l, N: Node>(
     lines: impl IntoIterator<Item = &'l str>,
 ) -> Result<Vec<Scheduled<N>>, (usize, serde_json::Error)> {
     let mut actions = Vec::new();
@@ -101,11 +101,11 @@ pub(crate) fn parsed<'l, N: Node>(
 
 /// Returns the actions of a counterexample, which were checked when it was read.
 pub(crate) fn from_lines<N: Node>(lines: &[Line]) -> Vec<Scheduled<N>> {
-    parsed(lines.iter().map(|line| &*line.json))
+    parse_lines(lines.iter().map(|line| &*line.json))
         .unwrap_or_else(|(index, error)| panic!("action {}: {error}", index + 1))
 }
 
 /// Reads the lines of a replay file. An error has the index of the line.
 pub(crate) fn read_lines<N: Node>(lines: &[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)> {
-    Ok(parsed::<N>(lines.iter().copied())?.iter().map(Scheduled::line).collect())
+    Ok(parse_lines::<N>(lines.iter().copied())?.iter().map(Scheduled::line).collect())
 }

@@ -24,7 +24,7 @@ impl Counterexample {
         self.liars().places(self.nodes) + u32::from(self.old_disk_of().is_some())
     }
 
-    /// Replaces the course by a list of actions, and keeps the liars.
+    /// Replaces the schedule by a list of actions, and keeps the liars.
     #[must_use]
     pub fn with_actions(self, actions: Vec<Line>) -> Counterexample {
         let plan = self.liars().untimed();

@@ -7,7 +7,7 @@ use synod_model_check::ASSERTION;
 use super::{Counterexample, Schedule};
 use crate::{
     confirmed_reads::CONFIRMED_READS,
-    diagram::{Rows, unsynced::Revealed},
+    diagram::{Rows, unsynced::PrematureOutput},
     verdict::is_about_time,
 };
 
@@ -15,9 +15,9 @@ impl Counterexample {
     /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no record to lose.
     pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
         let Some(rows) = rows.filter(|_| self.is_violated()) else { return Vec::new() };
-        let revealed = rows.unsynced.examples();
-        if !revealed.is_empty() {
-            return revealed.into_iter().flat_map(revealed_note).collect();
+        let premature = rows.unsynced.examples();
+        if !premature.is_empty() {
+            return premature.into_iter().flat_map(premature_output_note).collect();
         }
         let built_in = ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
         if built_in.contains(&&*self.violation.property) || is_about_time(&self.violation) {
@@ -35,7 +35,9 @@ impl Counterexample {
     }
 }
 
-fn revealed_note(Revealed { output, is_early, crash_row, arrival_row }: Revealed<'_>) -> [String; 3] {
+fn premature_output_note(
+    PrematureOutput { output, is_early, crash_row, arrival_row }: PrematureOutput<'_>,
+) -> [String; 3] {
     let (how, remedy) = match is_early {
         true => ("without waiting for the fsync of a record", "use `send` instead of `send_early`"),
         false => ("and writes a record only afterwards", "write the record first"),

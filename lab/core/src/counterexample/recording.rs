@@ -72,7 +72,7 @@ impl Recording {
             }
             _ => None,
         };
-        Recording { code: code((subject.path)()), steps, digest: format!("{hash:016x}"), whole }
+        Recording { code: defining_crates((subject.path)()), steps, digest: format!("{hash:016x}"), whole }
     }
 
     /// Finds the recording in the text of a replay file. Files of versions up to 0.1.0 have none.
@@ -87,7 +87,7 @@ impl Recording {
     /// Fails if the crates differ. The error names both.
     pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
         let name = subject.name;
-        let current = code((subject.path)());
+        let current = defining_crates((subject.path)());
         let whose = |code: &str| {
             if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
@@ -119,7 +119,7 @@ impl Recording {
 }
 
 /// Names the crates in the path of a type. Synod's own crates share one name, so that types can move between them.
-fn code(path: &str) -> String {
+fn defining_crates(path: &str) -> String {
     let paths = path.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
     let mut crates: Vec<&str> = paths.filter_map(|path| Some(path.split_once("::")?.0)).collect();
     let is_ours = |name: &str| name.starts_with("synod_") && !name.starts_with("synod_teaching");
@@ -191,12 +191,15 @@ impl Write for TraceHasher {
 
 #[cfg(test)]
 mod tests {
-    use super::code;
+    use super::defining_crates;
 
     #[test]
     fn code_is_named_by_the_crates_that_are_not_ours() {
-        assert_eq!(code("synod_a_lab::a::Commit<synod_a::b::Two, alloc::string::String>"), "synod");
-        assert_eq!(code("synod_a_lab::a::Commit<mine::Four>"), "mine");
-        assert_eq!(code("synod_teaching_judge::Lab<lab::Paxos>"), "synod_teaching_judge, lab");
+        assert_eq!(
+            defining_crates("synod_a_lab::a::Commit<synod_a::b::Two, alloc::string::String>"),
+            "synod"
+        );
+        assert_eq!(defining_crates("synod_a_lab::a::Commit<mine::Four>"), "mine");
+        assert_eq!(defining_crates("synod_teaching_judge::Lab<lab::Paxos>"), "synod_teaching_judge, lab");
     }
 }

@@ -29,25 +29,35 @@ use crate::{
     },
 };
 
-pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
-    match &found.course {
-        Schedule::Actions(actions) => Ok(replay_actions::<A>(found, actions, until)),
-        Schedule::Timed(config) => replay_timed::<A>(found, config, until),
+pub(crate) fn replay<A: Simulated>(
+    counterexample: &Counterexample,
+    until: Until,
+) -> Result<Replayed, ConfigError> {
+    match &counterexample.course {
+        Schedule::Actions(actions) => Ok(replay_actions::<A>(counterexample, actions, until)),
+        Schedule::Timed(config) => replay_timed::<A>(counterexample, config, until),
     }
 }
 
-fn replay_actions<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
-    let node = node_config_from_json::<A>(&found.node);
+fn replay_actions<A: Simulated>(
+    counterexample: &Counterexample,
+    lines: &[actions::Line],
+    until: Until,
+) -> Replayed {
+    let node = node_config_from_json::<A>(&counterexample.node);
     // To show a lack of progress, the cluster must run on without faults after the last action.
-    let has_liveness_phase = is_about_time(&found.violation);
+    let has_liveness_phase = is_about_time(&counterexample.violation);
     let properties = Properties::of::<A>(&node);
-    let checker =
-        UntimedChecker { has_liveness_phase, ..UntimedChecker::<A>::of(found.nodes, node, &found.node) };
-    let observers = RefCell::new((Diagram::<A>::new(found.places()), safety_checks::<A>()));
-    observers.borrow_mut().0.rows.old_disk_of = found.old_disk_of();
+    let checker = UntimedChecker {
+        has_liveness_phase,
+        ..UntimedChecker::<A>::of(counterexample.nodes, node, &counterexample.node)
+    };
+    let observers = RefCell::new((Diagram::<A>::new(counterexample.places()), safety_checks::<A>()));
+    observers.borrow_mut().0.rows.old_disk_of = counterexample.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let list = actions::from_lines(lines);
-    let mut world = untimed::Judge::world(&checker, found.nodes, &observers, actions::random_choices(&list));
+    let mut cluster =
+        untimed::Judge::world(&checker, counterexample.nodes, &observers, actions::random_choices(&list));
     let max = until.row.unwrap_or(usize::MAX);
     let mut stopped = false;
     // This is the first action that cannot be performed, with its number.
@@ -55,42 +65,42 @@ fn replay_actions<A: Simulated>(found: &Counterexample, lines: &[actions::Line],
     for ((scheduled, line), number) in list.iter().zip(lines).zip(1..) {
         let action = &scheduled.action;
         stopped = diagram().len() >= max;
-        if stopped || world.violation().is_some() {
+        if stopped || cluster.violation().is_some() {
             break;
         }
         let rows = diagram().len();
-        let content = content::<A, _>(&world, action);
-        let packet = if let Action::Deliver(address) = action { world.packet_at(address) } else { None };
-        if !scheduled.execute(&mut world) {
+        let content = describe_delivery::<A, _>(&cluster, action);
+        let packet = if let Action::Deliver(address) = action { cluster.packet_at(address) } else { None };
+        if !scheduled.execute(&mut cluster) {
             skipped.get_or_insert((number, line.text.clone()));
             continue;
         }
-        let extra_row = extra_row::<A, _>(&world, action, content);
-        let is_bad = world.violation().is_some();
+        let extra_row = extra_row::<A, _>(&cluster, action, content);
+        let is_failure = cluster.violation().is_some();
         let drawn = &mut observers.borrow_mut().0.rows;
         if drawn.len() == rows {
-            drawn.add_extra(extra_row, is_bad);
+            drawn.add_extra(extra_row, is_failure);
             // A message that makes its receiver panic has arrived, although no step reports that.
-            if is_bad && let Some(packet) = packet {
+            if is_failure && let Some(packet) = packet {
                 drawn.unsynced.arrived(packet, rows);
             }
         }
     }
-    let state = until.state.map(|id| node_state(world.nodes(), id));
+    let state = until.state.map(|id| node_state(cluster.nodes(), id));
     // The run continues after the last action for the liveness check. The diagram shows only what is still pending at its end.
     let mut rows = diagram().clone();
     let violation =
-        if stopped { world.violation().cloned() } else { untimed::Judge::end(&checker, &mut world) };
+        if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max {
-        let waiting = unanswered_call_rows::<A>(&world.open_calls());
-        unfinished_work_rows::<A>(world.nodes())
+        let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
+        unfinished_work_rows::<A>(cluster.nodes())
             .into_iter()
             .chain(waiting)
             .for_each(|row| rows.add_extra(row, false));
     }
-    let has_answers = world.calls().iter().any(|call| call.returned.is_some());
+    let has_answers = cluster.calls().iter().any(|call| call.returned.is_some());
     let end = RunEnd { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
-    let history = verdict::history_verdict::<A>(world.calls()).result();
+    let history = verdict::history_verdict::<A>(cluster.calls()).result();
     let (_, invariants) = &*observers.borrow();
     let mut verdicts = properties.verdicts(&end, Some(&history), &|name| invariants.not_checked(name));
     violation.iter().for_each(|violation| verdicts.violate(violation));
@@ -98,12 +108,12 @@ fn replay_actions<A: Simulated>(found: &Counterexample, lines: &[actions::Line],
 }
 
 /// Describes the message or request that an action is about to deliver.
-fn content<A: Simulated, O: Observer<A::Node>>(
-    world: &UntimedCluster<A::Node, O>,
+fn describe_delivery<A: Simulated, O: Observer<A::Node>>(
+    cluster: &UntimedCluster<A::Node, O>,
     action: &Action<A::Node>,
 ) -> Option<String> {
     let Action::Deliver(address) = action else { return None };
-    match world.on_its_way(address)? {
+    match cluster.on_its_way(address)? {
         Input::Message(_, message) => Some(A::label(message)),
         Input::Request(caller, request) => {
             Some(format!("{} asks: {}", caller.client, A::format_request(request)))
@@ -114,7 +124,7 @@ fn content<A: Simulated, O: Observer<A::Node>>(
 
 /// Returns the row of an action that produced no step, because a node panicked or the action only sent or dropped a packet.
 fn extra_row<A: Simulated, O: Observer<A::Node>>(
-    world: &UntimedCluster<A::Node, O>,
+    cluster: &UntimedCluster<A::Node, O>,
     action: &Action<A::Node>,
     content: Option<String>,
 ) -> ExtraRow {
@@ -123,14 +133,14 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     let text = content.unwrap_or_else(|| action.to_string());
     match action {
         Action::Deliver(address) => {
-            let is_fenced = world.nodes().old_disk().is_some() && world.violation().is_none();
+            let is_fenced = cluster.nodes().old_disk().is_some() && cluster.violation().is_none();
             let text = if is_fenced { format!("{text}; is fenced") } else { text };
             ExtraRow { at: node(address.to), from: node(address.from), text }
         }
         Action::Fire { node, timer } => at(node, format!("{} fires", crate::readable(timer))),
         Action::Boot { node } => at(node, "boots".to_owned()),
         Action::Request { client, via, request, arrives } => {
-            let client = world.caller(*client);
+            let client = cluster.caller(*client);
             let asked = A::format_request(request);
             match arrives {
                 true => at(via, format!("{client} asks: {asked}")),
@@ -138,7 +148,7 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
             }
         }
         Action::Retry { client, via, .. } => {
-            ExtraRow { text: format!("{} calls {via} again", world.caller(*client)), ..ExtraRow::default() }
+            ExtraRow { text: format!("{} calls {via} again", cluster.caller(*client)), ..ExtraRow::default() }
         }
         Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => at(node, text),
         Action::Drop(_) | Action::Crash { .. } | Action::Wipe { .. } => {
@@ -153,14 +163,17 @@ fn node_state<N: Node>(nodes: Nodes<'_, N>, id: NodeId) -> String {
 
 /// Replays a timed run from its beginning.
 fn replay_timed<A: Simulated>(
-    found: &Counterexample,
+    counterexample: &Counterexample,
     config: &Config,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let observers =
-        RefCell::new((Diagram::<A>::new(found.places()), (safety_checks::<A>(), ShortTimers::new(config))));
+    let observers = RefCell::new((
+        Diagram::<A>::new(counterexample.places()),
+        (safety_checks::<A>(), ShortTimers::new(config)),
+    ));
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
-    let mut simulation = simulation::<A>(config, node_config_from_json::<A>(&found.node), &observers)?;
+    let mut simulation =
+        simulation::<A>(config, node_config_from_json::<A>(&counterexample.node), &observers)?;
     let max = until.row.unwrap_or(usize::MAX);
     let mut should_continue = true;
     while should_continue && diagram().len() < max {
@@ -177,16 +190,16 @@ fn replay_timed<A: Simulated>(
     let mut unfinished = unfinished_work_rows::<A>(simulation.nodes());
     let violation = if stopped {
         None
-    } else if found.violation.property == DETERMINISM {
+    } else if counterexample.violation.property == DETERMINISM {
         // One run cannot show nondeterminism, so the traces of two more runs are compared.
         let hash = || {
-            run::<A, _>(config, node_config_from_json::<A>(&found.node), ())
+            run::<A, _>(config, node_config_from_json::<A>(&counterexample.node), ())
                 .map(|(ended, ..)| ended.trace_hash)
         };
-        (hash()? != hash()?).then(|| found.violation.clone())
+        (hash()? != hash()?).then(|| counterexample.violation.clone())
     } else {
         let finished = simulation.finish();
-        let properties = Properties::of::<A>(&node_config_from_json::<A>(&found.node));
+        let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
         let checked =
             CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
@@ -200,7 +213,7 @@ fn replay_timed<A: Simulated>(
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
                 let waiting =
                     unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
-                let hint = short_timers.hint(config, &found.node);
+                let hint = short_timers.hint(config, &counterexample.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
                 unfinished.into_iter().chain(waiting).chain(hint).for_each(|row| rows.add_extra(row, false));
             }
@@ -238,9 +251,11 @@ pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>>
 }
 
 fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
-    let found = Counterexample::read(subject, text, false)?;
+    let counterexample = Counterexample::read(subject, text, false)?;
     let _printing = step_log::print_if_asked();
-    let violation =
-        step_log::logged(found.seed, "replay", || (subject.replay)(&found, Until::default()))?.violation;
+    let violation = step_log::logged(counterexample.seed, "replay", || {
+        (subject.replay)(&counterexample, Until::default())
+    })?
+    .violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))
 }

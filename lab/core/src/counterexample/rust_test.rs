@@ -2,20 +2,20 @@
 use super::{Counterexample, Schedule};
 use crate::subject::Subject;
 
-pub(super) fn text(found: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
-    let violation = &found.violation;
+pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
+    let violation = &counterexample.violation;
     let mut text = format!("//! {violation}\n");
     if let Some(command) = found_by {
         text += &format!("//!\n//! Found by `{command}`.\n");
     }
-    if let Schedule::Actions(actions) = &found.course {
+    if let Schedule::Actions(actions) = &counterexample.course {
         text += "//!\n//! ```text\n";
         for (action, number) in actions.iter().zip(1..) {
             text += &format!("//! {number:>3}  {}\n", action.text);
         }
         text += "//! ```\n";
     }
-    if let Some(deviations) = found.deviations() {
+    if let Some(deviations) = counterexample.deviations() {
         text += "//!\n//! The failure depends on timing. The run has these faults and delays:\n//!\n//! ```text\n";
         for deviation in deviations {
             text += &format!("//! {deviation}\n");
@@ -28,8 +28,8 @@ pub(super) fn text(found: &Counterexample, subject: &Subject, found_by: Option<&
         .collect();
     // The name of a function cannot begin with a digit, as `2pc` does.
     let name = if name.starts_with(|c: char| c.is_ascii_digit()) { format!("in_{name}") } else { name };
-    let seed = found.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
-    let file = found.text(subject);
+    let seed = counterexample.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
+    let file = counterexample.text(subject);
     let path = public_path((subject.path)());
     // The raw string needs more `#` signs than follow any quotation mark in the file.
     let fence = (1..).map(|count| "#".repeat(count)).find(|fence| !file.contains(&format!("\"{fence}")));

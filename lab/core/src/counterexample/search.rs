@@ -179,8 +179,8 @@ pub(crate) fn shrink<A: Simulated>(
 /// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
 /// the deviations alone do not lead to the violation, simpler configurations are tried instead.
 fn shrink_timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let quickly = shrink_without_overtime(subject, config, node, violation);
-    let Some(found) = quickly.or_else(|| shrink_deviations(subject, config, node, violation)) else {
+    let quick_result = shrink_without_overtime(subject, config, node, violation);
+    let Some(found) = quick_result.or_else(|| shrink_deviations(subject, config, node, violation)) else {
         return shrink_config(subject, config, node, violation);
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
@@ -198,7 +198,7 @@ fn shrink_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Vio
     let mut found = shrink_timed(subject, config, node, violation);
     while let Counterexample { course: Schedule::Timed(config), node, violation, .. } = &found.counterexample
     {
-        let (simpler, violation, _) = simplest(subject, config, node, violation, &simpler_mixes);
+        let (simpler, violation, _) = simplify_greedily(subject, config, node, violation, &simpler_mixes);
         if simpler == **config {
             break;
         }
@@ -248,7 +248,8 @@ fn shrink_deviations(
             Err(_) => (None, 0),
         }
     };
-    let smaller = |config: &Config| may_shrink(subject, config).then(|| smaller(subject, config));
+    let smaller =
+        |config: &Config| may_remove_node(subject, config).then(|| without_last_node(subject, config));
     let deviations::Minimised { config, before, tries, is_cut_short } =
         deviations::minimise(described, TIMED_STEP_BUDGET, smaller, |config| {
             let (same, steps) = fails(config);
@@ -262,14 +263,14 @@ fn shrink_deviations(
 
 /// Returns whether the cluster may lose a node: it is above its minimum size, has no Byzantine nodes, and its workload does not
 /// choose the size.
-fn may_shrink(subject: &Subject, config: &Config) -> bool {
+fn may_remove_node(subject: &Subject, config: &Config) -> bool {
     config.nodes > subject.least_nodes
         && config.liars.is_empty()
         && !chooses_size(subject.drawn_load, config.nodes)
 }
 
 /// Returns the configuration with one node less, and with the deviations that still apply.
-fn smaller(subject: &Subject, config: &Config) -> Config {
+fn without_last_node(subject: &Subject, config: &Config) -> Config {
     let nodes = config.nodes - 1;
     let tolerance = (subject.tolerance)(&config.workload(), nodes);
     let deviations = config.deviations.as_ref();
@@ -284,14 +285,14 @@ fn smaller(subject: &Subject, config: &Config) -> Config {
 fn shrink_config(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let (config, violation, tries) =
-        simplest(subject, config, node, violation, &|it| simpler_configs(subject, it));
+        simplify_greedily(subject, config, node, violation, &|it| simpler_configs(subject, it));
     let node = (subject.resized)(node, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node, violation);
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
 
 /// Takes the first of the `simpler` configurations that has the same violation, until none has. It also returns the number of tries.
-fn simplest(
+fn simplify_greedily(
     subject: &Subject,
     config: &Config,
     node: &Json,
@@ -337,8 +338,8 @@ fn simpler_configs(subject: &Subject, config: &Config) -> Vec<Config> {
     with(&|config| config.clients = (config.clients / 2).max(1));
     with(&|config| config.safety /= 2);
     with(&|config| {
-        if config.nodes > 3 && may_shrink(subject, config) {
-            *config = smaller(subject, config);
+        if config.nodes > 3 && may_remove_node(subject, config) {
+            *config = without_last_node(subject, config);
         }
     });
     simpler_configs.retain(|candidate| !candidate.safety.is_zero());

@@ -59,11 +59,11 @@ impl Counterexample {
 impl Replayed {
     /// Returns the verdict on each property, over the steps that were played.
     pub fn verdicts(&self) -> &Verdicts {
-        &self.rows.compat
+        &self.rows.replay_verdicts
     }
 
     pub(crate) fn with_verdicts(mut self, verdicts: Verdicts) -> Replayed {
-        self.rows.compat = verdicts;
+        self.rows.replay_verdicts = verdicts;
         self
     }
 }

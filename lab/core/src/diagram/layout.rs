@@ -38,7 +38,7 @@ impl Rows {
     /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may be. A long sequence of timers
     /// without records or events is folded to its first and last.
     pub fn end(&self, max: usize) -> Vec<String> {
-        let pinned = self.pinned();
+        let pinned = self.pinned_rows();
         let is_tick = |index: &usize| {
             self.rows[*index].is_quiet && self.rows[*index].is_timer && !pinned.contains(index)
         };
@@ -67,11 +67,11 @@ impl Rows {
                     (_, false) => "without an event",
                     (_, true) => "that are left out",
                 };
-                lines.push(gap(start - next, which));
+                lines.push(gap_line(start - next, which));
             }
             match end - start {
                 1 => lines.extend(self.row_lines(start)),
-                ticks => lines.push(gap(ticks, "in which only timers fire")),
+                ticks => lines.push(gap_line(ticks, "in which only timers fire")),
             }
             next = end;
         }
@@ -94,7 +94,7 @@ impl Rows {
         let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
         let end = kept.len().saturating_sub(at_the_end);
         kept.drain(end - surplus..end);
-        kept.extend(self.pinned());
+        kept.extend(self.pinned_rows());
         kept.sort_unstable();
         kept.dedup();
         let skipped = |rows: Range<usize>| {
@@ -106,7 +106,7 @@ impl Rows {
                 _ if cut_off == rows.len() => "of nodes that are cut off",
                 _ => "of routine traffic, or of nodes that are cut off",
             };
-            (!rows.is_empty()).then(|| gap(rows.len(), which))
+            (!rows.is_empty()).then(|| gap_line(rows.len(), which))
         };
         let mut lines = vec![self.header()];
         let mut next = 0;
@@ -134,11 +134,11 @@ impl Rows {
     }
 
     /// Returns the rows that even a shortened diagram shows, because the notes above it refer to them.
-    fn pinned(&self) -> Vec<usize> {
+    fn pinned_rows(&self) -> Vec<usize> {
         let mut rows = Vec::new();
-        for revealed in self.unsynced.examples() {
-            rows.extend(revealed.output.row);
-            rows.extend([revealed.crash_row, revealed.arrival_row]);
+        for premature in self.unsynced.examples() {
+            rows.extend(premature.output.row);
+            rows.extend([premature.crash_row, premature.arrival_row]);
         }
         if self.is_stalled
             && let Some((began, cut_off)) = &self.liveness_phase
@@ -168,7 +168,7 @@ impl Rows {
         let row = &self.rows[index];
         let lane_width = self.lane_width();
         let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
-        let style = if row.is_bad { BAD } else { Style::new() };
+        let style = if row.is_failure { BAD } else { Style::new() };
         let number = format!("{:>3}", index + 1);
         let first = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
         let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
@@ -186,7 +186,7 @@ impl Rows {
     }
 }
 
-fn gap(steps: usize, which: &str) -> String {
+fn gap_line(steps: usize, which: &str) -> String {
     format!("{DIM}    … {} {which}{DIM:#}", count(steps as u64, "step"))
 }
 
@@ -207,14 +207,14 @@ fn wrapped(mut text: &str, room: usize) -> Vec<&str> {
 }
 
 /// Returns the column of a node's line, given the width of a lane.
-fn middle(id: NodeId, lane_width: usize) -> usize {
+fn lane_column(id: NodeId, lane_width: usize) -> usize {
     (id.0 as usize - 1) * lane_width + (lane_width - 1) / 2
 }
 
 fn empty_lanes(is_up: &[bool], lane_width: usize) -> Vec<char> {
     let mut cells = vec![' '; lane_width * is_up.len()];
     for (id, is_up) in (1..).map(NodeId).zip(is_up) {
-        cells[middle(id, lane_width)] = if *is_up { '│' } else { '·' };
+        cells[lane_column(id, lane_width)] = if *is_up { '│' } else { '·' };
     }
     cells
 }
@@ -223,11 +223,11 @@ impl Row {
     /// Draws this row across all lanes.
     fn draw_lanes(&self, lane_width: usize) -> String {
         let mut cells = empty_lanes(&self.lanes, lane_width);
-        let Some(column) = self.at.map(|id| middle(id, lane_width)) else {
+        let Some(column) = self.at.map(|id| lane_column(id, lane_width)) else {
             return cells.into_iter().collect();
         };
         if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
-            let other_column = middle(from, lane_width);
+            let other_column = lane_column(from, lane_width);
             let left = column.min(other_column);
             let right = column.max(other_column);
             for cell in &mut cells[left..right] {

@@ -1,7 +1,7 @@
 //! Finds the messages and responses that arrived although a crash lost a record that they may rely on.
 //!
 //! An output waits only for the records before it. So it can outlive a record in two ways: it is an early send, which does not wait at all,
-//! or its step writes the record after it.
+//! or its step writes the record after it. Such an output is premature if it arrives. `Unsynced` tracks the outputs for a diagram.
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, PacketId, Place};
@@ -24,7 +24,7 @@ pub(crate) struct Output {
 
 /// An output that arrived, and whose sender lost a record of that step or an earlier one.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Revealed<'a> {
+pub(crate) struct PrematureOutput<'a> {
     pub(crate) output: &'a Output,
     /// Whether the output did not wait for a lost record. Otherwise the record was written after it.
     pub(crate) is_early: bool,
@@ -81,30 +81,35 @@ impl Unsynced {
     }
 
     /// Returns the outputs that have outlived a record and arrived, in the order of their steps.
-    pub(super) fn revealed(&self) -> impl Iterator<Item = Revealed<'_>> {
+    pub(super) fn premature(&self) -> impl Iterator<Item = PrematureOutput<'_>> {
         self.outliving.iter().filter_map(|(id, Outliving { output, crash_row, records_kept })| {
             let is_early = output.records_before > *records_kept;
-            Some(Revealed { output, is_early, crash_row: *crash_row, arrival_row: *self.arrivals.get(id)? })
+            Some(PrematureOutput {
+                output,
+                is_early,
+                crash_row: *crash_row,
+                arrival_row: *self.arrivals.get(id)?,
+            })
         })
     }
 
-    /// Returns the first revealed output of each of a few kinds. The very first one may be a harmless heartbeat.
-    pub(crate) fn examples(&self) -> Vec<Revealed<'_>> {
+    /// Returns the first premature output of each of a few kinds. The very first one may be a harmless heartbeat.
+    pub(crate) fn examples(&self) -> Vec<PrematureOutput<'_>> {
         const MAX_KINDS: usize = 3;
-        let mut examples: Vec<Revealed<'_>> = Vec::new();
-        for revealed in self.revealed() {
-            if examples.iter().all(|other| other.output.kind != revealed.output.kind) {
-                examples.push(revealed);
+        let mut examples: Vec<PrematureOutput<'_>> = Vec::new();
+        for premature in self.premature() {
+            if examples.iter().all(|other| other.output.kind != premature.output.kind) {
+                examples.push(premature);
             }
         }
         examples.truncate(MAX_KINDS);
         examples
     }
 
-    /// Returns what a row adds to its text about the revealed outputs that leave or arrive in it.
+    /// Returns what a row adds to its text about the premature outputs that leave or arrive in it.
     pub(super) fn remarks(&self, row: usize) -> String {
         let mut remarks = Vec::new();
-        for Revealed { output, arrival_row, .. } in self.revealed() {
+        for PrematureOutput { output, arrival_row, .. } in self.premature() {
             let remark = if output.row == Some(row) {
                 format!("; sends {} before the fsync", output.with_receiver())
             } else if arrival_row == row {

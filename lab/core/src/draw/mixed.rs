@@ -21,7 +21,7 @@ use crate::{
 mod isolated;
 
 /// The key of the random stream. `draw.rs` has the other keys.
-const MIXED: u64 = 1_011;
+const MIXED_KEY: u64 = 1_011;
 
 /// The settings of this many other seeds are tried.
 const CANDIDATES: usize = 48;
@@ -38,7 +38,7 @@ pub(crate) fn mixed_run(
     share: f64,
 ) -> Option<Config> {
     let mixing = &subject.table().mixing;
-    let draws = &mut Draws::new(timed.seed, Site::Swarm, MIXED, 0);
+    let draws = &mut Draws::new(timed.seed, Site::Swarm, MIXED_KEY, 0);
     // If the user has given both the values and the nodes, the timed run is the mixed one.
     if !draws.chance(share) || timed.is_mixed() || (mixing.declared)().free().next().is_none() {
         return None;
@@ -123,7 +123,7 @@ impl SettingsSearch<'_> {
     /// that draws no settings.
     fn of_one_setting(&self) -> Option<Config> {
         let mixing = &self.subject.table().mixing;
-        let draws = &mut Draws::new(self.timed.seed, Site::Swarm, MIXED, 1);
+        let draws = &mut Draws::new(self.timed.seed, Site::Swarm, MIXED_KEY, 1);
         let drawn = |seed| (self.subject.drawn_node)(&Config { seed, ..self.timed.clone() });
         if !draws.chance(0.25) || (1..CANDIDATES as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
@@ -153,12 +153,12 @@ impl SettingsSearch<'_> {
     fn partly_scaled(&self, factor: u32) -> Option<Config> {
         let lengths: BTreeSet<_> =
             durations::in_settings(self.old).into_iter().map(|(_, it)| it.end).collect();
-        lengths.into_iter().find_map(|kept| self.scaled(factor, kept))
+        lengths.into_iter().find_map(|unscaled_up_to| self.scaled(factor, unscaled_up_to))
     }
 
-    /// Multiplies the whole numbers, and the durations above `kept`, which also varies those that the algorithm does not draw. Nothing is
+    /// Multiplies the whole numbers, and the durations above `unscaled_up_to`, which also varies those that the algorithm does not draw. Nothing is
     /// divided, because a shorter timeout or a smaller margin could be wrong for the run's network and clocks.
-    fn scaled(&self, factor: u32, kept: Duration) -> Option<Config> {
+    fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
         let mixing = &self.subject.table().mixing;
         let has_same_model = |new: &Json| (mixing.has_same_model)(self.old, new, self.timed.nodes);
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
@@ -171,13 +171,13 @@ impl SettingsSearch<'_> {
             durations::multiply(&mut scaled, factor);
             let mut alone = self.old.clone();
             field(&mut alone, &setting).ok()?.clone_from(&scaled);
-            let verdict = has_same_model(&alone);
-            let is_kept =
-                !kept.is_zero() && durations::in_settings(value).iter().any(|(_, it)| it.end <= kept);
-            if value.is_array() || is_kept || verdict == Ok(false) {
+            let same_model = has_same_model(&alone);
+            let is_kept = !unscaled_up_to.is_zero()
+                && durations::in_settings(value).iter().any(|(_, it)| it.end <= unscaled_up_to);
+            if value.is_array() || is_kept || same_model == Ok(false) {
                 continue;
             }
-            if verdict.is_ok() || !value.is_number() {
+            if same_model.is_ok() || !value.is_number() {
                 field(&mut valid_alone, &setting).ok()?.clone_from(&scaled);
             }
             *field(&mut all, &setting).ok()? = scaled;

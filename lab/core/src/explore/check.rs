@@ -23,9 +23,9 @@ pub struct Check {
     pub serve: fn(&Options, SocketAddr, &dyn Fn(String)) -> Result<(), OptionError>,
 }
 
-/// An algorithm's model checker, and the public view of it.
+/// An algorithm's model checker, as the lab calls it (`run`) and as the released API offers it (`public`).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ModelChecker {
     pub(crate) run: ModelCheckFn<CheckReport>,
-    pub(crate) view: Check,
+    pub(crate) public: Check,
 }

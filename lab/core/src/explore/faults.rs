@@ -25,7 +25,7 @@ pub fn split_wipes(budget: &str) -> Result<(String, u8), BudgetError> {
 }
 
 /// Returns the algorithm's fault model for the cluster of this scope, without lost disks.
-pub(crate) fn declared<A: Simulated>(scope: &Scope<A::Node>) -> FaultModel<A::Node> {
+pub(crate) fn without_wipes<A: Simulated>(scope: &Scope<A::Node>) -> FaultModel<A::Node> {
     let mut faults = FaultModel::default();
     faults.spared = A::tolerance_under(&WorkloadParams::new(), scope.nodes).spared;
     faults.max_down = A::max_down(&scope.config);
@@ -43,11 +43,11 @@ pub(crate) fn with_wipes<A: Simulated>(
     wipes: u8,
 ) -> Result<FaultModel<A::Node>, String> {
     if wipes == 0 {
-        return Ok(declared::<A>(scope));
+        return Ok(without_wipes::<A>(scope));
     }
     scope.config = A::losing_disks(scope.config.clone());
     scope.budget.crashes = scope.budget.crashes.max(wipes);
-    let mut faults = declared::<A>(scope);
+    let mut faults = without_wipes::<A>(scope);
     faults.wipes = wipes;
     let ids = (1..=scope.nodes).map(NodeId);
     faults.keep_disks = ids.filter(|id| !tolerates_wipe::<A>(&scope.config, scope.nodes, *id)).collect();
@@ -64,7 +64,7 @@ pub(crate) fn with_wipes<A: Simulated>(
 }
 
 /// Describes the fault model as clauses that follow the text of a budget.
-pub(super) fn restrictions<N>(faults: &FaultModel<N>) -> String {
+pub(super) fn describe<N>(faults: &FaultModel<N>) -> String {
     let wipes = (faults.wipes > 0).then(|| format!(",wipes={}", faults.wipes));
     let max_down = faults.max_down.map(|max| format!("; at most {max} down or recovering"));
     let spared = faults.spared.iter().map(|id| format!("; {id} never crashes"));

@@ -1,7 +1,7 @@
 //! Checks the simulator's invariants by replaying each path of the model checker.
 //!
 //! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore replayed in an [`UntimedCluster`], which does.
-//! Paths share prefixes, so the world is saved at each state of the path, and a state costs only one step.
+//! Paths share prefixes, so that cluster is saved at each state of the path, and a state costs only one step.
 //!
 //! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal` names the coverage goal to
 //! which a path is wanted, or is empty.
@@ -17,36 +17,38 @@ use synod_simulator::{
     untimed::{RandomChoices, UntimedCluster},
 };
 
-use super::{Searched, to_actions::Translator};
+use super::{SearchResult, to_actions::Translator};
 use crate::simulated::{self, Invariants, Simulated};
 
-/// Explores a cluster, and checks the algorithm's invariants if it has any. `skipped` gets those that were not checked on every path.
+/// Searches a model, and checks the algorithm's invariants if it has any. `skipped` gets those that were not checked on every path.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
-    cluster: Cluster<A::Node, M>,
+    model: Cluster<A::Node, M>,
     goal: &str,
     engine: Engine,
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
     skipped: &mut Verdicts,
-) -> Searched<A::Node> {
+) -> SearchResult<A::Node> {
     let Some(invariants) = simulated::invariants::<A>() else {
-        return cluster.check_showing(goal, engine, threads, limits, progress);
+        // Without invariants, the search needs no replay.
+        return model.check_showing(goal, engine, threads, limits, progress);
     };
-    // A world's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
-    if A::Node::clock_bound(&cluster.scope().config).is_some() {
+    // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
+    if A::Node::clock_bound(&model.scope().config).is_some() {
         return Err(CheckError::InvariantsWithClocks);
     }
-    let scope = cluster.scope().clone();
-    let opening = cluster.opening().to_vec();
+    let scope = model.scope().clone();
+    let opening = model.opening().to_vec();
     let current =
         RefCell::new(Box::new(simulated::CorrectNodesOnly(invariants)) as Box<dyn Invariants<A::Node>>);
-    let mut paths = Paths::<A>::new(&scope, &opening, &current);
+    let mut replayer = PathReplayer::<A>::new(&scope, &opening, &current);
+    // `check_ways` makes the same search, and passes each path to the closure.
     let searched =
-        cluster.check_ways(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
-            paths.check_path(shared_prefix, actions)
+        model.check_ways(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
+            replayer.check_path(shared_prefix, actions)
         });
-    for InvariantCoverage { name, reason, .. } in paths.invariants {
+    for InvariantCoverage { name, reason, .. } in replayer.coverage {
         skipped.set(name, Verdict::unless(reason));
     }
     searched
@@ -73,58 +75,59 @@ impl InvariantCoverage {
 }
 
 /// The path under check, with the cluster after each action.
-struct Paths<'a, A: Simulated> {
+struct PathReplayer<'a, A: Simulated> {
     scope: &'a Scope<A::Node>,
-    /// The observer of the current step.
+    /// The invariants that all clusters report to. Each step first restores them from its checkpoint.
     current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     /// The invariants before the first boot.
-    fresh: Box<dyn Invariants<A::Node>>,
+    initial: Box<dyn Invariants<A::Node>>,
     checkpoints: Vec<Checkpoint<'a, A>>,
-    invariants: Vec<InvariantCoverage>,
+    coverage: Vec<InvariantCoverage>,
 }
 
-type WorldOf<'a, A> = UntimedCluster<<A as Algorithm>::Node, DynObserver<'a, <A as Algorithm>::Node>>;
+type ObservedCluster<'a, A> = UntimedCluster<<A as Algorithm>::Node, DynObserver<'a, <A as Algorithm>::Node>>;
 
+/// A copy of the replay after one action of the path.
 struct Checkpoint<'a, A: Simulated> {
-    world: WorldOf<'a, A>,
+    cluster: ObservedCluster<'a, A>,
     /// The state of the invariants at this point.
-    memory: Box<dyn Invariants<A::Node>>,
-    /// Converts the model checker's actions to the world's, and remembers how many calls each client has made.
+    invariants: Box<dyn Invariants<A::Node>>,
+    /// Converts the model checker's actions to the cluster's, and remembers how many calls each client has made.
     translator: Translator,
 }
 
-impl<'a, A: Simulated> Paths<'a, A> {
+impl<'a, A: Simulated> PathReplayer<'a, A> {
     fn new(
         scope: &'a Scope<A::Node>,
         opening: &[Action<A::Node>],
         current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     ) -> Self {
-        let fresh = current.borrow().clone();
-        let mut world = Self::world(scope, current, RandomChoices::default());
+        let initial = current.borrow().clone();
+        let mut cluster = Self::boot(scope, current, RandomChoices::default());
         let mut translator = Translator::default();
-        let mut list = Vec::new();
-        opening.iter().for_each(|action| translator.add(scope, action, &mut list));
-        for action in &list {
-            world.act(action);
+        let mut untimed_actions = Vec::new();
+        opening.iter().for_each(|action| translator.add(scope, action, &mut untimed_actions));
+        for action in &untimed_actions {
+            cluster.act(action);
         }
-        let memory = current.borrow().clone();
+        let invariants = current.borrow().clone();
         let invariant =
-            |name| InvariantCoverage { name, has_stopped: false, reason: memory.not_checked(name) };
-        let invariants = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
-        Paths {
+            |name| InvariantCoverage { name, has_stopped: false, reason: invariants.not_checked(name) };
+        let coverage = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
+        PathReplayer {
             scope,
             current,
-            fresh,
-            checkpoints: vec![Checkpoint { world, memory, translator }],
-            invariants,
+            initial,
+            checkpoints: vec![Checkpoint { cluster, invariants, translator }],
+            coverage,
         }
     }
 
-    fn world(
+    fn boot(
         scope: &Scope<A::Node>,
         observer: DynObserver<'a, A::Node>,
         random_choices: RandomChoices,
-    ) -> WorldOf<'a, A> {
+    ) -> ObservedCluster<'a, A> {
         UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, random_choices)
     }
 
@@ -136,34 +139,34 @@ impl<'a, A: Simulated> Paths<'a, A> {
     ) -> Option<(usize, Violation)> {
         // An empty path stands for the state after the opening, which may already violate an invariant.
         if actions.is_empty() {
-            return Some((0, self.checkpoints.first()?.world.violation()?.clone()));
+            return Some((0, self.checkpoints.first()?.cluster.violation()?.clone()));
         }
         self.checkpoints.truncate(shared_prefix + 1);
-        let mut list = Vec::new();
+        let mut untimed_actions = Vec::new();
         for (action, length) in actions.iter().zip(1..).skip(shared_prefix) {
-            let Checkpoint { world, memory, translator } = self.checkpoints.last()?;
-            let mut world = world.clone();
+            let Checkpoint { cluster, invariants, translator } = self.checkpoints.last()?;
+            let mut cluster = cluster.clone();
             let mut translator = translator.clone();
-            *self.current.borrow_mut() = memory.clone();
-            translator.add(self.scope, action, &mut list);
+            *self.current.borrow_mut() = invariants.clone();
+            translator.add(self.scope, action, &mut untimed_actions);
             // This action boots the cluster anew, with other random choices.
             if let Action::Start { .. } = action {
-                *self.current.borrow_mut() = self.fresh.clone();
+                *self.current.borrow_mut() = self.initial.clone();
                 // `RandomChoices::of` dictates the choices that the translated actions list.
-                world = Self::world(self.scope, self.current, RandomChoices::of(&list));
+                cluster = Self::boot(self.scope, self.current, RandomChoices::of(&untimed_actions));
             }
-            for action in list.drain(..) {
-                world.act(&action);
+            for action in untimed_actions.drain(..) {
+                cluster.act(&action);
             }
-            if let Some(violation) = world.violation() {
+            if let Some(violation) = cluster.violation() {
                 return Some((length, violation.clone()));
             }
             let after = self.current.borrow().clone();
-            for invariant in &mut self.invariants {
+            for invariant in &mut self.coverage {
                 let name = invariant.name;
-                invariant.step(&|| memory.not_checked(name), after.not_checked(name));
+                invariant.step(&|| invariants.not_checked(name), after.not_checked(name));
             }
-            self.checkpoints.push(Checkpoint { world, memory: after, translator });
+            self.checkpoints.push(Checkpoint { cluster, invariants: after, translator });
         }
         None
     }

@@ -23,11 +23,11 @@ pub(crate) fn counterexample_of<A: Simulated>(
     found: &synod_model_check::Counterexample<A::Node>,
 ) -> (Counterexample, bool) {
     let nodes = scope.nodes;
-    let actions = untimed::<A>(scope, &found.actions);
+    let actions = translate_path::<A>(scope, &found.actions);
     // The invariants of runs may find the violation a step earlier than those of the model checker, or under another name.
-    let ends_in = play(&checker::<A>(scope), nodes, &actions, ()).0;
-    let can_be_replayed = ends_in.is_some();
-    let violation = ends_in.unwrap_or_else(|| found.violation.clone());
+    let replayed_violation = play(&checker::<A>(scope), nodes, &actions, ()).0;
+    let can_be_replayed = replayed_violation.is_some();
+    let violation = replayed_violation.unwrap_or_else(|| found.violation.clone());
     let list = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
     // A scope with `due` restricts when timers may fire. The shrinker ignores that: by removing a delivery, it could let a timer overtake
     // a message.
@@ -46,7 +46,7 @@ pub(crate) fn run_to_goal<A: Simulated>(
     path: &[Action<A::Node>],
     goal: &str,
 ) -> Counterexample {
-    unshrunk(scope, &untimed::<A>(scope, path), nothing(format!("until {goal}")))
+    unshrunk(scope, &translate_path::<A>(scope, path), nothing(format!("until {goal}")))
 }
 
 fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: Violation) -> Counterexample {
@@ -66,7 +66,10 @@ fn checker<A: Simulated>(scope: &Scope<A::Node>) -> UntimedChecker<A> {
 }
 
 /// Translates a path, and names each message by its age, as a replay file does.
-fn untimed<A: Simulated>(scope: &Scope<A::Node>, path: &[Action<A::Node>]) -> Vec<untimed::Action<A::Node>> {
+fn translate_path<A: Simulated>(
+    scope: &Scope<A::Node>,
+    path: &[Action<A::Node>],
+) -> Vec<untimed::Action<A::Node>> {
     let mut translator = Translator::default();
     let mut list = Vec::new();
     path.iter().for_each(|action| translator.add(scope, action, &mut list));
@@ -75,7 +78,7 @@ fn untimed<A: Simulated>(scope: &Scope<A::Node>, path: &[Action<A::Node>]) -> Ve
     list
 }
 
-/// Turns the checker's actions into those of a world, one after the other. Clients bear the numbers that a world gives them: in the order
+/// Turns the checker's actions into those of an untimed cluster, one after the other. That cluster numbers its clients in the order
 /// of their first calls.
 #[derive(Clone, Default)]
 pub(crate) struct Translator {
@@ -93,7 +96,7 @@ impl Translator {
     ) {
         // Unless the scope models requests in flight, a request reaches its node in the action that makes it.
         let arrives = !scope.requests_travel;
-        // A world's clocks differ from the model checker's, so a message that may hold a clock reading cannot be matched by content.
+        // An untimed cluster has other clocks, so a message that may hold a clock reading cannot be matched by content.
         let address = |packet: &Packet<N>| match N::clock_bound(&scope.config) {
             Some(_) => Address::new(packet.from, packet.to, packet.kind()),
             None => address(packet),

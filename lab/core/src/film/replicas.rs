@@ -168,27 +168,27 @@ impl<N: Node> Replicas<N> {
 }
 
 /// Simulates a run again, and passes the nodes' rows at these moments to `found`. It stops if the run diverges from the trace.
-pub(super) fn simulated_again<A: Simulated>(
+pub(super) fn rows_by_resimulation<A: Simulated>(
     config: &Config,
     node: <A::Node as Node>::Config,
     moments: &[Moment],
     found: &mut dyn FnMut(usize, Vec<Row>),
 ) {
     let Some(holds) = A::holds() else { return };
-    let observer = RefCell::new(AtMoments { holds, moments, next: 0, found });
+    let observer = RefCell::new(RowCollector { holds, moments, next: 0, found });
     if let Ok(run) = simulation::<A>(config, node, &observer) {
         run.run();
     }
 }
 
-struct AtMoments<'a, N: Node> {
+struct RowCollector<'a, N: Node> {
     holds: Box<dyn Holds<N>>,
     moments: &'a [Moment],
     next: usize,
     found: &'a mut dyn FnMut(usize, Vec<Row>),
 }
 
-impl<N: Node> Observer<N> for AtMoments<'_, N> {
+impl<N: Node> Observer<N> for RowCollector<'_, N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if let Place::Node(id) = step.place {
             self.holds.note(id, step);

@@ -1,4 +1,4 @@
-//! Tells the events of a step in whole sentences, for students.
+//! Describes the events of a step in whole sentences, for students.
 //!
 //! An event's own caption is terse, because it also has to fit a column of a terminal. Lesson files quote it, so it stays as it is. A
 //! phrase says the same in plain words, and has the node as its subject: `becomes the leader of term 2`.

@@ -1,8 +1,7 @@
-//! An algorithm that only describes its events gets captions, roles, a summary and rows from that one method.
+//! Tests that diagrams, the HTML timeline, the summary and OpenTelemetry traces all follow from `Simulated::describe`.
 //!
-//! That method is `Simulated::describe`, which returns a `Note`. The film is the HTML timeline, and the story is the summary that `synod
-//! run` prints: it has `major` notes, and `detail` notes only if verbose. The narrator feeds OpenTelemetry traces with verdicts (a
-//! request granted or refused) and turns (changes of leadership). To stand is to become a candidate.
+//! That method returns a `Note` for each event, here of a made-up election. The summary has the `major` notes, and the `detail` ones only
+//! if verbose. For traces, the narrator derives a `Verdict` (a request is granted or refused) or a `Turn` (a change of leadership).
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
@@ -11,23 +10,23 @@ use synod_simulator::Draws;
 use synod_telemetry::{Turn, Verdict};
 
 use super::*;
-use crate::summary::Storyteller;
+use crate::summary::Storyteller as SummaryCollector;
 
 /// A node that does nothing, because the tests make up its steps. Its view is its role, if it shows one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Voter;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-enum Did {
-    Stood,
+enum ElectionEvent {
+    BecameCandidate,
     Refused,
     GotVote(u64),
     Won,
     GaveUp,
-    Beat,
+    Heartbeat,
 }
 
-impl Event for Did {
+impl Event for ElectionEvent {
     fn name(&self) -> &'static str {
         "did"
     }
@@ -43,7 +42,7 @@ impl Node for Voter {
     type Timer = ();
     type Request = ();
     type Response = ();
-    type Event = Did;
+    type Event = ElectionEvent;
     type Record = Never;
     type Durable = ();
     type View = Option<String>;
@@ -60,45 +59,52 @@ impl Node for Voter {
 }
 
 /// Describes its events if `DESCRIBES` is set.
-struct Vote<const DESCRIBES: bool>;
+struct Election<const DESCRIBES: bool>;
 
-impl<const DESCRIBES: bool> Algorithm for Vote<DESCRIBES> {
+impl<const DESCRIBES: bool> Algorithm for Election<DESCRIBES> {
     type Node = Voter;
     const NAME: &'static str = "vote";
 
     fn config(_: u32) {}
 }
 
-impl Simulated for Vote<true> {
+impl Simulated for Election<true> {
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 
-    fn describe(event: &Did) -> Note {
+    fn describe(event: &ElectionEvent) -> Note {
         match event {
-            Did::Stood => Note::new("stands").stands("vote", "term", 4).detail(),
-            Did::Refused => Note::new("refuses n2").refuses("it voted for n1"),
+            ElectionEvent::BecameCandidate => Note::new("stands").stands("vote", "term", 4).detail(),
+            ElectionEvent::Refused => Note::new("refuses n2").refuses("it voted for n1"),
             // The voter is made up from the term: n2 votes in term 3, and n3 in term 4.
-            Did::GotVote(term) => Note::silent().gets_vote(NodeId(*term as u32 - 1), term),
-            Did::Won => Note::new("LEADS TERM 4").leads("term", 4).major(),
-            Did::GaveUp => Note::new("gives up").resigns("hears no majority").major(),
-            Did::Beat => Note::new("beats").routine(),
+            ElectionEvent::GotVote(term) => Note::silent().gets_vote(NodeId(*term as u32 - 1), term),
+            ElectionEvent::Won => Note::new("LEADS TERM 4").leads("term", 4).major(),
+            ElectionEvent::GaveUp => Note::new("gives up").resigns("hears no majority").major(),
+            ElectionEvent::Heartbeat => Note::new("beats").routine(),
         }
     }
 }
 
-impl Simulated for Vote<false> {
+impl Simulated for Election<false> {
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 
-    fn caption(event: &Did) -> Option<String> {
-        (*event == Did::Won).then(|| "wins".to_owned())
+    fn caption(event: &ElectionEvent) -> Option<String> {
+        (*event == ElectionEvent::Won).then(|| "wins".to_owned())
     }
 }
 
 /// The vote for term 3 comes too late to count.
-const EVENTS: [Did; 7] =
-    [Did::Stood, Did::Refused, Did::GotVote(3), Did::GotVote(4), Did::Won, Did::Beat, Did::GaveUp];
+const EVENTS: [ElectionEvent; 7] = [
+    ElectionEvent::BecameCandidate,
+    ElectionEvent::Refused,
+    ElectionEvent::GotVote(3),
+    ElectionEvent::GotVote(4),
+    ElectionEvent::Won,
+    ElectionEvent::Heartbeat,
+    ElectionEvent::GaveUp,
+];
 
 fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
-    let step = |(event, number): (Did, u64)| {
+    let step = |(event, number): (ElectionEvent, u64)| {
         let input = Cow::Owned(Input::Timer(()));
         let effects = Cow::Owned(vec![Effect::Event(event)]);
         let view = view.map(str::to_owned);
@@ -122,50 +128,52 @@ fn timeline<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec
 }
 
 fn summary_lines<A: Simulated<Node = Voter>>(is_verbose: bool) -> Vec<String> {
-    let mut teller = Storyteller::new(A::summary(), is_verbose);
+    let mut collector = SummaryCollector::new(A::summary(), is_verbose);
     for step in steps(None) {
-        teller.observe(&step, Nodes::new(&[])).expect("a story judges nothing");
+        collector.observe(&step, Nodes::new(&[])).expect("a summary checks nothing");
     }
     let without_time =
         |line: &String| line.trim_start().split_once("  ").expect("it has a time").1.to_owned();
-    teller.lines.text(is_verbose).iter().map(without_time).collect()
+    collector.lines.text(is_verbose).iter().map(without_time).collect()
 }
 
 #[test]
 fn a_diagram_has_the_texts_without_reasons() {
-    let captions: Vec<String> = EVENTS.iter().filter_map(Vote::<true>::caption).collect();
+    let captions: Vec<String> = EVENTS.iter().filter_map(Election::<true>::caption).collect();
     assert_eq!(captions, ["stands", "refuses n2", "LEADS TERM 4", "beats", "gives up"]);
 }
 
 #[test]
-fn a_film_has_the_reasons_and_the_roles() {
-    let (captions, roles) = timeline::<Vote<true>>(None);
+fn a_timeline_has_the_reasons_and_the_roles() {
+    let (captions, roles) = timeline::<Election<true>>(None);
     let resigns = "gives up and STOPS LEADING: it hears no majority";
     assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
     let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
     assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
-    assert_eq!(timeline::<Vote<true>>(Some("follower")).1, [None], "the role in a view counts more");
+    assert_eq!(timeline::<Election<true>>(Some("follower")).1, [None], "the role in a view counts more");
 }
 
 #[test]
-fn a_story_has_the_important_events_and_who_elected_the_leader() {
+fn a_summary_has_the_important_events_and_who_elected_the_leader() {
     let all = ["n1 stands", "n1 leads term 4, elected by n3", "n1 hears no majority and gives up"];
-    assert_eq!(summary_lines::<Vote<true>>(true), all);
-    assert_eq!(summary_lines::<Vote<true>>(false), all[1..]);
+    assert_eq!(summary_lines::<Election<true>>(true), all);
+    assert_eq!(summary_lines::<Election<true>>(false), all[1..]);
 }
 
 #[test]
 fn traces_have_the_verdicts_and_the_turns() {
-    let mut narrator = Vote::<true>::narrator();
+    let mut narrator = Election::<true>::narrator();
     let node = NodeId(1);
-    assert_eq!(narrator.verdict(node, &Did::Refused), Some(Verdict::no("voted for n1")));
+    assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));
     let asks = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
-    assert_eq!(narrator.turn(node, &Did::Stood), Some(asks));
-    assert!(matches!(narrator.turn(node, &Did::Won), Some(Turn::Leads { term, .. }) if term == "term 04"));
+    assert_eq!(narrator.turn(node, &ElectionEvent::BecameCandidate), Some(asks));
+    assert!(
+        matches!(narrator.turn(node, &ElectionEvent::Won), Some(Turn::Leads { term, .. }) if term == "term 04")
+    );
 }
 
 #[test]
-fn an_algorithm_without_descriptions_keeps_its_captions_and_has_no_story() {
-    assert_eq!(timeline::<Vote<false>>(None), (vec!["wins".to_owned()], vec![None]));
-    assert_eq!(summary_lines::<Vote<false>>(true), [""; 0]);
+fn an_algorithm_without_descriptions_keeps_its_captions_and_has_no_summary() {
+    assert_eq!(timeline::<Election<false>>(None), (vec!["wins".to_owned()], vec![None]));
+    assert_eq!(summary_lines::<Election<false>>(true), [""; 0]);
 }

@@ -37,16 +37,16 @@ pub fn written(command: &Command) -> String {
 /// # Errors
 /// Fails if the text is not a command. The error lists examples.
 pub fn typed(text: &str) -> Result<Command, String> {
-    command(text).ok_or_else(|| EXAMPLES.to_owned())
+    parse(text).ok_or_else(|| EXAMPLES.to_owned())
 }
 
-fn command(text: &str) -> Option<Command> {
-    let plain = |text: &str| text.trim().trim_matches('"').to_owned();
-    let value = |text: &str| text.trim().parse().map_or_else(|_| Value::Text(plain(text)), Value::Number);
+fn parse(text: &str) -> Option<Command> {
+    let unquoted = |text: &str| text.trim().trim_matches('"').to_owned();
+    let value = |text: &str| text.trim().parse().map_or_else(|_| Value::Text(unquoted(text)), Value::Number);
     if let Some((left, right)) = text.split_once('=') {
         return Some(match left.strip_suffix('+') {
             _ if right.trim().is_empty() || right.contains('=') => return None,
-            Some(left) => Command::Append { key: key(left)?, text: plain(right) },
+            Some(left) => Command::Append { key: key(left)?, text: unquoted(right) },
             None => Command::Put { key: key(left)?, value: value(right) },
         });
     }
@@ -54,7 +54,7 @@ fn command(text: &str) -> Option<Command> {
         [name] | ["get", name] => Command::Get { key: key(name)? },
         ["delete", name] => Command::Delete { key: key(name)? },
         ["put", name, to] => Command::Put { key: key(name)?, value: value(to) },
-        ["append", name, text] => Command::Append { key: key(name)?, text: plain(text) },
+        ["append", name, text] => Command::Append { key: key(name)?, text: unquoted(text) },
         ["cas", name, from, to] => Command::Cas { key: key(name)?, from: value(from), to: value(to) },
         _ => return None,
     })

@@ -16,9 +16,10 @@ use synod_protocol_codec as codec;
 
 use crate::readable;
 
+/// The names of the three properties that are checked.
 const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
-const DECLARED: &str = "Commands Behave As Declared";
+const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
 
 /// Checks that copy the state are sampled: they run the first `SAMPLE` times, and then once in every `SAMPLE`.
 const SAMPLE: u64 = 32;
@@ -34,7 +35,7 @@ pub const fn with_machine_properties<const N: usize>(algorithm: &[&'static str])
     let mut all = [""; N];
     let (first, rest) = all.split_at_mut(algorithm.len());
     first.copy_from_slice(algorithm);
-    rest.copy_from_slice(&[ENCODING, RESTORE, DECLARED]);
+    rest.copy_from_slice(&[ENCODING, RESTORE, BEHAVES_AS_DECLARED]);
     all
 }
 
@@ -83,7 +84,7 @@ impl<M: StateMachine> MachineChecks<M> {
         let refused = |why| format!("real nodes would refuse the command {}, because {why}", quoted(command));
         codec::check_json(command).map_err(|why| Violation::new(ENCODING, refused(why)))?;
         if M::is_read_only(command) && is_sampled(&mut self.reads) {
-            check_read(state, command).map_err(|why| Violation::new(DECLARED, why))?;
+            check_read(state, command).map_err(|why| Violation::new(BEHAVES_AS_DECLARED, why))?;
         }
         for (update, other) in self.recent.iter().flat_map(|earlier| [(earlier, command), (command, earlier)])
         {
@@ -91,7 +92,8 @@ impl<M: StateMachine> MachineChecks<M> {
                 && !M::interferes(update, other)
                 && is_sampled(&mut self.independent_pairs)
             {
-                check_independent(state, update, other).map_err(|why| Violation::new(DECLARED, why))?;
+                check_independent(state, update, other)
+                    .map_err(|why| Violation::new(BEHAVES_AS_DECLARED, why))?;
             }
         }
         self.recent.push_front(command.clone());
@@ -178,13 +180,13 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
 /// A large state is sent as commands, in pieces that may end after any of them.
 fn check_pieces<M: StateMachine>(state: &M) -> Result<(), String> {
     let Some(size) = state.size() else { return Ok(()) };
-    let most =
+    let max_commands =
         state.commands_after(None).take(size.saturating_add(MAX_EXTRA_COMMANDS)).count() + MAX_EXTRA_COMMANDS;
     let mut commands = std::iter::successors(state.commands_after(None).next(), |previous| {
         state.commands_after(Some(previous)).next()
     });
     let mut rebuilt = M::default();
-    commands.by_ref().take(most).for_each(|command| rebuilt.rebuild(&command));
+    commands.by_ref().take(max_commands).for_each(|command| rebuilt.rebuild(&command));
     if commands.next().is_some() {
         return Err(format!(
             "`commands_after` does not end if it resumes after each command, for {}",
@@ -236,13 +238,16 @@ impl<N: Replica> Observer<N> for MachineChecks<N::Machine> {
         catch_unwind(AssertUnwindSafe(|| self.check(step, nodes))).unwrap_or_else(|panic| {
             let why =
                 panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-            Err(Violation::new(DECLARED, format!("the state machine panics: {}", why.unwrap_or_default())))
+            Err(Violation::new(
+                BEHAVES_AS_DECLARED,
+                format!("the state machine panics: {}", why.unwrap_or_default()),
+            ))
         })
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
         match property {
-            DECLARED if self.reads + self.independent_pairs == 0 => {
+            BEHAVES_AS_DECLARED if self.reads + self.independent_pairs == 0 => {
                 Some("no read-only command was drawn".into())
             }
             ENCODING | RESTORE if self.answers == 0 => Some("no call was answered".into()),

@@ -105,11 +105,11 @@ impl Table {
     }
 
     /// Formats the header and the rows.
-    fn cells(&self, written: &dyn Fn(Option<f64>) -> String) -> Vec<Vec<String>> {
+    fn cells(&self, format_number: &dyn Fn(Option<f64>) -> String) -> Vec<Vec<String>> {
         let head = [&*self.setting].into_iter().chain(self.columns.iter().copied()).chain(["violated"]);
         let mut lines = vec![head.map(str::to_owned).collect::<Vec<_>>()];
         for row in &self.rows {
-            let numbers = self.columns.iter().map(|name| written(row.readings.mean(name)));
+            let numbers = self.columns.iter().map(|name| format_number(row.readings.mean(name)));
             lines.push(
                 [row.value.clone()]
                     .into_iter()
@@ -124,7 +124,7 @@ impl Table {
 
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        aligned(&self.cells(&|number| number.map_or_else(|| "-".to_owned(), rounded)), f)
+        write_aligned(&self.cells(&|number| number.map_or_else(|| "-".to_owned(), rounded)), f)
     }
 }
 
@@ -137,7 +137,7 @@ pub(super) fn csv(lines: &[Vec<String>]) -> String {
 }
 
 /// Writes the cells in columns. The first line is the head.
-pub(super) fn aligned(lines: &[Vec<String>], f: &mut fmt::Formatter<'_>) -> fmt::Result {
+pub(super) fn write_aligned(lines: &[Vec<String>], f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let width = |column: usize| lines.iter().map(|line| line[column].chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..lines[0].len()).map(width).collect();
     lines.iter().try_for_each(|line| {

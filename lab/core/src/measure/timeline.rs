@@ -7,7 +7,7 @@ use synod_simulator::Liveness;
 
 use super::{
     Plan, seed_count,
-    table::{aligned, csv, rounded},
+    table::{csv, rounded, write_aligned},
     thread_count,
 };
 use crate::{
@@ -180,6 +180,6 @@ impl Timeline {
 
 impl fmt::Display for Timeline {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        aligned(&self.cells(&rounded), f)
+        write_aligned(&self.cells(&rounded), f)
     }
 }

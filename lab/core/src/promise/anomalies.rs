@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// A history of at most this many transactions is not split further.
-const SMALL: usize = 16;
+const MAX_UNSPLIT: usize = 16;
 
 /// The expected anomalies of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -109,12 +109,12 @@ struct Counter<'a> {
 }
 
 /// Transactions with their numbers in the whole history.
-type Part = Vec<(usize, Transaction)>;
+type SubHistory = Vec<(usize, Transaction)>;
 
 impl Counter<'_> {
     /// Counts the expected anomalies, and describes the first other one.
     fn unexpected(&mut self, history: &TransactionHistory) -> Option<String> {
-        let first_unexpected = |counter: &Self, part: &Part| {
+        let first_unexpected = |counter: &Self, part: &SubHistory| {
             let anomaly = counter.anomalies(part).into_iter().find(|it| counter.name(it.kind).is_none())?;
             let numbers: Vec<_> = anomaly.transactions.iter().map(|it| format!("T{}", part[*it].0)).collect();
             // The checker's explanation numbers transactions within the part, so it can be quoted only if the part is the whole history.
@@ -123,7 +123,7 @@ impl Counter<'_> {
                 false => format!("{} among {}, behind expected anomalies", anomaly.kind, numbers.join(", ")),
             })
         };
-        let mut all: Part = history.transactions().iter().cloned().enumerate().collect();
+        let mut all: SubHistory = history.transactions().iter().cloned().enumerate().collect();
         // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles are sought before the
         // counting, which may remove one of their transactions for another anomaly.
         let without_aborted = || restricted_to(&all, &|number| all[number].1.status != Status::Aborted);
@@ -136,8 +136,8 @@ impl Counter<'_> {
 
     /// Removes and counts one transaction for each expected anomaly. Each half is cleaned first, so that only the few anomalies
     /// across the middle cost a check of the whole part.
-    fn remove_expected(&mut self, part: &mut Part) {
-        if part.len() > SMALL {
+    fn remove_expected(&mut self, part: &mut SubHistory) {
+        if part.len() > MAX_UNSPLIT {
             let middle = part[part.len() / 2].0;
             let mut kept = HashSet::new();
             for is_first in [true, false] {
@@ -158,7 +158,7 @@ impl Counter<'_> {
 
     /// Returns an expected anomaly and the index of the transaction to remove. Aborted reads come first, and their writer is removed,
     /// because an element that vanishes also looks like other anomalies.
-    fn next_expected(&self, part: &Part) -> Option<(&'static str, usize)> {
+    fn next_expected(&self, part: &SubHistory) -> Option<(&'static str, usize)> {
         let mut anomalies = self.anomalies(part);
         anomalies.sort_by_key(|anomaly| anomaly.kind != AnomalyKind::G1a);
         // An aborted read lists its writer second. For any other anomaly, the first transaction is removed.
@@ -168,7 +168,7 @@ impl Counter<'_> {
     }
 
     /// Returns the anomalies that the model forbids, one of each kind.
-    fn anomalies(&self, part: &Part) -> Vec<Anomaly> {
+    fn anomalies(&self, part: &SubHistory) -> Vec<Anomaly> {
         let history = TransactionHistory::new(part.iter().map(|(_, transaction)| transaction.clone()));
         let report = transactions::check(&history.expect("a part of a history is a history"));
         let Verdict::Violated(kinds) = report.verdict(self.model) else { return Vec::new() };
@@ -184,21 +184,22 @@ impl Counter<'_> {
 }
 
 /// Returns the history in which only some transactions took place: no read has the elements of the others.
-fn restricted_to(part: &Part, is_kept: &dyn Fn(usize) -> bool) -> Part {
+fn restricted_to(part: &SubHistory, is_kept: &dyn Fn(usize) -> bool) -> SubHistory {
     let others = part.iter().filter(|(number, _)| !is_kept(*number));
-    let mut gone = HashSet::new();
+    let mut removed_appends = HashSet::new();
     for operation in others.flat_map(|(_, transaction)| &transaction.operations) {
         if let Operation::Append { key, value } = operation {
-            gone.insert((key, value));
+            removed_appends.insert((key, value));
         }
     }
-    let keys: HashSet<_> = gone.iter().map(|(key, _)| *key).collect();
-    let mut kept: Part = part.iter().filter(|(number, _)| is_kept(*number)).cloned().collect();
+    let keys: HashSet<_> = removed_appends.iter().map(|(key, _)| *key).collect();
+    let mut kept: SubHistory = part.iter().filter(|(number, _)| is_kept(*number)).cloned().collect();
     for operation in kept.iter_mut().flat_map(|(_, transaction)| &mut transaction.operations) {
         if let Operation::Read { key, list: Some(list) } = operation
             && keys.contains(&*key)
         {
-            *list = list.iter().filter(|value| !gone.contains(&(&*key, *value))).cloned().collect();
+            *list =
+                list.iter().filter(|value| !removed_appends.contains(&(&*key, *value))).cloned().collect();
         }
     }
     kept

@@ -1,4 +1,6 @@
 //! Stores the [`RunFindings`] in the released [`Run`], which cannot gain a field.
+//!
+//! They are kept in a private field of the run's event summary, `Run::story`.
 use synod_protocol::verdicts::Verdicts;
 
 use super::Run;
@@ -8,20 +10,20 @@ pub(super) use crate::summary::compat::RunFindings;
 impl Run {
     /// Returns the verdict on each property: the invariants, the promise to clients, liveness, and convergence.
     pub fn verdicts(&self) -> &Verdicts {
-        &self.story.compat.verdicts
+        &self.story.run_findings.verdicts
     }
 
     /// Returns the longest outage while faults were injected, or `None` if no client called in that time.
     pub fn longest_outage(&self) -> Option<&LongestOutage> {
-        self.story.compat.longest_outage.as_ref()
+        self.story.run_findings.longest_outage.as_ref()
     }
 
     pub(crate) fn reached_step_limit(&self) -> bool {
-        self.story.compat.reached_step_limit
+        self.story.run_findings.reached_step_limit
     }
 
     pub(super) fn with_findings(mut self, findings: RunFindings) -> Run {
-        self.story.compat = findings;
+        self.story.run_findings = findings;
         self
     }
 }

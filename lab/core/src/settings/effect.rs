@@ -57,14 +57,14 @@ pub fn without_effect(
         let others = |all: &[Override]| all.iter().filter(|it| it.0 != *name).cloned().collect::<Vec<_>>();
         let smaller = scenario.map(|it| Scenario { knobs: others(&it.knobs), ..it.clone() });
         let mut is_default = true;
-        let is_idle = seeds.iter().all(|seed| {
+        let runs_are_alike = seeds.iter().all(|seed| {
             let both = configure(scenario, set, *seed).zip(configure(smaller.as_ref(), &others(set), *seed));
             let Some((with, mut without)) = both else { return false };
             without.0.scenario.clone_from(&with.0.scenario);
             is_default &= with == without;
             with == without || are_alike(subject, &with, &without)
         });
-        is_idle && !is_default
+        runs_are_alike && !is_default
     };
     given.into_iter().filter(has_no_effect).cloned().collect()
 }

@@ -6,10 +6,10 @@ pub(super) fn kind_first(text: String, kind: &str) -> String {
     if letters(&text).starts_with(&letters(kind)) {
         return text;
     }
-    unwrapped(&text, kind).unwrap_or_else(|| format!("{kind}: {text}"))
+    inner_message_first(&text, kind).unwrap_or_else(|| format!("{kind}: {text}"))
 }
 
-fn unwrapped(text: &str, kind: &str) -> Option<String> {
+fn inner_message_first(text: &str, kind: &str) -> Option<String> {
     let is_word = |at: &usize| {
         text[..*at].ends_with(['=', '(', ' ']) && text[at + kind.len()..].starts_with(['(', ',', ')'])
     };

@@ -12,9 +12,11 @@ use crate::node_fields::{is_within, set_field};
 /// The type-erased functions of an algorithm that mixed runs need.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mixing {
+    /// Returns which settings the algorithm declares as fixed, and which as free to change at a restart.
     pub(crate) declared: fn() -> Settings,
     pub(crate) has_leader: bool,
     same_on_all_nodes: &'static str,
+    /// Checks that settings can be read as the algorithm's own type.
     read: fn(&Json) -> Result<(), String>,
     /// Validates the new settings for a cluster of this size, and says whether they have the fault model and properties of the old ones.
     pub(crate) has_same_model: fn(&Json, &Json, u32) -> Result<bool, String>,

@@ -48,11 +48,11 @@ pub fn simulation<'a, A: Simulated>(
 /// Returns the configuration's workload.
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
     let load = A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats());
-    load.with_requests(scripted::<A>(config).unwrap_or_default())
+    load.with_requests(scripted_requests::<A>(config).unwrap_or_default())
 }
 
 /// Reads the requests of a scenario's calls.
-fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
+fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
         let wrong = |examples: String| {
@@ -76,7 +76,7 @@ pub fn simulation_of<'a, A: Simulated>(
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
-    scripted::<A>(config)?;
+    scripted_requests::<A>(config)?;
     let new = new_config::<A>(config, &node).map_err(ConfigError::Nodes)?;
     Ok(with_hooks::<A>(Simulation::new(config.clone(), node, load, observer)?).mixed_with(new))
 }

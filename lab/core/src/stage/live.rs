@@ -34,6 +34,7 @@ pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
     (subject.table().boot_debugger)(run)
 }
 
+/// Implements [`boot`] for one algorithm.
 pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let node = node_config_from_json::<A>(&run.node);
     let properties = Properties::of::<A>(&node);
@@ -41,7 +42,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
-    // The world borrows its observer, as all other worlds do, so that it is not compiled a second time. The observer is therefore
+    // The cluster borrows its observer, as all other clusters do, so that it is not compiled a second time. The observer is therefore
     // leaked, and `Drop` frees its contents.
     let recorder = Box::leak(Box::new(RefCell::new(Recorder {
         trace,
@@ -51,8 +52,8 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
     let history = HistoryVerdict::Consistent;
-    Box::new(Live::<A> {
-        world: checker.world(run.nodes, recorder, random_choices),
+    Box::new(TypedCluster::<A> {
+        cluster: checker.world(run.nodes, recorder, random_choices),
         recorder,
         properties,
         history,
@@ -60,8 +61,9 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     })
 }
 
-struct Live<A: Simulated> {
-    world: UntimedCluster<A::Node, DynObserver<'static, A::Node>>,
+/// Implements the type-erased [`Cluster`] with the nodes of one algorithm.
+struct TypedCluster<A: Simulated> {
+    cluster: UntimedCluster<A::Node, DynObserver<'static, A::Node>>,
     recorder: &'static RefCell<Recorder<A::Node>>,
     properties: Properties,
     /// The verdict on the clients' history, and how many responses it had.
@@ -76,7 +78,7 @@ struct Recorder<N: Node> {
     invariants: Option<Box<dyn Invariants<N>>>,
 }
 
-impl<A: Simulated> Drop for Live<A> {
+impl<A: Simulated> Drop for TypedCluster<A> {
     fn drop(&mut self) {
         self.recorder.replace(Recorder { trace: Vec::new(), timers: Vec::new(), invariants: None });
     }
@@ -119,11 +121,11 @@ impl<N: Node> Observer<N> for Recorder<N> {
     }
 }
 
-impl<A: Simulated> Live<A> {
+impl<A: Simulated> TypedCluster<A> {
     /// Returns the small numbers that no call has written, in ascending order.
     fn unwritten_values(&self) -> impl Iterator<Item = i64> {
         let mut written = BTreeSet::new();
-        for call in self.world.calls() {
+        for call in self.cluster.calls() {
             A::renumber(&mut call.request.clone(), &mut |value| {
                 written.insert(value);
                 value
@@ -135,48 +137,48 @@ impl<A: Simulated> Live<A> {
     }
 }
 
-impl<A: Simulated> Cluster for Live<A> {
+impl<A: Simulated> Cluster for TypedCluster<A> {
     fn act(&mut self, action: &str, at_us: Option<u64>) -> Option<Line> {
         let scheduled =
-            Scheduled { at_us, ..actions::parsed::<A::Node>([action].iter().copied()).ok()?.pop()? };
-        if !scheduled.execute(&mut self.world) {
+            Scheduled { at_us, ..actions::parse_lines::<A::Node>([action].iter().copied()).ok()?.pop()? };
+        if !scheduled.execute(&mut self.cluster) {
             return None;
         }
-        let answered = self.world.calls().iter().filter(|call| call.returned.is_some()).count();
+        let answered = self.cluster.calls().iter().filter(|call| call.returned.is_some()).count();
         // Only a new call or a new answer changes the history, so other actions need no new check.
         if answered != self.answered || matches!(scheduled.action, Action::Request { .. }) {
-            self.history = history_verdict::<A>(self.world.calls());
+            self.history = history_verdict::<A>(self.cluster.calls());
             self.answered = answered;
         }
         Some(scheduled.line())
     }
 
     fn now_us(&self) -> u64 {
-        self.world.now().0 / 1_000
+        self.cluster.now().0 / 1_000
     }
 
     fn record(&mut self, camera: &mut Camera) -> u64 {
         let _ = camera.write_all(&std::mem::take(&mut self.recorder.borrow_mut().trace));
-        self.world.steps()
+        self.cluster.steps()
     }
 
     fn packets(&self) -> Vec<(u64, Address)> {
-        self.world.in_flight()
+        self.cluster.in_flight()
     }
 
     fn content(&self, packet: &Address) -> Option<Content> {
         let captions = A::captions();
         if let (Some((caller, answer)), Place::Client(client)) =
-            (self.world.answer_on_its_way(packet), packet.to)
+            (self.cluster.answer_on_its_way(packet), packet.to)
         {
             let id = caller.client;
             let number = caller.number;
             let is_open = self
-                .world
+                .cluster
                 .calls()
                 .iter()
                 .any(|it| (it.client, it.number, &it.returned) == (id, number, &None));
-            let is_current = is_open && self.world.asked_last(client) == Some(caller.via);
+            let is_current = is_open && self.cluster.asked_last(client) == Some(caller.via);
             let (text, redirect) = match answer {
                 Answer::Done(response) => {
                     let text = captions.and_then(|captions| captions.response(response));
@@ -186,7 +188,7 @@ impl<A: Simulated> Cluster for Live<A> {
             };
             return Some(Content { text, redirect, ..Content::default() });
         }
-        match self.world.on_its_way(packet)? {
+        match self.cluster.on_its_way(packet)? {
             Input::Message(_, message) => Some(Content {
                 text: A::label(message),
                 value: to_json(message).unwrap_or_default(),
@@ -205,28 +207,28 @@ impl<A: Simulated> Cluster for Live<A> {
     }
 
     fn is_up(&self, node: NodeId) -> bool {
-        self.world.nodes().get(node).is_some()
+        self.cluster.nodes().get(node).is_some()
     }
 
     fn asked_last(&self, client: ClientId) -> Option<NodeId> {
-        self.world.asked_last(client)
+        self.cluster.asked_last(client)
     }
 
     fn request(&self, client: ClientId, seed: u64) -> Json {
-        let (client, nth) = self.world.next_call(client);
+        let (client, nth) = self.cluster.next_call(client);
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
         let mut request = A::request(client, nth, &mut draws);
         let mut unwritten = self.unwritten_values();
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
         // Some requests quote an earlier response, such as a fencing token.
         if let Some(repeat) = A::repeats() {
-            request = repeating(repeat, request, client, self.world.calls(), &mut draws);
+            request = repeating(repeat, request, client, self.cluster.calls(), &mut draws);
         }
         to_json(&request).unwrap_or_default()
     }
 
     fn violation(&self) -> Option<Violation> {
-        match (self.world.violation(), &self.history) {
+        match (self.cluster.violation(), &self.history) {
             (Some(violation), _) | (None, HistoryVerdict::Violated(violation)) => Some(violation.clone()),
             _ => None,
         }
@@ -235,7 +237,7 @@ impl<A: Simulated> Cluster for Live<A> {
     fn shown_violation(&self) -> Option<Violation> {
         let violation = self.violation()?;
         let is_strict_only =
-            self.world.violation().is_none() && A::promise().fails_only_strictness(self.world.calls());
+            self.cluster.violation().is_none() && A::promise().fails_only_strictness(self.cluster.calls());
         Some(if is_strict_only { Violation::new(STRICT_SERIALIZABILITY, violation.story) } else { violation })
     }
 

@@ -25,7 +25,7 @@ use crate::{
 const MAX_OFFERED: usize = 40;
 
 /// A message that is in flight at the end.
-struct Flight<N: Node> {
+struct Undelivered<N: Node> {
     address: Address,
     input: Input<N>,
     /// The number of actions before the message was sent, and its address at that point, for use in a replay file.
@@ -34,44 +34,44 @@ struct Flight<N: Node> {
 
 /// Finds the missing messages by playing the actions twice. The first time shows which messages are still in flight at the end. The second
 /// time shows when each of them was sent, and which others were lost.
-pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
+pub(super) fn missing<A: Simulated>(session: &Counterexample) -> Vec<Missing> {
     let checker =
-        UntimedChecker::<A>::of(played.nodes, node_config_from_json::<A>(&played.node), &played.node);
+        UntimedChecker::<A>::of(session.nodes, node_config_from_json::<A>(&session.node), &session.node);
     // This observer does nothing. It has the type of other observers, so that no further `UntimedCluster` has to be compiled.
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
-    let list = actions::from_lines::<A::Node>(played.actions());
+    let list = actions::from_lines::<A::Node>(session.actions());
     let random_choices = actions::random_choices(&list);
-    let new = || checker.world(played.nodes, observer, random_choices.clone());
-    let mut world = new();
+    let boot = || checker.world(session.nodes, observer, random_choices.clone());
+    let mut cluster = boot();
     for scheduled in &list {
-        scheduled.execute(&mut world);
+        scheduled.execute(&mut cluster);
     }
-    let in_flight = world.possible().into_iter().filter_map(|action| match action {
+    let in_flight = cluster.possible().into_iter().filter_map(|action| match action {
         Action::Deliver(address) if matches!(address.from, Place::Node(_)) => {
-            let input = world.on_its_way(&address)?.clone();
-            Some(Flight { address: address.saying(&input), input, sent_at: None })
+            let input = cluster.on_its_way(&address)?.clone();
+            Some(Undelivered { address: address.saying(&input), input, sent_at: None })
         }
         _ => None,
     });
-    let mut flights: Vec<Flight<A::Node>> = in_flight.collect();
+    let mut undelivered: Vec<Undelivered<A::Node>> = in_flight.collect();
     // Each entry has the number of actions before the delivery, whether the message was dropped, and its label.
     let mut found = Vec::new();
     let mut deliveries = Vec::new();
-    let mut world = new();
+    let mut cluster = boot();
     for after in 0..=list.len() {
-        for Flight { address, input, sent_at } in &mut flights {
-            if world.on_its_way(address) != Some(input) {
+        for Undelivered { address, input, sent_at } in &mut undelivered {
+            if cluster.on_its_way(address) != Some(input) {
                 // The message that was in flight before was an equal one, which has arrived. This one is sent later.
                 *sent_at = None;
             } else if sent_at.is_none() {
-                let older = world.age(address).unwrap_or_default();
+                let older = cluster.age(address).unwrap_or_default();
                 *sent_at = Some((after, Address { older, digest: None, ..address.clone() }));
             }
         }
         let Some(scheduled) = list.get(after) else { break };
         if let Action::Drop(address) = &scheduled.action
-            && let Some(Input::Message(_, message)) = world.on_its_way(address)
+            && let Some(Input::Message(_, message)) = cluster.on_its_way(address)
         {
             deliveries.push(Scheduled::<A::Node> {
                 action: Action::Deliver(address.clone()),
@@ -79,9 +79,9 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
             });
             found.push((after, true, A::label(message)));
         }
-        scheduled.execute(&mut world);
+        scheduled.execute(&mut cluster);
     }
-    for Flight { input, sent_at, .. } in flights {
+    for Undelivered { input, sent_at, .. } in undelivered {
         if let (Some((after, address)), Input::Message(_, message)) = (sent_at, input) {
             // The message arrives at the time of the action that sent it.
             let at_us = list[..after].last().and_then(|sender| sender.at_us);
@@ -96,11 +96,11 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
         action: line.json,
         text: format!("{}: {label}", line.text),
     });
-    last_ones(missing.collect())
+    keep_latest(missing.collect())
 }
 
 /// Keeps the messages that left last, and puts the latest one first.
-fn last_ones(mut missing: Vec<Missing>) -> Vec<Missing> {
+fn keep_latest(mut missing: Vec<Missing>) -> Vec<Missing> {
     missing.sort_by_key(|missing| Reverse(missing.after));
     missing.truncate(MAX_OFFERED);
     missing

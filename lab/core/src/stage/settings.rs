@@ -23,9 +23,9 @@ pub struct Changed {
 
 /// Lists the changed settings of the nodes, and then those of the Byzantine nodes.
 pub fn changed(subject: &Subject, run: &Counterexample) -> Vec<Changed> {
-    let usual = json!({ "node": (subject.node)(&Config { nodes: run.nodes, ..Config::new(0) }) });
+    let defaults = json!({ "node": (subject.node)(&Config { nodes: run.nodes, ..Config::new(0) }) });
     let given = json!({ "node": byzantine::without_plan(&run.node) });
-    let of_nodes = differences(&usual, &given).into_iter().map(|it| Changed {
+    let of_nodes = differences(&defaults, &given).into_iter().map(|it| Changed {
         name: it.setting,
         value: format_value(it.new),
         default: format_value(it.old),

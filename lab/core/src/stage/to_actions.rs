@@ -34,7 +34,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u
     let PrefixRecorder { extract, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
     let random_choices = RandomChoices::of(extract.actions());
-    let mut world = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
+    let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
         config.nodes,
         node,
         &config.liars.plan.untimed(),
@@ -46,10 +46,10 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u
     let mut act = |mut action: Action<A::Node>| {
         // The run names a message by a hash of its content, and a replay file names it by its age.
         if let Action::Deliver(address) | Action::Drop(address) = &mut action {
-            address.older = world.age(address).unwrap_or_default();
+            address.older = cluster.age(address).unwrap_or_default();
             address.digest = None;
         }
-        if world.act(&action) {
+        if cluster.act(&action) {
             done.push(action);
         }
     };
@@ -61,7 +61,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u
     }
     let mut diverged = None;
     for (id, view) in (1..).map(NodeId).zip(views) {
-        if world.nodes().get(id).map(Node::view) != view {
+        if cluster.nodes().get(id).map(Node::view) != view {
             diverged.get_or_insert(id);
         }
     }

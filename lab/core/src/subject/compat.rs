@@ -38,9 +38,13 @@ pub struct Traits {
 /// The public fields as the lab filled them. They are copies of the same pointers, so a comparison reveals a replacement.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Views {
+    /// Makes the timed run of a seed.
     pub(crate) seed: TimedRunFn<(Ended, Tally)>,
+    /// Makes the untimed runs of a seed.
     pub(crate) moves: fn(&Config) -> Option<Violation>,
+    /// Plays a run for the debugger.
     pub(crate) stage: StageFn,
+    /// Model-checks one scope.
     pub(crate) explore: Option<ModelCheckFn<Exploration>>,
 }
 

@@ -31,16 +31,16 @@ pub struct Sample {
 /// the nodes' configuration, and `bytes` asks for the size of the messages.
 pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) -> Result<Sample, ConfigError> {
     let node = node_config_from_json::<A>(node);
-    let gauges = Gauges {
+    let sampler = Sampler {
         meter: A::meter(&node),
         invariants: safety_checks::<A>(),
         messages: 0,
         bytes: bytes.then_some(0),
     };
     let properties = Properties::of::<A>(&node);
-    let gauges = RefCell::new(gauges);
-    let finished = simulation::<A>(config, node, &gauges)?.run_to_end();
-    let Gauges { meter, messages, bytes, .. } = gauges.into_inner();
+    let sampler = RefCell::new(sampler);
+    let finished = simulation::<A>(config, node, &sampler)?.run_to_end();
+    let Sampler { meter, messages, bytes, .. } = sampler.into_inner();
     let mut readings = Readings::default();
     if let Some(mut meter) = meter {
         meter.report(finished.outcome.end, &mut readings);
@@ -57,14 +57,15 @@ pub(crate) fn latency_ns<N: Node>(call: &ClientCall<N>) -> Option<u64> {
     Some(answered.0 - call.called.0)
 }
 
-struct Gauges<N: Node> {
+/// Counts the messages between nodes, and passes each step on to the meter and the invariants.
+struct Sampler<N: Node> {
     meter: Option<Box<dyn Meter<N>>>,
     invariants: Box<dyn Invariants<N>>,
     messages: u64,
     bytes: Option<u64>,
 }
 
-impl<N: Node> Observer<N> for Gauges<N> {
+impl<N: Node> Observer<N> for Sampler<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         for effect in step.what.effects() {
             if let Effect::Send(to, message) = effect

@@ -21,7 +21,7 @@ struct Call<R> {
     since: Time,
     request: R,
     /// The old and the new leader of the first change since the call began.
-    change: Option<(NodeId, NodeId)>,
+    leader_change: Option<(NodeId, NodeId)>,
 }
 
 #[derive(Clone, Debug)]
@@ -47,13 +47,13 @@ impl<R: Clone> Waits<R> {
             // A client that tries again still waits for the same answer.
             StepKind::Called { caller, request, .. } if !self.is_open(*caller) => {
                 let request = R::clone(request);
-                let call = Call { number: caller.number, since: step.at, request, change: None };
+                let call = Call { number: caller.number, since: step.at, request, leader_change: None };
                 self.open.insert(caller.client, call);
             }
             StepKind::Returned { caller, answer, .. } if matches!(**answer, Answer::Done(_)) => {
-                self.ended(*caller, true);
+                self.close_call(*caller, true);
             }
-            StepKind::GaveUp { caller } => self.ended(*caller, false),
+            StepKind::GaveUp { caller } => self.close_call(*caller, false),
             _ => {}
         }
     }
@@ -69,7 +69,7 @@ impl<R: Clone> Waits<R> {
     pub fn leads(&mut self, node: NodeId) {
         if let Some(before) = self.leader.replace(node).filter(|before| *before != node) {
             self.open.values_mut().for_each(|call| {
-                call.change.get_or_insert((before, node));
+                call.leader_change.get_or_insert((before, node));
             });
         }
     }
@@ -78,35 +78,41 @@ impl<R: Clone> Waits<R> {
         self.open.get(&caller.client).is_some_and(|call| call.number == caller.number)
     }
 
-    fn ended(&mut self, caller: Caller, is_answered: bool) {
+    fn close_call(&mut self, caller: Caller, is_answered: bool) {
         if self.is_open(caller)
             && let Some(call) = self.open.remove(&caller.client)
         {
-            self.longest = self.longer(caller.client, &call, is_answered).or(self.longest.take());
+            self.longest = self.wait_if_longest(caller.client, &call, is_answered).or(self.longest.take());
         }
     }
 
     /// Returns the wait until now, if it was over a change of leader and is the longest so far.
-    fn longer(&self, client: ClientId, call: &Call<R>, is_answered: bool) -> Option<Wait<R>> {
+    fn wait_if_longest(&self, client: ClientId, call: &Call<R>, is_answered: bool) -> Option<Wait<R>> {
         let took = Duration::from_nanos(self.now.0 - call.since.0);
         let is_longer = self.longest.as_ref().is_none_or(|longest| took > longest.took);
-        (call.change.is_some() && is_longer).then(|| Wait { client, call: call.clone(), took, is_answered })
+        (call.leader_change.is_some() && is_longer).then(|| Wait {
+            client,
+            call: call.clone(),
+            took,
+            is_answered,
+        })
     }
 
     /// Appends a line about the longest wait to `summary`, if a call spanned a change of leader. `describe` formats a request.
     pub fn below(&self, summary: String, describe: fn(&R) -> String) -> String {
-        match self.in_a_line(describe) {
+        match self.longest_wait_text(describe) {
             Some(line) => format!("{summary}\n{line}"),
             None => summary,
         }
     }
 
-    fn in_a_line(&self, describe: fn(&R) -> String) -> Option<String> {
+    fn longest_wait_text(&self, describe: fn(&R) -> String) -> Option<String> {
         // A call that is still pending may have waited longer than all finished ones.
-        let still = self.open.iter().filter_map(|(client, call)| self.longer(*client, call, false));
-        let longest = still.max_by_key(|wait| wait.took).or_else(|| self.longest.clone())?;
-        let Wait { client, call: Call { request, change, .. }, took, is_answered } = longest;
-        let (before, after) = change?;
+        let pending =
+            self.open.iter().filter_map(|(client, call)| self.wait_if_longest(*client, call, false));
+        let longest = pending.max_by_key(|wait| wait.took).or_else(|| self.longest.clone())?;
+        let Wait { client, call: Call { request, leader_change, .. }, took, is_answered } = longest;
+        let (before, after) = leader_change?;
         let took = took.as_secs_f64();
         let call = waiting_call(client, &describe(&request));
         let in_vain = if is_answered { "" } else { " without a response" };
@@ -161,7 +167,7 @@ mod tests {
                 _ => {}
             }
         }
-        waits.in_a_line(|_| "it".to_owned())
+        waits.longest_wait_text(|_| "it".to_owned())
     }
 
     #[test]

@@ -45,10 +45,10 @@ pub fn hunt<R: Send>(
         }
         drop(to_main);
         // Seeds that were done before an earlier one wait for it.
-        let mut early = BTreeMap::new();
+        let mut out_of_order = BTreeMap::new();
         for (index, seed, result) in results {
-            early.insert(index, (seed, result));
-            while let Some((seed, result)) = early.remove(&taken.load(Ordering::Relaxed)) {
+            out_of_order.insert(index, (seed, result));
+            while let Some((seed, result)) = out_of_order.remove(&taken.load(Ordering::Relaxed)) {
                 taken.fetch_add(1, Ordering::Relaxed);
                 if !stop.load(Ordering::Relaxed) && take(seed, result).is_break() {
                     stop.store(true, Ordering::Relaxed);

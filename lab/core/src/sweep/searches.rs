@@ -1,4 +1,7 @@
 //! Follows the guided searches of a sweep, and reports whether they still found new states.
+//!
+//! A guided search is a long untimed exploration that continues from rare states. Its counts go into the sweep's report, the `Tally`.
+//! Late states are those that it found in the last quarter of its budget.
 use std::{
     cell::Cell,
     rc::Rc,
@@ -10,7 +13,7 @@ use std::{
 
 use serde_json::{Map, Value};
 use synod_protocol::Violation;
-use synod_simulator::untimed::Searched;
+use synod_simulator::untimed::Searched as SearchCounts;
 
 use super::tally::Tally;
 use crate::{
@@ -30,7 +33,7 @@ const FULL: &str = "searches_at_memory_limit";
 const UNREPEATED: &str = "search_unrepeated_failures";
 
 /// Returns a monitor that also ends each search once the flag is set.
-pub(super) fn until(has_ended: Arc<AtomicBool>, monitor: SearchMonitor) -> SearchMonitor {
+pub(super) fn cancellable(has_ended: Arc<AtomicBool>, monitor: SearchMonitor) -> SearchMonitor {
     Arc::new(move |seed, steps| monitor(seed, steps) && !has_ended.load(Ordering::Relaxed))
 }
 
@@ -38,7 +41,7 @@ pub(super) fn until(has_ended: Arc<AtomicBool>, monitor: SearchMonitor) -> Searc
 pub(super) struct Interrupted;
 
 /// Makes the untimed runs of a seed, and adds the counts of its search, if it has one.
-pub(super) fn counted(
+pub(super) fn run_and_count(
     seed: u64,
     monitor: &SearchMonitor,
     counts: &mut Map<String, Value>,
@@ -46,7 +49,7 @@ pub(super) fn counted(
 ) -> Result<Option<Violation>, Interrupted> {
     let latest = Rc::new(Cell::new(None));
     let (written, monitor) = (latest.clone(), monitor.clone());
-    let violation = untimed_runs(Box::new(move |searched: Searched| {
+    let violation = untimed_runs(Box::new(move |searched: SearchCounts| {
         let may_continue = monitor(seed, searched.steps);
         written.set(Some((searched, may_continue)));
         may_continue

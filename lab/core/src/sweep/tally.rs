@@ -1,4 +1,4 @@
-//! The sweep report, which can be printed, stored as JSON, and merged.
+//! [`Tally`] is the report of a sweep. It sums the result of each seed ([`Run`]), and can be printed, stored as JSON, and merged.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -7,7 +7,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use synod_protocol::Violation;
-use synod_simulator::{Tally as Sometimes, panic_place};
+use synod_simulator::{Tally as GoalCounts, panic_place};
 
 use super::plan::{Seeds, Shard};
 use crate::{styles::count, verdict::OVERLOADED};
@@ -45,7 +45,7 @@ pub struct Tally {
     pub counts: Map<String, Value>,
     /// How often the runs reached each coverage goal.
     #[serde(default)]
-    pub sometimes: Sometimes,
+    pub sometimes: GoalCounts,
     /// The first seed that reached each coverage goal.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub first_seeds: BTreeMap<String, u64>,
@@ -104,7 +104,7 @@ pub struct Run {
     /// The simulator's counters, by name.
     pub counts: Map<String, Value>,
     /// How often the run reached each coverage goal.
-    pub sometimes: Sometimes,
+    pub sometimes: GoalCounts,
     /// A hash of all steps of the run.
     pub trace_hash: u64,
     /// The length of the run in virtual time.
@@ -136,7 +136,7 @@ impl Tally {
             undecided: Vec::new(),
             virtual_ns: 0,
             counts: Map::new(),
-            sometimes: Sometimes::default(),
+            sometimes: GoalCounts::default(),
             first_seeds: BTreeMap::new(),
             hashes: format!("{:016x}", 0),
             violated: Vec::new(),

@@ -1,4 +1,6 @@
-//! Decides whether the seeds of a sweep add their untimed runs, and tells the user what the options have changed besides.
+//! Decides whether the seeds of a sweep add their untimed runs, and writes the notes that tell the user what the options skip or change.
+//!
+//! An old disk is a replaced disk that boots again, which only an untimed run can simulate.
 use synod_simulator::{Config, Fault};
 
 use super::Options;

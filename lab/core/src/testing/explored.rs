@@ -5,7 +5,7 @@
 use synod_model_check::{Budget, Counts, Engine, LOST_A_DISK, Limits, Scope};
 use synod_protocol::Node;
 
-use super::{kept::Test, print_uncaptured, report::report, subject};
+use super::{print_uncaptured, report::report, saved_failures::Test, subject};
 use crate::{
     explore::{cluster, faults::with_wipes, invariants, split_wipes, to_actions::counterexample_of},
     simulated::Simulated,
@@ -31,7 +31,7 @@ impl Default for Effort {
 }
 
 /// The result of a search that found no violation.
-struct Searched {
+struct SearchOutcome {
     counts: Counts,
     is_exhausted: bool,
     /// Whether a client got a response on some path.
@@ -39,7 +39,7 @@ struct Searched {
 }
 
 /// Searches with a budget and an engine, up to a number of states.
-type Search<'a> = dyn Fn(Budget, Engine, u64) -> Result<Searched, String> + 'a;
+type Search<'a> = dyn Fn(Budget, Engine, u64) -> Result<SearchOutcome, String> + 'a;
 
 /// Runs `synod::explore` with explicit limits and an explicit test. Returns a note on what it left unchecked.
 ///
@@ -51,11 +51,11 @@ pub fn explored<A: Simulated>(
     test: &Test,
     effort: Effort,
 ) -> Result<Option<String>, String> {
-    let (budget, wipes) = checked_budget(budget, scripts.iter().map(Vec::len).sum())?;
-    explored_scope::<A>(scope::<A>(budget, scripts), wipes, test, effort)
+    let (budget, wipes) = parse_budget(budget, scripts.iter().map(Vec::len).sum())?;
+    check_scope::<A>(test_scope::<A>(budget, scripts), wipes, test, effort)
 }
 
-pub(super) fn explored_scope<A: Simulated>(
+pub(super) fn check_scope<A: Simulated>(
     mut scope: Scope<A::Node>,
     wipes: u8,
     test: &Test,
@@ -66,7 +66,7 @@ pub(super) fn explored_scope<A: Simulated>(
     let budget = scope.budget;
     // Give any Byzantine nodes the function that mutates this algorithm's messages.
     let liars = crate::byzantine::with_mutator::<A>(scope.liars.clone());
-    let whole = budget;
+    let full_budget = budget;
     let unchecked = std::cell::RefCell::new(Vec::new());
     let search = |budget: Budget, engine: Engine, states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
@@ -83,14 +83,14 @@ pub(super) fn explored_scope<A: Simulated>(
             return Err(report(subject::<A>(), &found, None, None, None, None));
         }
         // Only an exhaustive search of the test's own budget proves that a check never applies.
-        if checked.is_exhausted && budget == whole {
+        if checked.is_exhausted && budget == full_budget {
             let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
             unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
         }
         let has_reached = |name| checked.sometimes.iter().any(|goal| goal.name == name && goal.did);
         has_lost_a_disk.update(|earlier| earlier || has_reached(LOST_A_DISK));
         let is_answered = has_reached("a call returned");
-        Ok(Searched { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
+        Ok(SearchOutcome { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
     };
     let (is_answered, note) = search_in_stages(budget, &search, test, effort)?;
     if budget.requests > 0 && !is_answered && !A::promise().is_nothing() {
@@ -122,7 +122,7 @@ pub(super) fn explored_scope<A: Simulated>(
 }
 
 /// Returns the cluster of a test: three nodes, or the least that the algorithm needs.
-pub(super) fn scope<A: Simulated>(
+pub(super) fn test_scope<A: Simulated>(
     budget: Budget,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Scope<A::Node> {
@@ -131,7 +131,7 @@ pub(super) fn scope<A: Simulated>(
 }
 
 /// Reads the budget of a test whose scripts have this number of calls. The second result is its number of lost disks.
-pub(super) fn checked_budget(text: &str, calls: usize) -> Result<(Budget, u8), String> {
+pub(super) fn parse_budget(text: &str, calls: usize) -> Result<(Budget, u8), String> {
     let invalid = |error| format!("the budget {text:?}: {error}");
     let (others, wipes) = split_wipes(text).map_err(invalid)?;
     let budget: Budget = others.parse().map_err(invalid)?;
@@ -172,13 +172,13 @@ fn search_in_stages(
         ));
     }
     let walks = search(budget, Engine::Simulation { seed: 0 }, effort.walked)?;
-    let whole = search(budget, Engine::Bfs, effort.most)?;
-    let is_answered = whole.is_answered || walks.is_answered;
-    if whole.is_exhausted {
+    let full_search = search(budget, Engine::Bfs, effort.most)?;
+    let is_answered = full_search.is_answered || walks.is_answered;
+    if full_search.is_exhausted {
         return Ok((is_answered, None));
     }
-    let Counts { unique, depth, .. } = whole.counts;
-    let smaller = match smaller(budget, effort.most / 2, search)? {
+    let Counts { unique, depth, .. } = full_search.counts;
+    let smaller = match smaller_budget(budget, effort.most / 2, search)? {
         Some((smaller, states)) => {
             format!("A smaller budget can be searched exhaustively, in {states} states: \"{smaller}\"")
         }
@@ -196,9 +196,13 @@ fn search_in_stages(
 
 /// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last, because clients observe nothing
 /// without them. It recommends only budgets of up to `max` states, and gives up after visiting twice as many.
-fn smaller(mut budget: Budget, max: u64, search: &Search<'_>) -> Result<Option<(String, u64)>, String> {
-    let mut looked_through = 0;
-    while looked_through < 2 * max {
+fn smaller_budget(
+    mut budget: Budget,
+    max: u64,
+    search: &Search<'_>,
+) -> Result<Option<(String, u64)>, String> {
+    let mut states_visited = 0;
+    while states_visited < 2 * max {
         let Budget { crashes, drops, duplicates, timers, requests, retries } = &mut budget;
         let parts = [retries, duplicates, drops, timers, crashes];
         match parts.into_iter().find(|part| **part > 0) {
@@ -212,7 +216,7 @@ fn smaller(mut budget: Budget, max: u64, search: &Search<'_>) -> Result<Option<(
             let text: Vec<String> = parts.map(|(name, number)| format!("{name}={number}")).collect();
             return Ok(Some((text.join(","), searched.counts.unique)));
         }
-        looked_through += searched.counts.unique;
+        states_visited += searched.counts.unique;
     }
     Ok(None)
 }
@@ -237,15 +241,19 @@ mod tests {
                 * 10_u64.pow(u32::from(budget.crashes) + u32::from(budget.timers));
             let counts = Counts { unique: states, ..Counts::default() };
             let counts = Counts { unique: counts.unique.min(max), ..counts };
-            Ok(Searched { counts, is_exhausted: states <= max, is_answered: true })
+            Ok(SearchOutcome { counts, is_exhausted: states <= max, is_answered: true })
         };
-        let smaller = |budget: &str| smaller(budget.parse().expect("a budget"), 1_500_000, &search);
-        assert_eq!(smaller("crashes=1,timers=1,requests=2"), Ok(Some(("requests=2".to_owned(), 1_000_000))));
-        assert_eq!(smaller("crashes=1,requests=3"), Ok(Some(("requests=2".to_owned(), 1_000_000))));
+        let smaller_budget =
+            |budget: &str| smaller_budget(budget.parse().expect("a budget"), 1_500_000, &search);
         assert_eq!(
-            smaller("crashes=2,timers=2,requests=1"),
+            smaller_budget("crashes=1,timers=1,requests=2"),
+            Ok(Some(("requests=2".to_owned(), 1_000_000)))
+        );
+        assert_eq!(smaller_budget("crashes=1,requests=3"), Ok(Some(("requests=2".to_owned(), 1_000_000))));
+        assert_eq!(
+            smaller_budget("crashes=2,timers=2,requests=1"),
             Ok(Some(("crashes=2,timers=1,requests=1".to_owned(), 1_000_000)))
         );
-        assert_eq!(smaller("crashes=9,requests=1"), Ok(None), "it would take too long to find");
+        assert_eq!(smaller_budget("crashes=9,requests=1"), Ok(None), "it would take too long to find");
     }
 }

@@ -18,8 +18,8 @@ use synod_simulator::Config;
 use tracing::dispatcher::with_default;
 
 use super::{
-    kept::Test,
     print_uncaptured,
+    saved_failures::Test,
     steps::{CollectSteps, StepText},
 };
 use crate::{

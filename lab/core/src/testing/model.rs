@@ -5,7 +5,7 @@
 use synod_model_check::Cluster;
 use synod_protocol::Node;
 
-use super::explored::{checked_budget, scope};
+use super::explored::{parse_budget, test_scope};
 use crate::{
     explore::{cluster, faults::with_wipes},
     simulated::{self, Simulated},
@@ -26,8 +26,8 @@ pub fn model<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Cluster<A::Node, ()> {
-    let model = checked_budget(budget, scripts.iter().map(Vec::len).sum()).and_then(|(budget, wipes)| {
-        let mut scope = scope::<A>(budget, scripts);
+    let model = parse_budget(budget, scripts.iter().map(Vec::len).sum()).and_then(|(budget, wipes)| {
+        let mut scope = test_scope::<A>(budget, scripts);
         let faults = with_wipes::<A>(&mut scope, wipes)?;
         Ok(cluster::<A, ()>(scope).with_faults(faults))
     });

@@ -6,8 +6,8 @@ use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{ConfigOf, Node};
 
 use super::{
-    explored::{Effort, check_calls, explored_scope, scope},
-    kept::Test,
+    explored::{Effort, check_calls, check_scope, test_scope},
+    saved_failures::Test,
 };
 use crate::{explore::cluster, readable, simulated::Simulated};
 
@@ -44,7 +44,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// Starts with no clients and three nodes, or more if the algorithm needs more. Nothing happens that the budget does not allow:
     /// without `timers`, no timer fires.
     pub fn new(budget: Budget) -> Self {
-        Self::of_scope(scope::<A>(budget, Vec::new()))
+        Self::of_scope(test_scope::<A>(budget, Vec::new()))
     }
 
     /// Starts from your own scope, which can also set the configuration, and play an [`Opening`] before the search begins.
@@ -116,7 +116,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing, and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
-        explored_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.effort)
+        check_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.effort)
     }
 }
 

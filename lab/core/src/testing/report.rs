@@ -4,29 +4,29 @@
 //! of writing it, or `None` if the caller saves none.
 use std::{io, path::Path};
 
-use super::kept::{relative_path, timeline_path};
+use super::saved_failures::{relative_path, timeline_path};
 use crate::{
     Subject,
     counterexample::{Counterexample, MOST_ROWS},
 };
 
-/// Formats the violation, its diagram, the command that repeats it, and its files. `before` is the number of actions before shrinking, and
+/// Formats the violation, its diagram, the command that repeats it, and its files. `unshrunk_length` is the number of actions before shrinking, and
 /// `note` says why shrinking ended early, if it did.
 pub(super) fn report(
     subject: &Subject,
-    found: &Counterexample,
-    before: Option<usize>,
+    counterexample: &Counterexample,
+    unshrunk_length: Option<usize>,
     note: Option<String>,
-    again: Option<String>,
+    repeat_command: Option<String>,
     file: Option<(&Path, io::Result<()>)>,
 ) -> String {
     let mut lines = vec![String::new()];
-    lines.extend(found.replayed_headline(subject, before));
+    lines.extend(counterexample.replayed_headline(subject, unshrunk_length));
     lines.extend(note);
     lines.push(String::new());
-    lines.extend(found.diagram(subject, MOST_ROWS).0);
+    lines.extend(counterexample.diagram(subject, MOST_ROWS).0);
     lines.push(String::new());
-    lines.extend(again.map(|command| format!("  again: {command}")));
+    lines.extend(repeat_command.map(|command| format!("  again: {command}")));
     match file {
         Some((path, Ok(()))) => {
             let timeline = timeline_path(path);

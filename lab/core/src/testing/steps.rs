@@ -52,8 +52,8 @@ impl<A: Simulated> Observer<A::Node> for StepCollector<'_, A> {
             }
             _ => return Ok(()),
         };
-        let words = |effect: &Effect<A::Node>| crate::readable(effect);
-        let line = StepText { input: what, effects: step.what.effects().iter().map(words).collect() };
+        let format_effect = |effect: &Effect<A::Node>| crate::readable(effect);
+        let line = StepText { input: what, effects: step.what.effects().iter().map(format_effect).collect() };
         // No thread panics while it holds the lock.
         if let Ok(mut lines) = self.0.lock() {
             lines.push(line);

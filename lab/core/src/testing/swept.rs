@@ -1,14 +1,17 @@
-//! Runs a sweep as a test: first the replay files that earlier failures saved, then the seeds. The test passes only if it could have failed.
+//! [`Sweep`] runs a sweep as a test: first the replay files that earlier failures saved, then the seeds.
+//!
+//! The test passes only if it could have failed.
 use std::{env, ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
 use synod_simulator::{Config, Fault};
 
 use super::{
+    determinism,
     hung::{self, DEFAULT_POLL_INTERVAL},
-    kept::{SavedFailure, Test, save_failure},
-    print_uncaptured, repeated,
+    print_uncaptured,
     report::report,
+    saved_failures::{SavedFailure, Test, save_failure},
     steps::{self, CollectSteps},
     subject,
 };
@@ -37,7 +40,7 @@ const SEARCH_STEPS: &str = "SYNOD_SEARCH_STEPS";
 /// A test fails if more than one in this many seeds has no verdict, unless they are so few that chance explains them.
 const MAX_UNDECIDED_ONE_IN: u64 = 4;
 const MAX_UNDECIDED: u64 = 2;
-const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
+const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
 
 /// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an option fixes them.
 ///
@@ -91,11 +94,11 @@ pub struct Sweep {
     collect_steps: CollectSteps,
     test: Test,
     poll_interval: Duration,
-    shrinks_for: Duration,
+    shrink_time_limit: Duration,
     keep_going: bool,
     shows_settings: bool,
     /// The properties that not every subject offers, each with what it needs.
-    optional: &'static [(&'static str, &'static str)],
+    optional_properties: &'static [(&'static str, &'static str)],
     faults: Option<Vec<Fault>>,
     overrides: Overrides,
 }
@@ -152,10 +155,10 @@ impl Sweep {
             collect_steps: steps::collect::<A>,
             test,
             poll_interval: DEFAULT_POLL_INTERVAL,
-            shrinks_for: limit::USUAL,
+            shrink_time_limit: limit::USUAL,
             keep_going: false,
             shows_settings: false,
-            optional: &[],
+            optional_properties: &[],
             faults: None,
             overrides: Overrides::default(),
         }
@@ -176,8 +179,8 @@ impl Sweep {
 
     /// Limits the time for which each counterexample is shrunk. The limit changes how long a counterexample is, and never the verdict.
     #[must_use]
-    pub fn shrinking_for(self, shrinks_for: Duration) -> Sweep {
-        Sweep { shrinks_for, ..self }
+    pub fn shrinking_for(self, shrink_time_limit: Duration) -> Sweep {
+        Sweep { shrink_time_limit, ..self }
     }
 
     /// Runs all seeds even after a violation, counts the failures by property and by a panic's source line, and shrinks the first of each.
@@ -195,8 +198,8 @@ impl Sweep {
     /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get a note, and no warning.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_optional(self, optional: &'static [(&'static str, &'static str)]) -> Sweep {
-        Sweep { optional, ..self }
+    pub fn with_optional(self, optional_properties: &'static [(&'static str, &'static str)]) -> Sweep {
+        Sweep { optional_properties, ..self }
     }
 
     /// Applies `SYNOD_SHRINK_SECONDS`, `SYNOD_KEEP_GOING` and `SYNOD_SEARCH_STEPS`, if they are set.
@@ -205,10 +208,10 @@ impl Sweep {
     /// One of them is not a whole number.
     #[must_use]
     pub fn with_environment(self) -> Sweep {
-        let number = |name| super::number(name, "give a non-negative integer");
-        let shrinks_for = number(SHRINK_SECONDS).map_or(self.shrinks_for, Duration::from_secs);
+        let number = |name| super::env_number(name, "give a non-negative integer");
+        let shrink_time_limit = number(SHRINK_SECONDS).map_or(self.shrink_time_limit, Duration::from_secs);
         let keep_going = number("SYNOD_KEEP_GOING").map_or(self.keep_going, |number| number > 0);
-        let sweep = Sweep { shrinks_for, keep_going, ..self };
+        let sweep = Sweep { shrink_time_limit, keep_going, ..self };
         match number(SEARCH_STEPS) {
             Some(steps) => sweep.set("search.steps", steps),
             None => sweep,
@@ -222,11 +225,11 @@ impl Sweep {
     pub fn run(&self, seeds: Range<u64>) -> Result<(), String> {
         // An algorithm that is not deterministic fails in another way each time, so this comes first.
         self.check_determinism(seeds.start)?;
-        let kept = self.test.saved_failures().iter().try_for_each(|kept| self.replay_saved_failure(kept));
+        let saved = self.test.saved_failures().iter().try_for_each(|saved| self.replay_saved_failure(saved));
         match self.keep_going {
             // A failure that was kept must not hide the others.
-            true => self.seeds(seeds).and(kept),
-            false => kept.and_then(|()| self.seeds(seeds)),
+            true => self.seeds(seeds).and(saved),
+            false => saved.and_then(|()| self.seeds(seeds)),
         }
     }
 
@@ -250,7 +253,7 @@ impl Sweep {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
         }
         if !tally.violated.is_empty() {
-            return Err(self.failures(&tally, &options));
+            return Err(self.report_failures(&tally, &options));
         }
         let undecided = tally.undecided.len() as u64;
         if undecided == tally.runs || undecided > MAX_UNDECIDED.max(tally.runs / MAX_UNDECIDED_ONE_IN) {
@@ -268,7 +271,7 @@ impl Sweep {
         }
         notes.iter().for_each(|note| print_uncaptured(&format!("note: {}: {note}", self.test.name)));
         let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
-        let unchecked = Vec::from_iter(self.optional.iter().filter(|it| is_unchecked(it.0)));
+        let unchecked = Vec::from_iter(self.optional_properties.iter().filter(|it| is_unchecked(it.0)));
         if !unchecked.is_empty() {
             let names =
                 Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
@@ -332,7 +335,7 @@ impl Sweep {
     }
 
     /// Reports the first failure of each kind, and how many seeds have each.
-    fn failures(&self, tally: &Tally, options: &Options) -> String {
+    fn report_failures(&self, tally: &Tally, options: &Options) -> String {
         let failures = tally.failures();
         let mut counts = String::new();
         if self.keep_going {
@@ -343,11 +346,11 @@ impl Sweep {
         let is_first =
             |violated: &&Violated| failures.iter().any(|it| it.seeds.first() == Some(&violated.seed));
         let firsts = tally.violated.iter().filter(is_first).take(MAX_REPORTS);
-        counts + &firsts.map(|violated| self.failure(violated, options)).collect::<Vec<_>>().join("\n")
+        counts + &firsts.map(|violated| self.report_failure(violated, options)).collect::<Vec<_>>().join("\n")
     }
 
     /// Shrinks, saves and reports this seed's failure.
-    fn failure(&self, violated: &Violated, options: &Options) -> String {
+    fn report_failure(&self, violated: &Violated, options: &Options) -> String {
         let &Violated { seed, ref property, story: ref message } = violated;
         let _muted = step_log::mute();
         let subject = self.subject;
@@ -359,7 +362,7 @@ impl Sweep {
             self.test.name,
             synod_protocol::Violation::heading_of(property, message)
         ));
-        let limit = Limit::start(self.shrinks_for, print_uncaptured);
+        let limit = Limit::start(self.shrink_time_limit, print_uncaptured);
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node = options.overrides.node(subject, &config).ok().flatten();
         let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
@@ -368,10 +371,10 @@ impl Sweep {
             .or_else(|| search::investigate(subject, &options.mixed_config(subject, &config)?, &node));
         let Some(search::Found { counterexample, before, effort }) = found else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
-            return repeated::report(seed, None);
+            return determinism::report(seed, None);
         };
         let path = self.test.file(seed);
-        let kept = save_failure(subject, &counterexample, &path);
+        let saved = save_failure(subject, &counterexample, &path);
         let note = limit.note(SHRINK_SECONDS).or_else(|| effort.note());
         report(
             subject,
@@ -379,7 +382,7 @@ impl Sweep {
             before,
             self.notes(&counterexample, note),
             Some(self.command_for(seed)),
-            Some((&path, kept)),
+            Some((&path, saved)),
         )
     }
 
@@ -422,18 +425,18 @@ impl Sweep {
             return Ok(());
         }
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        Err(repeated::report(seed, repeated::difference(self.collect_steps, &config)))
+        Err(determinism::report(seed, determinism::difference(self.collect_steps, &config)))
     }
 
     /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay proves nothing, and its seed runs
     /// again.
-    fn replay_saved_failure(&self, kept: &SavedFailure) -> Result<(), String> {
-        let run_again = || kept.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
-        let found = match kept.read(self.subject) {
+    fn replay_saved_failure(&self, saved: &SavedFailure) -> Result<(), String> {
+        let run_again = || saved.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
+        let found = match saved.read(self.subject) {
             Ok(found) => found,
             Err(why) => {
                 run_again()?;
-                return Err(kept.unreadable(&why));
+                return Err(saved.unreadable(&why));
             }
         };
         let replay = || (self.subject.replay)(&found, Until::default());
@@ -441,14 +444,14 @@ impl Sweep {
         if let Some(violation) = replayed.violation {
             let _muted = step_log::mute();
             let found = Counterexample { violation, ..found };
-            let notes = self.notes(&found, Some(REPLAYED.to_owned()));
+            let notes = self.notes(&found, Some(REPLAY_NOTE.to_owned()));
             return Err(report(
                 self.subject,
                 &found,
                 None,
                 notes,
                 Some(self.test.command()),
-                Some((&kept.path, Ok(()))),
+                Some((&saved.path, Ok(()))),
             ));
         }
         if replayed.skipped.is_some() { run_again() } else { Ok(()) }

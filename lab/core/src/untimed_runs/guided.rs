@@ -10,7 +10,7 @@ use synod_simulator::{
 };
 
 use super::{
-    Failing, SEARCH,
+    FailingRun, SEARCH_KEY,
     setup::{Checks, Setup},
 };
 use crate::{simulated::Simulated, subject::table::SearchProgress};
@@ -26,17 +26,19 @@ const DEFAULT_MEMORY: u64 = 64;
 /// Cloning a cluster costs about as much as this many steps. The charge also ends the search of a cluster that takes no steps.
 const STEPS_PER_BRANCH: u64 = 100;
 
-pub(super) fn search<A: Simulated>(run: &Config, progress: SearchProgress<'_>) -> Option<Failing<A>> {
+pub(super) fn search<A: Simulated>(run: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
     let default_size = DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == run.seed % 1_000).map(|it| it.1);
     let settings = run.extra();
     let budget = settings.search_steps.or(default_size.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
     let memory = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY).saturating_mul(1 << 20);
-    let setup = Setup::<A>::for_search(run, default_size, &mut Draws::new(run.seed, Site::Swarm, SEARCH, 0));
+    let setup =
+        Setup::<A>::for_search(run, default_size, &mut Draws::new(run.seed, Site::Swarm, SEARCH_KEY, 0));
     let mut guide = Guide::new(run.seed, budget, memory);
     while let Some(Plan { start, branches }) = guide.plan() {
-        let together = if A::CAN_BE_CLONED { branches.len() } else { 1 };
-        let failing =
-            branches.chunks(together).find_map(|branches| explore(&setup, &mut guide, &start, branches));
+        let branches_per_boot = if A::CAN_BE_CLONED { branches.len() } else { 1 };
+        let failing = branches
+            .chunks(branches_per_boot)
+            .find_map(|branches| walk_branches(&setup, &mut guide, &start, branches));
         if !progress(guide.searched()) || failing.is_some() {
             return failing;
         }
@@ -45,31 +47,31 @@ pub(super) fn search<A: Simulated>(run: &Config, progress: SearchProgress<'_>) -
 }
 
 /// Walks to `start`, and from there along each branch.
-fn explore<A: Simulated>(
+fn walk_branches<A: Simulated>(
     setup: &Setup<A>,
     guide: &mut Guide,
     start: &[WalkSegment],
     branches: &[WalkSegment],
-) -> Option<Failing<A>> {
+) -> Option<FailingRun<A>> {
     let invariants = RefCell::new(setup.checker.watch());
-    let mut world = setup.world(&invariants);
+    let mut cluster = setup.boot(&invariants);
     let mut walker = Walker::recording_features();
-    setup.walk(&mut world, &mut walker, start);
-    guide.spend(world.steps());
+    setup.walk(&mut cluster, &mut walker, start);
+    guide.spend(cluster.steps());
     let invariants_at_start = (branches.len() > 1).then(|| invariants.borrow().clone());
     // The last branch takes the cluster itself, so a single branch needs no clone.
-    for (branch, (mut world, mut walker)) in
-        branches.iter().zip(std::iter::repeat_n((world, walker), branches.len()))
+    for (branch, (mut cluster, mut walker)) in
+        branches.iter().zip(std::iter::repeat_n((cluster, walker), branches.len()))
     {
-        let steps_at_start = world.steps();
-        setup.walk(&mut world, &mut walker, &[*branch]);
-        let steps_after_branch = world.steps();
+        let steps_at_start = cluster.steps();
+        setup.walk(&mut cluster, &mut walker, &[*branch]);
+        let steps_after_branch = cluster.steps();
         guide.spend(steps_after_branch - steps_at_start + STEPS_PER_BRANCH);
         // Only a new state is worth the cost of the fault-free phase.
         let is_new = guide.learn(start, *branch, &walker);
         let checks = if is_new { Checks::SafetyAndLiveness } else { Checks::Safety };
-        let fails = setup.check(&mut world, Vec::new(), checks).is_some();
-        guide.spend(world.steps() - steps_after_branch);
+        let fails = setup.check(&mut cluster, Vec::new(), checks).is_some();
+        guide.spend(cluster.steps() - steps_after_branch);
         if fails {
             match walk_from_boot(setup, &[start, &[*branch]].concat()) {
                 None => guide.count_unrepeated(),
@@ -84,9 +86,9 @@ fn explore<A: Simulated>(
 }
 
 /// Repeats a failing walk without any clone, to list its actions. This rules out false positives from clones that share state.
-fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<Failing<A>> {
+fn walk_from_boot<A: Simulated>(setup: &Setup<A>, segments: &[WalkSegment]) -> Option<FailingRun<A>> {
     let invariants = RefCell::new(setup.checker.watch());
-    let mut world = setup.world(&invariants);
-    let actions = setup.walk(&mut world, &mut Walker::default(), segments);
-    setup.check(&mut world, actions, Checks::SafetyAndLiveness)
+    let mut cluster = setup.boot(&invariants);
+    let actions = setup.walk(&mut cluster, &mut Walker::default(), segments);
+    setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }

@@ -1,6 +1,7 @@
-//! The cluster of an untimed run: its size, its settings, its workload and its fault model.
+//! `Setup` is the configuration of one untimed run: its size, its settings, its workload and its fault model.
 //!
-//! Each untimed run draws a cluster of its own.
+//! A seed of a sweep makes several kinds of untimed run, and each draws a `Setup` of its own. `run` is the configuration of the seed's
+//! timed run. The `Setup` then boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
 use synod_protocol::{NodeId, Nodes};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
@@ -10,7 +11,7 @@ use synod_simulator::{
     },
 };
 
-use super::Failing;
+use super::FailingRun;
 use crate::{
     load::{Load, compat::UntimedLimits, take_size},
     simulated::Simulated,
@@ -110,56 +111,56 @@ impl<A: Simulated> Setup<A> {
         }
     }
 
-    pub(super) fn world<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
-        let mut world =
+    pub(super) fn boot<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
+        let mut cluster =
             self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
         // Some bugs need timeouts that have only partly passed, so one run in four fires single ticks.
-        world.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
-        world.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
-        world
+        cluster.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
+        cluster.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
+        cluster
     }
 
     pub(super) fn walk(
         &self,
-        world: &mut ObservedCluster<'_, A::Node>,
+        cluster: &mut ObservedCluster<'_, A::Node>,
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |options, lost_disks| {
-            walker.walk(world, segments, options, A::repeats(), lost_disks)
+        self.run_scheduler(&mut |options, lost_disks| {
+            walker.walk(cluster, segments, options, A::repeats(), lost_disks)
         })
     }
 
-    pub(super) fn with_late_replies(
+    pub(super) fn run_with_late_replies(
         &self,
-        world: &mut ObservedCluster<'_, A::Node>,
+        cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |options, lost_disks| {
-            with_late_replies(world, seed, options, A::repeats(), lost_disks)
+        self.run_scheduler(&mut |options, lost_disks| {
+            with_late_replies(cluster, seed, options, A::repeats(), lost_disks)
         })
     }
 
-    pub(super) fn with_old_disk(
+    pub(super) fn run_with_old_disk(
         &self,
-        world: &mut ObservedCluster<'_, A::Node>,
+        cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |options, lost_disks| {
-            with_old_disk(world, seed, options, A::repeats(), lost_disks)
+        self.run_scheduler(&mut |options, lost_disks| {
+            with_old_disk(cluster, seed, options, A::repeats(), lost_disks)
         })
     }
 
-    pub(super) fn with_race(
+    pub(super) fn run_with_race(
         &self,
-        world: &mut ObservedCluster<'_, A::Node>,
+        cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.with_faults(&mut |options, _| with_race(world, seed, options, A::repeats()))
+        self.run_scheduler(&mut |options, _| with_race(cluster, seed, options, A::repeats()))
     }
 
     /// Runs a schedule with the workload, and with the faults that the algorithm tolerates.
-    fn with_faults(&self, schedule: &mut Scheduler<'_, A::Node>) -> Vec<Action<A::Node>> {
+    fn run_scheduler(&self, schedule: &mut Scheduler<'_, A::Node>) -> Vec<Action<A::Node>> {
         let nodes = self.checker.nodes;
         let may_wipe = |all: Nodes<'_, A::Node>, id| {
             can_spare_disk(&self.tolerance, nodes, id) && self.checker.may_wipe(all, nodes, id)
@@ -178,23 +179,23 @@ impl<A: Simulated> Setup<A> {
     /// Checks a run that has taken these actions.
     pub(super) fn check(
         &self,
-        world: &mut ObservedCluster<'_, A::Node>,
+        cluster: &mut ObservedCluster<'_, A::Node>,
         mut actions: Vec<Action<A::Node>>,
         checks: Checks,
-    ) -> Option<Failing<A>> {
+    ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
-        let violation = checker.end(world).or_else(|| {
+        let violation = checker.end(cluster).or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it owes no progress.
             if checks == Checks::Safety
                 || checker.liars.identities().len() as u32 > A::byzantine(checker.nodes).tolerated
             {
                 return None;
             }
-            let (later_violation, later_actions) = UntimedChecker::<A>::run_liveness_phase(world);
+            let (later_violation, later_actions) = UntimedChecker::<A>::run_liveness_phase(cluster);
             let later_violation =
                 later_violation.filter(|it| self.checks_liveness || !is_liveness_failure(it));
             // The responses of this phase may reveal an earlier loss of data.
-            let violation = later_violation.or_else(|| checker.verdict(world.calls()))?;
+            let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
             // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation needs that phase's actions in
             // its list.
             if !is_about_time(&violation) {

@@ -11,11 +11,11 @@ pub(super) fn failure<A: Simulated>(
     liveness: &Liveness,
     unanswered: &[&ClientCall<A::Node>],
 ) -> Option<Failure> {
-    stall(liveness, &describe_unanswered::<A>(unanswered))
+    stall_failure(liveness, &describe_unanswered::<A>(unanswered))
 }
 
 /// Returns the failure of a cluster that made no progress. Its message ends with `details`.
-fn stall(liveness: &Liveness, details: &str) -> Option<Failure> {
+fn stall_failure(liveness: &Liveness, details: &str) -> Option<Failure> {
     let (property, healed, explanation) = match liveness {
         Liveness::NotJudged | Liveness::Live { .. } | Liveness::TooFewLeft { .. } => return None,
         Liveness::Stuck { core, succeeded, wanted, within } if succeeded >= wanted => (
@@ -85,7 +85,7 @@ pub fn after_the_heal(liveness: &Liveness) -> String {
             all_after.as_secs_f64()
         ),
         Liveness::Stuck { .. } | Liveness::Unsettled { .. } => {
-            stall(liveness, "").map(|failure| failure.into_violation().story).unwrap_or_default()
+            stall_failure(liveness, "").map(|failure| failure.into_violation().story).unwrap_or_default()
         }
     }
 }

@@ -170,9 +170,9 @@ impl<N: Node> Exemption<N> {
     pub fn until(
         properties: &'static [&'static str],
         reason: &'static str,
-        is_case: fn(&N::Event) -> bool,
+        is_relevant: fn(&N::Event) -> bool,
     ) -> Self {
-        Exemption { properties, reason, applies: true, begins: |_| false, ends: is_case }
+        Exemption { properties, reason, applies: true, begins: |_| false, ends: is_relevant }
     }
 }
 

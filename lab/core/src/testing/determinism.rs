@@ -16,10 +16,10 @@ pub(super) fn difference(collect_steps: CollectSteps, config: &Config) -> Option
     first_difference(&run(), &run())
 }
 
-fn first_difference(once: &[StepText], then: &[StepText]) -> Option<String> {
-    let differs = once.iter().zip(then).find(|(one, other)| one != other);
+fn first_difference(first_run: &[StepText], second_run: &[StepText]) -> Option<String> {
+    let differs = first_run.iter().zip(second_run).find(|(one, other)| one != other);
     let Some((first, second)) = differs else {
-        return (once.len() != then.len()).then(|| "one of them is longer".to_owned());
+        return (first_run.len() != second_run.len()).then(|| "one of them is longer".to_owned());
     };
     if first.input != second.input {
         return Some(format_difference("The first step that differs:", &first.input, &second.input));

@@ -2,7 +2,7 @@
 //! long run, but a lecture is about them.
 //!
 //! A lecture is the small run of `synod run --lecture`. `Story` holds the summary's lines, and `Storyteller` collects them; with
-//! `everything`, it keeps details too. A `Note` describes an event and its importance.
+//! `verbose`, it keeps details too. A `Note` describes an event and its importance.
 use synod_protocol::{
     Effect, Event, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation,
     note::{Importance, Shown},
@@ -23,7 +23,7 @@ const MAX_LINES: usize = 36;
 #[derive(Clone, Debug, Default)]
 pub(super) struct FirstEvents {
     /// The number of major events that the summary has.
-    pub(super) major: usize,
+    pub(super) major_count: usize,
     /// The kinds of events that were listed since the last fault, with their nodes.
     listed: Vec<(&'static str, NodeId)>,
     /// Each line, with the number of the summary's lines before it.
@@ -31,7 +31,7 @@ pub(super) struct FirstEvents {
 }
 
 impl FirstEvents {
-    pub(super) fn begin_again(&mut self) {
+    pub(super) fn start_period(&mut self) {
         self.listed.clear();
     }
 
@@ -41,7 +41,7 @@ impl FirstEvents {
     }
 }
 
-/// Collects the summary of a run, and also the first events of each kind if the summary keeps everything.
+/// Collects the summary of a run, and also the first events of each kind if the summary is verbose.
 pub(crate) struct WithFirstEvents<N: Node> {
     pub(crate) collector: Storyteller<N>,
     pub(crate) describe: fn(&N::Event) -> Note,
@@ -51,7 +51,7 @@ impl<N: Node> Observer<N> for WithFirstEvents<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.collector.observe(step, nodes)?;
         let (Place::Node(node), summary) = (step.place, &mut self.collector.lines) else { return Ok(()) };
-        if summary.everything && summary.firsts.major < ENOUGH_MAJOR_EVENTS {
+        if summary.verbose && summary.first_events.major_count < ENOUGH_MAJOR_EVENTS {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
                     summary.add_if_first(step.at, node, event.name(), &|| (self.describe)(event));
@@ -64,7 +64,7 @@ impl<N: Node> Observer<N> for WithFirstEvents<N> {
 
 impl Story {
     fn add_if_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
-        if self.firsts.lines.len() >= MAX_LINES || !self.firsts.is_new(kind, node) {
+        if self.first_events.lines.len() >= MAX_LINES || !self.first_events.is_new(kind, node) {
             return;
         }
         let note = describe();
@@ -72,26 +72,26 @@ impl Story {
             && note.importance != Importance::Major
             && let Some(line) = Line::of(node, note.detail())
         {
-            self.firsts.listed.push((kind, node));
-            self.firsts.lines.push((self.lines.len(), at, line));
+            self.first_events.listed.push((kind, node));
+            self.first_events.lines.push((self.lines.len(), at, line));
         }
     }
 
     /// Returns the text for a lecture. If the algorithm has fewer than three major events in it, the text also has the first events of each
-    /// kind after each fault. The summary must have been collected with `everything`.
+    /// kind after each fault. The summary must have been collected with `verbose`.
     pub fn text_of_lecture(&self) -> Vec<String> {
-        if self.firsts.major >= ENOUGH_MAJOR_EVENTS {
+        if self.first_events.major_count >= ENOUGH_MAJOR_EVENTS {
             return self.text(false);
         }
         let mut text = Vec::new();
-        let mut firsts = self.firsts.lines.iter().peekable();
+        let mut first_events = self.first_events.lines.iter().peekable();
         for ((at, line), index) in self.lines.iter().zip(0..) {
-            while let Some((_, at, first)) = firsts.next_if(|(before, ..)| *before <= index) {
+            while let Some((_, at, first)) = first_events.next_if(|(before, ..)| *before <= index) {
                 text.push(format!("{at:>8}  {}", first.text));
             }
             text.extend((!line.is_detail).then(|| format!("{at:>8}  {}", line.text)));
         }
-        text.extend(firsts.map(|(_, at, first)| format!("{at:>8}  {}", first.text)));
+        text.extend(first_events.map(|(_, at, first)| format!("{at:>8}  {}", first.text)));
         text
     }
 }

@@ -61,13 +61,13 @@ impl Test {
         let Ok(files) = fs::read_dir(&self.folder) else { return Vec::new() };
         let mut paths: Vec<PathBuf> = files.filter_map(|file| Some(file.ok()?.path())).collect();
         paths.sort();
-        let kept = paths.into_iter().filter_map(|path| {
+        let saved = paths.into_iter().filter_map(|path| {
             let name = path.file_name()?.to_str()?;
             let seed = name.strip_prefix(&self.name)?.strip_prefix("-seed-")?.strip_suffix(".jsonl")?;
             let seed = seed.strip_suffix(".replay").unwrap_or(seed).parse().ok();
             Some(SavedFailure { path, seed })
         });
-        kept.collect()
+        saved.collect()
     }
 }
 

@@ -13,11 +13,11 @@ use crate::{
 };
 
 /// One in this many seeds is run twice, starting with the first.
-const ONE_OF: u64 = 64;
+const REPEAT_EVERY: u64 = 64;
 
 /// Returns whether this seed is run twice. That depends on the whole range, so that parts of a sweep add up to the whole.
 pub(super) fn is_run_twice(seed: u64, Seeds { from, .. }: Seeds) -> bool {
-    seed.wrapping_sub(from).is_multiple_of(ONE_OF)
+    seed.wrapping_sub(from).is_multiple_of(REPEAT_EVERY)
 }
 
 pub(super) fn violation(subject: &Subject) -> Violation {
@@ -31,7 +31,7 @@ pub(super) fn violation(subject: &Subject) -> Violation {
 }
 
 /// Returns the counterexample of a seed that violates only determinism, or `None` if its runs are equal.
-pub(super) fn found(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
+pub(super) fn counterexample_of(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
     let hash = || (subject.run)(config, node).ok().map(|ended| ended.trace_hash);
     if hash() == hash() {
         return None;
