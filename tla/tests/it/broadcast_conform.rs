@@ -1,31 +1,39 @@
-//! Runs of broadcast under faults are behaviours of its spec, with each guarantee, and corrupted copies are not.
+//! Trace validation of broadcast: the TLA+ spec accepts the traces of simulated runs under faults, and rejects corrupted traces.
+//!
+//! A trace has a JSON event for each action of the spec. The required actions must occur in the traces, because any spec accepts a run in
+//! which little happens.
 use synod_broadcast::{Config, Guarantee};
 use synod_lab::{Algorithm, broadcast::Broadcast};
 use synod_simulator::Fault;
 
-use crate::conform::{Corruptions, Runs, are_behaviours_with, copies_are_rejected, twice};
+use crate::conform::{
+    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_with_config, duplicate_next_action,
+};
 
-const RUNS: Runs = Runs { seeds: 3, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 300 };
+const RUNS: Runs =
+    Runs { seeds: 3, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
 
 #[test]
 #[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
-    are_behaviours_with::<Broadcast>(&RUNS, Broadcast::config, &["Restart", "Send", "Deliver", "PassOn"]);
+    let required_actions = ["Restart", "Send", "Deliver", "PassOn"];
+    assert_runs_conform_with_config::<Broadcast>(&RUNS, Broadcast::config, &required_actions);
     for guarantee in [Guarantee::BestEffort, Guarantee::Reliable, Guarantee::Fifo] {
         let config = |nodes| Config { guarantee, ..Broadcast::config(nodes) };
-        are_behaviours_with::<Broadcast>(&Runs { seeds: 1, ..RUNS }, config, &["Send", "Deliver"]);
+        let required_actions = ["Send", "Deliver"];
+        assert_runs_conform_with_config::<Broadcast>(&Runs { seeds: 1, ..RUNS }, config, &required_actions);
     }
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_are_rejected() {
-    let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..RUNS };
-    copies_are_rejected::<Broadcast>(&runs, &CORRUPTIONS);
+fn corrupted_traces_are_rejected() {
+    let runs = Runs { cluster_sizes: &[3], faults: &[Fault::Loss, Fault::Crash], ..RUNS };
+    assert_corruptions_rejected::<Broadcast>(&runs, &CORRUPTIONS);
 }
 
 const CORRUPTIONS: Corruptions = Corruptions {
-    needed: &["Send", "Deliver"],
-    sent_by: &[],
-    others: &[("delivered twice", |events, start| twice(events, start, "Deliver"))],
+    actions_to_drop: &["Send", "Deliver"],
+    message_sending_actions: &[],
+    custom: &[("delivered twice", |events, start| duplicate_next_action(events, start, "Deliver"))],
 };

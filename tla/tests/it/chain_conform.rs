@@ -1,4 +1,7 @@
-//! Runs of chain replication and of CRAQ under faults are behaviours of their specs, and corrupted copies are not.
+//! Trace validation of chain replication and CRAQ: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted
+//! traces.
+//!
+//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the index `start` on.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -10,13 +13,16 @@ use synod_lab::{
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, are_behaviours, are_behaviours_in, are_behaviours_with, copies_are_rejected,
-    increment_field, is, moved, next, validate_without_branching,
+    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform, assert_runs_conform_for_duration,
+    assert_runs_conform_with_config, find_event_from, has_action, increment_field, move_event,
+    validate_without_branching,
 };
 
-const RUNS: Runs = Runs { seeds: 8, nodes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, actions: 1_500 };
+const RUNS: Runs =
+    Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
-const UPDATES: &[&str] = &[
+/// These actions must occur in the traces, because any spec accepts a run in which little happens.
+const REQUIRED_ACTIONS: &[&str] = &[
     "Restart",
     "ClientRequest",
     "SendUpdate",
@@ -31,18 +37,19 @@ const UPDATES: &[&str] = &[
     "AnswerReads",
 ];
 
-const JOINS: &[&str] = &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
+const REQUIRED_JOIN_ACTIONS: &[&str] =
+    &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_a_chain_are_behaviours_of_the_spec() {
-    are_behaviours::<Chain>(&RUNS, UPDATES);
+    assert_runs_conform::<Chain>(&RUNS, REQUIRED_ACTIONS);
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_craq_are_behaviours_of_the_spec() {
-    are_behaviours::<Craq>(&RUNS, UPDATES);
+    assert_runs_conform::<Craq>(&RUNS, REQUIRED_ACTIONS);
 }
 
 /// The master often takes a live server for dead, so servers are excluded and join again. Updates carry at most two entries.
@@ -50,20 +57,39 @@ fn runs_of_craq_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_with_many_joins_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 6, operations: 40, ..RUNS };
-    are_behaviours_with::<Chain>(&runs, |nodes| with_eager_failure_detection(Chain::config(nodes)), JOINS);
-    are_behaviours_with::<Craq>(&runs, |nodes| with_eager_failure_detection(Craq::config(nodes)), JOINS);
+    assert_runs_conform_with_config::<Chain>(
+        &runs,
+        |nodes| with_eager_failure_detection(Chain::config(nodes)),
+        REQUIRED_JOIN_ACTIONS,
+    );
+    assert_runs_conform_with_config::<Craq>(
+        &runs,
+        |nodes| with_eager_failure_detection(Craq::config(nodes)),
+        REQUIRED_JOIN_ACTIONS,
+    );
 }
 
 /// Servers lose their disks, and receive the state again.
 #[test]
 #[ignore = "slow"]
 fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
-    const LOST: &[&str] = &["NameFirst", "Wipe", "Name", "Admit", "HandleState", "Promote"];
+    const REQUIRED_DISK_LOSS_ACTIONS: &[&str] =
+        &["NameFirst", "Wipe", "Name", "Admit", "HandleState", "Promote"];
     let faults = &[Fault::Loss, Fault::Duplication, Fault::Crash, Fault::Wipe];
     let runs = Runs { operations: 40, faults, ..RUNS };
     let time = Duration::from_secs(20);
-    are_behaviours_in::<Chain>(&runs, time, |nodes| Chain::losing_disks(Chain::config(nodes)), LOST);
-    are_behaviours_in::<Craq>(&runs, time, |nodes| Craq::losing_disks(Craq::config(nodes)), LOST);
+    assert_runs_conform_for_duration::<Chain>(
+        &runs,
+        time,
+        |nodes| Chain::losing_disks(Chain::config(nodes)),
+        REQUIRED_DISK_LOSS_ACTIONS,
+    );
+    assert_runs_conform_for_duration::<Craq>(
+        &runs,
+        time,
+        |nodes| Craq::losing_disks(Craq::config(nodes)),
+        REQUIRED_DISK_LOSS_ACTIONS,
+    );
 }
 
 /// The spec models CRAQ's eventual mode, but gives no guarantee for it.
@@ -71,46 +97,64 @@ fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_of_the_eventual_mode_are_behaviours_of_the_spec() {
     let eventual = |nodes| Config { reads: Reads::Eventual, ..Craq::config(nodes) };
-    are_behaviours_with::<Craq>(&Runs { seeds: 4, ..RUNS }, eventual, &["AnswerAnyhow", "Commit"]);
+    let required_actions = ["AnswerAnyhow", "Commit"];
+    assert_runs_conform_with_config::<Craq>(&Runs { seeds: 4, ..RUNS }, eventual, &required_actions);
 }
 
-/// Slow enough that objects are dirty when they are read.
+/// A long chain and many operations make clients read objects that are dirty.
 #[test]
 #[ignore = "slow"]
 fn dirty_reads_are_behaviours_of_the_spec() {
-    let runs =
-        Runs { seeds: 6, nodes: &[6], operations: 150, faults: &[Fault::Loss, Fault::Crash], actions: 1_500 };
-    are_behaviours::<Craq>(&runs, &["AskTail", "TellVersion", "AnswerReads"]);
+    let runs = Runs {
+        seeds: 6,
+        cluster_sizes: &[6],
+        operations: 150,
+        faults: &[Fault::Loss, Fault::Crash],
+        max_events: 1_500,
+    };
+    let required_actions = ["AskTail", "TellVersion", "AnswerReads"];
+    assert_runs_conform::<Craq>(&runs, &required_actions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_chain_is_followed_without_a_detour() {
-    let runs =
-        Runs { seeds: 1, nodes: &[4], operations: 300, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
-    assert_eq!(validate_without_branching::<Chain>(&runs, 1), 1_000);
+fn a_chain_is_validated_without_branching() {
+    let runs = Runs {
+        seeds: 1,
+        cluster_sizes: &[4],
+        operations: 300,
+        faults: &[Fault::Loss, Fault::Crash],
+        max_events: 1_000,
+    };
+    let seed = 1;
+    assert_eq!(validate_without_branching::<Chain>(&runs, seed), 1_000);
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_a_chain_are_rejected() {
-    copies_are_rejected::<Chain>(&CORRUPTED, &CORRUPTIONS);
+fn corrupted_traces_of_a_chain_are_rejected() {
+    assert_corruptions_rejected::<Chain>(&RUNS_TO_CORRUPT, &CORRUPTIONS);
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_craq_are_rejected() {
-    copies_are_rejected::<Craq>(&CORRUPTED, &CORRUPTIONS);
+fn corrupted_traces_of_craq_are_rejected() {
+    assert_corruptions_rejected::<Craq>(&RUNS_TO_CORRUPT, &CORRUPTIONS);
 }
 
-const CORRUPTED: Runs =
-    Runs { seeds: 3, nodes: &[4], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 300 };
+const RUNS_TO_CORRUPT: Runs = Runs {
+    seeds: 3,
+    cluster_sizes: &[4],
+    operations: 40,
+    faults: &[Fault::Loss, Fault::Crash],
+    max_events: 300,
+};
 
 const CORRUPTIONS: Corruptions = Corruptions {
-    needed: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
-    sent_by: &[],
-    others: &[
-        ("heard before it was said", received_before_sent),
+    actions_to_drop: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
+    message_sending_actions: &[],
+    custom: &[
+        ("received before it was sent", received_before_sent),
         ("acknowledged early", acknowledged_early),
         ("answered early", answered_early),
     ],
@@ -122,19 +166,20 @@ fn with_eager_failure_detection(config: Config) -> Config {
 }
 
 /// A server takes an update before its predecessor sent it.
-fn received_before_sent(events: Vec<Json>, position: usize) -> Option<Vec<Json>> {
-    let late = next(&events, position, |event| is(event, &["HandleUpdate"]))?;
+fn received_before_sent(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let late = find_event_from(&events, start, |event| has_action(event, &["HandleUpdate"]))?;
     let index = events[late]["index"].clone();
-    let sent = (0..late).find(|at| is(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
-    Some(moved(events, late, sent))
+    let sent =
+        (0..late).find(|at| has_action(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
+    Some(move_event(events, late, sent))
 }
 
 /// A server treats one more update as answered than its successor acknowledged.
-fn acknowledged_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    increment_field(events, index, &["HandleAck"], ["index", "acked"])
+fn acknowledged_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    increment_field(events, start, &["HandleAck"], ["index", "acked"])
 }
 
 /// A tail answers one update more than it has.
-fn answered_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    increment_field(events, index, &["Commit"], ["index", "acked"])
+fn answered_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    increment_field(events, start, &["Commit"], ["index", "acked"])
 }

@@ -1,6 +1,7 @@
-//! Validates the golden dialogues of chain replication against its specs.
+//! Validates the golden dialogues of `synod-chain-replication` against its TLA+ specs.
 //!
-//! `accepted` asserts that the spec allows them, and returns the number of states that it visited.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
+//! one for each action of the spec.
 use std::fs;
 
 use synod_chain_replication::Reads;
@@ -11,7 +12,7 @@ use synod_lab::{
 use synod_protocol::by_hand::dialogue::play;
 use synod_tla::SpecDir;
 
-use crate::conform::{accepted, actions_of};
+use crate::conform::{assert_trace_accepted, to_spec_events};
 
 // The scripted cluster of that crate's own tests. Only part of it is used here.
 #[allow(dead_code, reason = "its own tests use the rest")]
@@ -25,27 +26,38 @@ mod script;
 fn dialogues_are_behaviours_of_the_spec() {
     let folder = crate::tla_folder().join("../chain-replication/tests/dialogues");
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let mut of_chain = 0;
-    let mut of_craq = 0;
+    let mut chain_dialogues = 0;
+    let mut craq_dialogues = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
         let (script::Stage { cluster, .. }, _) = play(&fs::read_to_string(&path).expect("it can be read"));
         let name = path.file_name().unwrap_or_default().display().to_string();
         if cluster.config.reads == Reads::Tail {
-            is_accepted::<Chain>(&specs, &name, &cluster);
-            of_chain += 1;
+            assert_dialogue_accepted::<Chain>(&specs, &name, &cluster);
+            chain_dialogues += 1;
         }
         // CRAQ is chain replication where only the tail is asked.
-        is_accepted::<Craq>(&specs, &name, &cluster);
-        of_craq += 1;
+        assert_dialogue_accepted::<Craq>(&specs, &name, &cluster);
+        craq_dialogues += 1;
     }
-    assert!(of_chain >= 6 && of_craq >= 8, "only {of_chain} and {of_craq} dialogues");
+    assert!(
+        chain_dialogues >= 6 && craq_dialogues >= 8,
+        "only {chain_dialogues} and {craq_dialogues} dialogues"
+    );
 }
 
-fn is_accepted<A: Conforms<Node = cluster::Server>>(specs: &SpecDir, name: &str, cluster: &cluster::Cluster) {
-    let events = actions_of::<A>(&cluster.steps);
+fn assert_dialogue_accepted<A: Conforms<Node = cluster::Server>>(
+    specs: &SpecDir,
+    name: &str,
+    cluster: &cluster::Cluster,
+) {
+    let events = to_spec_events::<A>(&cluster.steps);
     assert!(events.len() >= 8, "{name}: only {} actions", events.len());
     let constants = A::constants(&cluster.config, cluster.master());
-    // Each event has exactly one successor state.
-    assert_eq!(accepted::<A>(specs, name, &constants, &events), events.len() as u64 + 1, "{name}");
+    // The result is the number of visited states: the initial one, and one for each event.
+    assert_eq!(
+        assert_trace_accepted::<A>(specs, name, &constants, &events),
+        events.len() as u64 + 1,
+        "{name}"
+    );
 }

@@ -1,6 +1,7 @@
-//! Runs of atomic commit under faults are behaviours of its specs, and corrupted copies of them are not.
+//! Trace validation of atomic commit: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted traces.
 //!
-//! Each run is converted to JSON events, one for each action of the spec; `post` is the node's state after it.
+//! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A call is a client's
+//! transaction.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -9,38 +10,61 @@ use synod_lab::{atomic_commit::Commit, conform::Conforms};
 use synod_protocol::Node;
 use synod_simulator::Fault;
 
-use crate::conform::{Corruptions, Runs, are_behaviours_in, copies_are_rejected, is, moved, next};
+use crate::conform::{
+    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_for_duration, find_event_from,
+    has_action, move_event,
+};
 
 /// The actions that the runs of all three protocols must take.
-const COMMON: &[&str] = &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Learn", "HandleAck", "Forget"];
+const COMMON_REQUIRED_ACTIONS: &[&str] =
+    &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Learn", "HandleAck", "Forget"];
 
-const CORRUPTED: Runs =
-    Runs { seeds: 3, nodes: &[3], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 500 };
+const RUNS_TO_CORRUPT: Runs = Runs {
+    seeds: 3,
+    cluster_sizes: &[3],
+    operations: 40,
+    faults: &[Fault::Loss, Fault::Crash],
+    max_events: 500,
+};
 
-/// Validates runs of `operations` calls, up to `actions` events each. `own` has the protocol's required actions beside `COMMON`. The runs
-/// last twenty seconds, so that crashes hit open calls.
-fn are_behaviours<A: Conforms<Node: Node<Config = Config>>>(operations: u64, actions: usize, own: &[&str]) {
-    let runs = Runs { seeds: 8, nodes: &[3, 5], operations, faults: A::FAULTS, actions };
-    are_behaviours_in::<A>(&runs, Duration::from_secs(20), A::config, &[COMMON, own].concat());
+#[derive(Clone, Copy)]
+struct RunSize {
+    operations: u64,
+    max_events: usize,
+}
+
+/// Validates runs that must take these actions and the common ones. The runs last twenty seconds, so that crashes hit open calls.
+fn assert_long_runs_conform<A: Conforms<Node: Node<Config = Config>>>(
+    size: RunSize,
+    required_actions: &[&str],
+) {
+    let RunSize { operations, max_events } = size;
+    let runs = Runs { seeds: 8, cluster_sizes: &[3, 5], operations, faults: A::FAULTS, max_events };
+    assert_runs_conform_for_duration::<A>(
+        &runs,
+        Duration::from_secs(20),
+        A::config,
+        &[COMMON_REQUIRED_ACTIONS, required_actions].concat(),
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
-    are_behaviours::<Commit<TwoPhase>>(
-        120,
-        2_500,
-        &["HandleVote", "Ask", "Tell", "PresumeAbort", "SendAgain"],
+    let required_actions = ["HandleVote", "Ask", "Tell", "PresumeAbort", "SendAgain"];
+    assert_long_runs_conform::<Commit<TwoPhase>>(
+        RunSize { operations: 120, max_events: 2_500 },
+        &required_actions,
     );
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
-    are_behaviours::<Commit<ThreePhase>>(
-        120,
-        2_500,
-        &["Crash", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"],
+    let required_actions = ["Crash", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"];
+    assert_long_runs_conform::<Commit<ThreePhase>>(
+        RunSize { operations: 120, max_events: 2_500 },
+        &required_actions,
     );
 }
 
@@ -48,19 +72,19 @@ fn runs_of_three_phase_commit_are_behaviours_of_the_spec() {
 #[test]
 #[ignore = "slow"]
 fn runs_of_paxos_commit_are_behaviours_of_the_spec() {
-    are_behaviours::<Commit<PaxosCommit>>(
-        40,
-        1_200,
-        &["Accept", "Promise", "StartBallot", "Propose", "Ask", "SendAgain"],
+    let required_actions = ["Accept", "Promise", "StartBallot", "Propose", "Ask", "SendAgain"];
+    assert_long_runs_conform::<Commit<PaxosCommit>>(
+        RunSize { operations: 40, max_events: 1_200 },
+        &required_actions,
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_two_phase_commit_are_rejected() {
+fn corrupted_traces_of_two_phase_commit_are_rejected() {
     let corruptions = Corruptions {
-        needed: &["Begin", "Prepare", "HandleVote", "Decide"],
-        sent_by: &[
+        actions_to_drop: &["Begin", "Prepare", "HandleVote", "Decide"],
+        message_sending_actions: &[
             ("Prepare", "Begin"),
             ("VoteYes", "Prepare"),
             ("VoteNo", "Refuse"),
@@ -68,49 +92,53 @@ fn corrupted_copies_of_two_phase_commit_are_rejected() {
             ("Abort", "Decide"),
             ("Ack", "Learn"),
         ],
-        others: &[("committed early", committed_early), ("the opposite", opposite_decision)],
+        custom: &[("committed early", committed_early), ("the opposite", opposite_decision)],
     };
-    copies_are_rejected::<Commit<TwoPhase>>(&CORRUPTED, &corruptions);
+    assert_corruptions_rejected::<Commit<TwoPhase>>(&RUNS_TO_CORRUPT, &corruptions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_three_phase_commit_are_rejected() {
-    let runs = Runs { faults: &[Fault::Duplication, Fault::Crash], ..CORRUPTED };
+fn corrupted_traces_of_three_phase_commit_are_rejected() {
+    let runs = Runs { faults: &[Fault::Duplication, Fault::Crash], ..RUNS_TO_CORRUPT };
     let corruptions = Corruptions {
-        needed: &["Prepare", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"],
-        sent_by: &[],
-        others: &[("committed early", committed_early), ("the opposite", opposite_decision)],
+        actions_to_drop: &["Prepare", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"],
+        message_sending_actions: &[],
+        custom: &[("committed early", committed_early), ("the opposite", opposite_decision)],
     };
-    copies_are_rejected::<Commit<ThreePhase>>(&runs, &corruptions);
+    assert_corruptions_rejected::<Commit<ThreePhase>>(&runs, &corruptions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_paxos_commit_are_rejected() {
+fn corrupted_traces_of_paxos_commit_are_rejected() {
     let corruptions = Corruptions {
-        needed: &["Prepare", "StartBallot", "Propose", "Decide"],
-        sent_by: &[("1a", "StartBallot"), ("Commit", "Decide"), ("Abort", "Decide")],
-        others: &[("the opposite", opposite_decision), ("another vote", another_vote)],
+        actions_to_drop: &["Prepare", "StartBallot", "Propose", "Decide"],
+        message_sending_actions: &[("1a", "StartBallot"), ("Commit", "Decide"), ("Abort", "Decide")],
+        custom: &[("the opposite", opposite_decision), ("another vote", another_vote)],
     };
-    copies_are_rejected::<Commit<PaxosCommit>>(&Runs { actions: 700, ..CORRUPTED }, &corruptions);
+    assert_corruptions_rejected::<Commit<PaxosCommit>>(
+        &Runs { max_events: 700, ..RUNS_TO_CORRUPT },
+        &corruptions,
+    );
 }
 
 /// A coordinator decides before the last vote has come.
-fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let decided = next(&events, index, |event| is(event, &["Decide"]) && event["commits"] == true)?;
-    let vote = (0..decided).rfind(|index| is(&events[*index], &["HandleVote", "HandlePreAck"]))?;
-    Some(moved(events, decided, vote))
+fn committed_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let decided =
+        find_event_from(&events, start, |event| has_action(event, &["Decide"]) && event["commits"] == true)?;
+    let vote = (0..decided).rfind(|index| has_action(&events[*index], &["HandleVote", "HandlePreAck"]))?;
+    Some(move_event(events, decided, vote))
 }
 
 /// A node commits an aborted transaction, or the reverse, and persists that too.
-fn opposite_decision(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index = next(&events, index, |event| event["commits"].is_boolean())?;
+fn opposite_decision(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| event["commits"].is_boolean())?;
     let event = &mut events[index];
     let commits = event["commits"] == false;
     event["commits"] = json!(commits);
     let state = if commits { "committed" } else { "aborted" };
-    // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the copy.
+    // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the trace.
     for field in ["rm", "told"] {
         if event["post"][field].is_string() {
             event["post"][field] = json!(state);
@@ -120,9 +148,10 @@ fn opposite_decision(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
 }
 
 /// An acceptor accepts, or a leader proposes or counts, a different vote than was cast.
-fn another_vote(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index =
-        next(&events, index, |event| event["votes"].as_object().is_some_and(|votes| !votes.is_empty()))?;
+fn another_vote(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| {
+        event["votes"].as_object().is_some_and(|votes| !votes.is_empty())
+    })?;
     for (_, vote) in events[index]["votes"].as_object_mut()? {
         *vote = json!(if *vote == "prepared" { "aborted" } else { "prepared" });
     }

@@ -1,6 +1,7 @@
-//! Validates the golden dialogues of atomic commit against its specs.
+//! Validates the golden dialogues of `synod-atomic-commit` against its TLA+ specs.
 //!
-//! `follow` checks that the spec allows them.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
+//! one for each action of the spec. `follow` validates the events.
 use std::{fs, path::PathBuf};
 
 use serde_json::json;
@@ -12,7 +13,7 @@ use synod_lab::{
 use synod_protocol::by_hand::dialogue::play;
 use synod_tla::{Followed, SpecDir, follow};
 
-use crate::conform::actions_of;
+use crate::conform::to_spec_events;
 
 // The scripted cluster of that crate's own tests. Only part of it is used here.
 #[allow(dead_code, reason = "its own tests use the rest")]
@@ -22,7 +23,7 @@ mod cluster;
 #[path = "../../../atomic-commit/tests/it/script.rs"]
 mod script;
 
-const OF_TWO_PHASE_COMMIT: [&str; 7] = [
+const TWO_PHASE_COMMIT_DIALOGUES: [&str; 7] = [
     "d01_a_commit",
     "d02_a_lock_is_taken",
     "d03_presumed_abort",
@@ -31,11 +32,11 @@ const OF_TWO_PHASE_COMMIT: [&str; 7] = [
     "d06_a_decision_is_kept",
     "d07_a_call_comes_again",
 ];
-const OF_THREE_PHASE_COMMIT: [&str; 2] = ["d08_three_phases", "d10_all_were_down"];
-const OUTSIDE_THE_MODEL: &str = "d09_a_partition";
-const OF_PAXOS_COMMIT: [&str; 3] = ["d11_paxos_commit", "d12_a_leader_dies", "d13_a_participant_dies"];
+const THREE_PHASE_COMMIT_DIALOGUES: [&str; 2] = ["d08_three_phases", "d10_all_were_down"];
+const PARTITION_DIALOGUE: &str = "d09_a_partition";
+const PAXOS_COMMIT_DIALOGUES: [&str; 3] = ["d11_paxos_commit", "d12_a_leader_dies", "d13_a_participant_dies"];
 
-fn folder() -> PathBuf {
+fn dialogue_folder() -> PathBuf {
     crate::tla_folder().join("../atomic-commit/tests/dialogues")
 }
 
@@ -46,9 +47,9 @@ where
 {
     let specs = SpecDir::unpack().expect("a temporary folder");
     for name in names {
-        let (events, followed) = followed::<P>(&specs, name);
+        let (events, verdict) = validate_dialogue::<P>(&specs, name);
         assert!(events.len() >= 8, "{name}: only {} actions", events.len());
-        match followed {
+        match verdict {
             // A crash is the exception: it leaves open which messages the node had sent.
             Followed::Accepted { states } if events.iter().any(|event| event["action"] == "Crash") => {
                 assert!(states > events.len() as u64, "{name}");
@@ -65,27 +66,28 @@ where
 }
 
 /// Returns a dialogue's actions, and the spec's verdict on them.
-fn followed<P: CommitProtocol>(specs: &SpecDir, name: &str) -> (Vec<serde_json::Value>, Followed)
+fn validate_dialogue<P: CommitProtocol>(specs: &SpecDir, name: &str) -> (Vec<serde_json::Value>, Followed)
 where
     Commit<P>: Conforms<Node = P>,
 {
-    let dialogue = fs::read_to_string(folder().join(format!("{name}.txt"))).expect("the dialogue is there");
+    let dialogue =
+        fs::read_to_string(dialogue_folder().join(format!("{name}.txt"))).expect("the dialogue is there");
     let (cluster, _) = play::<cluster::Cluster<P>>(&dialogue);
     let config = &cluster.config;
-    let events = actions_of::<Commit<P>>(&cluster.steps);
+    let events = to_spec_events::<Commit<P>>(&cluster.steps);
     let constants = Commit::<P>::constants(config, config.members.len() as u32);
-    let followed = follow(specs, Commit::<P>::SPEC, &constants, &events).expect("a verdict");
-    (events, followed)
+    let verdict = follow(specs, Commit::<P>::SPEC, &constants, &events).expect("a verdict");
+    (events, verdict)
 }
 
 #[test]
-fn those_of_two_phase_commit() {
-    assert_accepted::<TwoPhase>(&OF_TWO_PHASE_COMMIT);
+fn dialogues_of_two_phase_commit_are_accepted() {
+    assert_accepted::<TwoPhase>(&TWO_PHASE_COMMIT_DIALOGUES);
 }
 
 #[test]
-fn those_of_three_phase_commit() {
-    assert_accepted::<ThreePhase>(&OF_THREE_PHASE_COMMIT);
+fn dialogues_of_three_phase_commit_are_accepted() {
+    assert_accepted::<ThreePhase>(&THREE_PHASE_COMMIT_DIALOGUES);
 }
 
 /// The spec assumes a synchronous network. It accepts the dialogue until a node times out on a live peer: the coordinator commits without
@@ -93,8 +95,8 @@ fn those_of_three_phase_commit() {
 #[test]
 fn a_partition_is_beyond_the_spec() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let (events, followed) = followed::<ThreePhase>(&specs, OUTSIDE_THE_MODEL);
-    let Followed::Rejected(rejected) = followed else { panic!("the network is not synchronous") };
+    let (events, verdict) = validate_dialogue::<ThreePhase>(&specs, PARTITION_DIALOGUE);
+    let Followed::Rejected(rejected) = verdict else { panic!("the network is not synchronous") };
     let event = &events[rejected.matched];
     assert_eq!(
         (&event["action"], &event["node"], &event["commits"]),
@@ -103,20 +105,25 @@ fn a_partition_is_beyond_the_spec() {
 }
 
 #[test]
-fn those_of_paxos_commit() {
-    assert_accepted::<PaxosCommit>(&OF_PAXOS_COMMIT);
+fn dialogues_of_paxos_commit_are_accepted() {
+    assert_accepted::<PaxosCommit>(&PAXOS_COMMIT_DIALOGUES);
 }
 
 #[test]
-fn none_is_forgotten() {
-    let mut files: Vec<String> = fs::read_dir(folder())
+fn every_dialogue_file_is_listed() {
+    let mut files: Vec<String> = fs::read_dir(dialogue_folder())
         .expect("the dialogues are there")
         .map(|file| file.expect("it can be listed").file_name().to_string_lossy().into_owned())
         .collect();
     files.sort();
-    let followed =
-        [&OF_TWO_PHASE_COMMIT[..], &OF_THREE_PHASE_COMMIT, &OF_PAXOS_COMMIT, &[OUTSIDE_THE_MODEL]].concat();
-    let mut followed: Vec<String> = followed.iter().map(|name| format!("{name}.txt")).collect();
-    followed.sort();
-    assert_eq!(files, followed);
+    let listed = [
+        &TWO_PHASE_COMMIT_DIALOGUES[..],
+        &THREE_PHASE_COMMIT_DIALOGUES,
+        &PAXOS_COMMIT_DIALOGUES,
+        &[PARTITION_DIALOGUE],
+    ]
+    .concat();
+    let mut listed: Vec<String> = listed.iter().map(|name| format!("{name}.txt")).collect();
+    listed.sort();
+    assert_eq!(files, listed);
 }

@@ -27,9 +27,9 @@ use synod_protocol::{Algorithm, Node, Nodes, Observer, Step, Violation};
 use synod_simulator::{Fault, from_json};
 use synod_tla::{Followed, Original, SpecDir, follow};
 
-use crate::conform::{Runs, Setting, are_behaviours_under};
+use crate::conform::{RunSetup, Runs, assert_runs_conform_with_setup};
 
-/// For each algorithm: the edits that find something to change in its run, beyond [`EVERYWHERE`].
+/// For each algorithm: the edits that find something to change in its run, beyond [`COMMON_EDITS`].
 macro_rules! algorithms {
     ($($name:ident: $algorithm:ty, $nodes:expr, $edits:expr;)*) => {$(
         mod $name {
@@ -51,37 +51,39 @@ macro_rules! algorithms {
 }
 
 algorithms! {
-    figure_2: Raft, 3, [EARLY_ANSWERS, STORE, RAFT, LEADER];
-    raft: FullRaft, 3, [EARLY_ANSWERS, STORE, RAFT, LEADER];
-    multi_paxos: MultiPaxos, 3, [EARLY_ANSWERS, STORE, LEADER];
-    chain: Chain, 4, [EARLY_ANSWERS, STORE, LEADER];
-    craq: Craq, 4, [EARLY_ANSWERS, STORE];
-    paxos: Paxos, 3, [EARLY_ANSWERS, VALUES];
-    two_phase: Commit<TwoPhase>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
-    three_phase: Commit<ThreePhase>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
-    paxos_commit: Commit<PaxosCommit>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
-    broadcast: Broadcast, 3, [VALUES];
-    crdt: Crdt, 3, [BOARD];
-    mapreduce: MapReduce, 3, [EARLY_ANSWERS];
+    figure_2: Raft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];
+    raft: FullRaft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];
+    multi_paxos: MultiPaxos, 3, [EARLY_ANSWER_EDITS, KV_EDITS, LEADER_READ_EDITS];
+    chain: Chain, 4, [EARLY_ANSWER_EDITS, KV_EDITS, LEADER_READ_EDITS];
+    craq: Craq, 4, [EARLY_ANSWER_EDITS, KV_EDITS];
+    paxos: Paxos, 3, [EARLY_ANSWER_EDITS, VALUE_EDITS];
+    two_phase: Commit<TwoPhase>, 3, [EARLY_ANSWER_EDITS, VALUE_EDITS, COMMIT_EDITS];
+    three_phase: Commit<ThreePhase>, 3, [EARLY_ANSWER_EDITS, VALUE_EDITS, COMMIT_EDITS];
+    paxos_commit: Commit<PaxosCommit>, 3, [EARLY_ANSWER_EDITS, VALUE_EDITS, COMMIT_EDITS];
+    broadcast: Broadcast, 3, [VALUE_EDITS];
+    crdt: Crdt, 3, [CRDT_EDITS];
+    mapreduce: MapReduce, 3, [EARLY_ANSWER_EDITS];
 }
 
 /// A name, and what changes the steps of a run.
 type Edit = (&'static str, fn(&mut [Json]));
 
-const EVERYWHERE: &[Edit] = &[
-    ("every answer has other contents", |run| each_result(run, &mut |result| bump(result, &|_| true))),
-    (NO_ANSWERS, |run| remove(run, |_, effect| result(effect).is_some())),
-    ("nothing is written for a message", |run| {
-        remove(run, |input, effect| is(input, "Message") && is(effect, "Persist"))
+const COMMON_EDITS: &[Edit] = &[
+    ("every answer has other contents", |run| {
+        each_result(run, &mut |result| increment_fields(result, &|_| true))
     }),
-    ("records come after messages", |run| to_the_end(run, |effect| is(effect, "Persist"))),
-    ("nothing is sent", |run| remove(run, |_, effect| is(effect, "Send"))),
+    (NO_ANSWERS, |run| remove_effects(run, |_, effect| result(effect).is_some())),
+    ("nothing is written for a message", |run| {
+        remove_effects(run, |input, effect| has_key(input, "Message") && has_key(effect, "Persist"))
+    }),
+    ("records come after messages", |run| move_effects_last(run, |effect| has_key(effect, "Persist"))),
+    ("nothing is sent", |run| remove_effects(run, |_, effect| has_key(effect, "Send"))),
     ("what is sent differs from what arrives", |run| {
         each_effect(run, &mut |_, effect| {
             effect
                 .pointer_mut("/Send/1")
                 .into_iter()
-                .for_each(|message| bump(message, &|name| name != "disk"));
+                .for_each(|message| increment_fields(message, &|name| name != "disk"));
         });
     }),
 ];
@@ -90,103 +92,113 @@ const EVERYWHERE: &[Edit] = &[
 const NO_ANSWERS: &str = "no node gives the answers that clients get";
 
 /// The edits for algorithms that respond in a later step than the request's.
-const EARLY_ANSWERS: &[Edit] = &[("every call is answered when it is asked", |run| answer_at_once(run, ""))];
+const EARLY_ANSWER_EDITS: &[Edit] =
+    &[("every call is answered when it is asked", |run| answer_at_once(run, ""))];
 
-const VALUES: &[Edit] = &[
+const VALUE_EDITS: &[Edit] = &[
     ("a message arrives with other values", |run| {
         let messages = run.iter_mut().filter_map(|step| step.pointer_mut("/what/handled/input/Message/1"));
-        messages.for_each(other_values);
+        messages.for_each(change_client_values);
     }),
     ("a node stores other values than it was sent", |run| {
         each_effect(run, &mut |input, effect| {
-            if is(input, "Message") && is(effect, "Persist") {
-                other_values(effect);
+            if has_key(input, "Message") && has_key(effect, "Persist") {
+                change_client_values(effect);
             }
         });
     }),
     ("all nodes pass on and store other values than were asked for", |run| {
         let messages = run.iter_mut().filter_map(|step| step.pointer_mut("/what/handled/input/Message/1"));
-        messages.for_each(other_values);
+        messages.for_each(change_client_values);
         each_effect(run, &mut |_, effect| {
-            if is(effect, "Send") || is(effect, "Persist") {
-                other_values(effect);
+            if has_key(effect, "Send") || has_key(effect, "Persist") {
+                change_client_values(effect);
             }
         });
     }),
 ];
 
-const STORE: &[Edit] = &[
-    VALUES[0],
-    VALUES[1],
-    VALUES[2],
+const KV_EDITS: &[Edit] = &[
+    VALUE_EDITS[0],
+    VALUE_EDITS[1],
+    VALUE_EDITS[2],
     ("reads are answered when they are asked", |run| answer_at_once(run, "\"get\"")),
     ("writes are answered when they are appended", |run| answer_at_once(run, "\"put\"")),
     ("reads are answered at once, with their event", reads_and_events_at_once),
     ("reads are answered at once, without events", |run| {
         answer_at_once(run, "\"get\"");
-        remove(run, |_, effect| mentions(effect, "AnsweredReads") || mentions(effect, "StartedRound"));
+        remove_effects(run, |_, effect| {
+            mentions(effect, "AnsweredReads") || mentions(effect, "StartedRound")
+        });
     }),
     ("reads return another value", |run| {
         each_result(run, &mut |result| value_read(result).into_iter().for_each(|it| *it = json!(424_242)));
     }),
     ("updates are taken that were never sent", |run| {
-        remove(run, |_, effect| is(effect, "Send") && mentions(effect, "\"put\""));
+        remove_effects(run, |_, effect| has_key(effect, "Send") && mentions(effect, "\"put\""));
     }),
 ];
 
 /// For algorithms in which only one server answers reads.
-const LEADER: &[Edit] = &[("the other servers answer reads", |run| {
+const LEADER_READ_EDITS: &[Edit] = &[("the other servers answer reads", |run| {
     let mut results =
         run.iter_mut().filter_map(effects).flatten().filter_map(|effect| result(effect).cloned());
-    let mut nothing =
+    let mut empty_read =
         results.find(|result| value_read(&mut result.clone()).is_some()).expect("a read is answered");
-    value_read(&mut nothing).into_iter().for_each(|value| *value = Json::Null);
+    value_read(&mut empty_read).into_iter().for_each(|value| *value = Json::Null);
     each_effect(run, &mut |input, effect| {
         let passes_on = mentions(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
         if passes_on && mentions(&input["Request"], "\"get\"") {
-            *effect = json!({ "Reply": [input["Request"][0], { "Done": nothing }] });
+            *effect = json!({ "Reply": [input["Request"][0], { "Done": empty_read }] });
         }
     });
 })];
 
-const RAFT: &[Edit] = &[
+const RAFT_EDITS: &[Edit] = &[
     ("a vote is not written", |run| {
-        remove(run, |input, effect| {
+        remove_effects(run, |input, effect| {
             mentions(input, "RequestVote") && effect["Persist"]["Vote"]["voted_for"].is_number()
         });
     }),
-    ("a vote is written after its reply", |run| to_the_end(run, |effect| is(&effect["Persist"], "Vote"))),
+    ("a vote is written after its reply", |run| {
+        move_effects_last(run, |effect| has_key(&effect["Persist"], "Vote"))
+    }),
     ("entries are acknowledged and not written", |run| {
-        remove(run, |input, effect| mentions(input, "AppendEntries") && is(&effect["Persist"], "Append"));
+        remove_effects(run, |input, effect| {
+            mentions(input, "AppendEntries") && has_key(&effect["Persist"], "Append")
+        });
     }),
     ("a vote is counted that was never sent", |run| {
-        remove(run, |_, effect| mentions(effect, "RequestVoteReply"))
+        remove_effects(run, |_, effect| mentions(effect, "RequestVoteReply"))
     }),
     ("an acknowledgement is counted that was never sent", |run| {
-        remove(run, |_, effect| mentions(effect, "AppendEntriesReply"));
+        remove_effects(run, |_, effect| mentions(effect, "AppendEntriesReply"));
     }),
     ("a leader commits one entry too many", |run| {
         let commits =
             |step: &&mut Json| mentions(step, "CommitAdvanced") && mentions(step, "\"role\":\"leader\"");
-        run.iter_mut().find(commits).into_iter().for_each(|step| bump(step, &|name| name.ends_with("index")));
+        run.iter_mut()
+            .find(commits)
+            .into_iter()
+            .for_each(|step| increment_fields(step, &|name| name.ends_with("index")));
     }),
 ];
 
-const COMMIT: &[Edit] = &[
+const COMMIT_EDITS: &[Edit] = &[
     ("a client is told \"aborted\" of what is committed", |run| {
         each_result(run, &mut |result| *result = json!({ "aborted": { "why": "not_unanimous" } }));
     }),
     ("a participant carries out a decision and does not write it", |run| {
-        remove(run, |_, effect| {
-            is(effect, "Persist") && effect.to_string().to_lowercase().contains("closed")
+        remove_effects(run, |_, effect| {
+            has_key(effect, "Persist") && effect.to_string().to_lowercase().contains("closed")
         });
     }),
 ];
 
 /// The CRDT nodes replicate a document with tags, text and folders. The spec models only the tags, so this edits the other two.
-const BOARD: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
+const CRDT_EDITS: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
     each_effect(run, &mut |input, effect| {
-        if is(input, "Message")
+        if has_key(input, "Message")
             && let Some(board) = effect.pointer_mut("/Persist/Joined/document")
         {
             board["text"] = json!([]);
@@ -206,20 +218,24 @@ impl<N: Node> Observer<N> for Recorder {
 }
 
 /// Nodes crash often, so that short runs have crashes too.
-const CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms for 20ms..100ms")];
+const FREQUENT_CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms for 20ms..100ms")];
 
-fn short_runs_conform<A: Conforms>(nodes: &'static [u32]) {
-    let runs = Runs { seeds: 50, nodes, operations: 12, faults: A::FAULTS, actions: 150 };
+fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
+    let runs = Runs { seeds: 50, cluster_sizes, operations: 12, faults: A::FAULTS, max_events: 150 };
     let config = |nodes| A::losing_disks(A::config(nodes));
-    are_behaviours_under::<A>(&runs, &Setting { set: CRASHES, ..runs.with(config) }, &["Restart"]);
+    assert_runs_conform_with_setup::<A>(
+        &runs,
+        &RunSetup { overrides: FREQUENT_CRASHES, ..runs.setup_with(config) },
+        &["Restart"],
+    );
 }
 
-fn recorded<A: Conforms>(nodes: u32, faults: &[Fault]) -> Vec<Json> {
+fn record_steps<A: Conforms>(nodes: u32, faults: &[Fault]) -> Vec<Json> {
     let size =
         RunDefaults { nodes, clients: 3, operations: 24, sim_time: Duration::from_secs(2), scenario: None };
     let mut harness = synod_lab_checks::config::<A>(3, &size, faults);
     let recorder = RefCell::new(Recorder(Vec::new()));
-    for (name, value) in CRASHES.iter().filter(|_| !faults.is_empty()) {
+    for (name, value) in FREQUENT_CRASHES.iter().filter(|_| !faults.is_empty()) {
         harness.set_knob(name, value).expect("there is such a knob");
     }
     simulation::<A>(&harness, A::config(nodes), &recorder).expect("the knobs make sense").run();
@@ -234,7 +250,7 @@ fn events_of<A: Conforms>(nodes: u32, run: &[Json]) -> Vec<Json> {
 
 fn edits_are_rejected<A: Conforms>(nodes: u32, edits: &[Edit]) {
     let constants = A::constants(&A::config(nodes), nodes);
-    let run = recorded::<A>(nodes, &[]);
+    let run = record_steps::<A>(nodes, &[]);
     assert_edits_rejected(A::SPEC, &constants, &run, edits, &|run| events_of::<A>(nodes, run));
 }
 
@@ -242,9 +258,9 @@ fn edits_are_rejected<A: Conforms>(nodes: u32, edits: &[Edit]) {
 #[test]
 #[ignore = "slow"]
 fn a_run_conforms_with_nothing_but_its_boots_inputs_and_syncs() {
-    let mut run = recorded::<FullRaft>(3, &[Fault::Crash]);
-    assert!(run.iter().filter(|step| is(&step["what"], "crashed")).count() >= 3, "its nodes crash");
-    run.retain(|step| ["booted", "handled", "synced"].iter().any(|kind| is(&step["what"], kind)));
+    let mut run = record_steps::<FullRaft>(3, &[Fault::Crash]);
+    assert!(run.iter().filter(|step| has_key(&step["what"], "crashed")).count() >= 3, "its nodes crash");
+    run.retain(|step| ["booted", "handled", "synced"].iter().any(|kind| has_key(&step["what"], kind)));
     let specs = SpecDir::unpack().expect("a temporary folder");
     let constants = FullRaft::constants(&FullRaft::config(3), 3);
     let followed = follow(&specs, FullRaft::SPEC, &constants, &events_of::<FullRaft>(3, &run));
@@ -263,7 +279,7 @@ fn assert_edits_rejected(
     let original = Original::follow(&specs, spec, constants, &events).expect("a verdict");
     let original = original.expect("the run conforms as it is");
     let mut unnoticed = Vec::new();
-    for (name, edit) in EVERYWHERE.iter().chain(edits) {
+    for (name, edit) in COMMON_EDITS.iter().chain(edits) {
         let mut copy = run.to_vec();
         edit(&mut copy);
         if copy == run {
@@ -273,7 +289,7 @@ fn assert_edits_rejected(
         let events = events_of(&if *name == NO_ANSWERS { copy } else { made_consistent(copy) });
         if original.accepts_copy(&events).expect("a verdict") {
             unnoticed.push(format!("{name}: accepted"));
-        } else if events.iter().any(|event| is(event, "beyond")) {
+        } else if events.iter().any(|event| has_key(event, "beyond")) {
             unnoticed.push(format!("{name}: taken for a fault of the network"));
         }
     }
@@ -282,12 +298,12 @@ fn assert_edits_rejected(
 
 /// Removes the clients' responses, and caps each sync at what its node wrote.
 fn made_consistent(mut run: Vec<Json>) -> Vec<Json> {
-    run.retain(|step| !is(&step["what"], "returned"));
+    run.retain(|step| !has_key(&step["what"], "returned"));
     let mut written = BTreeMap::<String, u64>::new();
     for step in &mut run {
         let written = written.entry(step["place"].to_string()).or_default();
-        *written +=
-            effects(step).map_or(0, |all| all.iter().filter(|effect| is(effect, "Persist")).count() as u64);
+        *written += effects(step)
+            .map_or(0, |all| all.iter().filter(|effect| has_key(effect, "Persist")).count() as u64);
         if let Some(synced) = step.pointer_mut("/what/synced/records") {
             *synced = json!(synced.as_u64().min(Some(*written)));
         }
@@ -295,7 +311,7 @@ fn made_consistent(mut run: Vec<Json>) -> Vec<Json> {
     run
 }
 
-fn is(value: &Json, variant: &str) -> bool {
+fn has_key(value: &Json, variant: &str) -> bool {
     value.get(variant).is_some()
 }
 
@@ -317,7 +333,7 @@ fn result(effect: &Json) -> Option<&Json> {
 
 /// Returns the value in the result of a read. Multi-Paxos wraps its results.
 fn value_read(result: &mut Json) -> Option<&mut Json> {
-    result.pointer_mut(if is(result, "Output") { "/Output/value" } else { "/value" })
+    result.pointer_mut(if has_key(result, "Output") { "/Output/value" } else { "/value" })
 }
 
 /// `change` is given the input of a step, and each of its effects.
@@ -332,7 +348,7 @@ fn each_result(run: &mut [Json], change: &mut dyn FnMut(&mut Json)) {
     each_effect(run, &mut |_, effect| effect.pointer_mut("/Reply/1/Done").into_iter().for_each(&mut *change));
 }
 
-fn remove(run: &mut [Json], selects: fn(&Json, &Json) -> bool) {
+fn remove_effects(run: &mut [Json], selects: fn(&Json, &Json) -> bool) {
     for step in run {
         let input = input(step);
         effects(step).into_iter().for_each(|all| all.retain(|effect| !selects(&input, effect)));
@@ -340,12 +356,12 @@ fn remove(run: &mut [Json], selects: fn(&Json, &Json) -> bool) {
 }
 
 /// Moves the selected effects to the end of their steps.
-fn to_the_end(run: &mut [Json], selects: fn(&Json) -> bool) {
+fn move_effects_last(run: &mut [Json], selects: fn(&Json) -> bool) {
     run.iter_mut().filter_map(effects).for_each(|all| all.sort_by_key(selects));
 }
 
 /// Increments the numbers in the matching fields, at any depth.
-fn bump(value: &mut Json, selects: &dyn Fn(&str) -> bool) {
+fn increment_fields(value: &mut Json, selects: &dyn Fn(&str) -> bool) {
     fn walk(value: &mut Json, name: &str, selects: &dyn Fn(&str) -> bool) {
         match value {
             Json::Number(number) if selects(name) => {
@@ -360,17 +376,17 @@ fn bump(value: &mut Json, selects: &dyn Fn(&str) -> bool) {
 }
 
 /// Changes what clients asked to have stored, proposed or broadcast.
-fn other_values(value: &mut Json) {
-    bump(value, &|name| ["value", "body", "nth"].contains(&name));
+fn change_client_values(value: &mut Json) {
+    increment_fields(value, &|name| ["value", "body", "nth"].contains(&name));
 }
 
 /// Moves results into the steps in which their calls were asked, for the requests that have this text.
-fn answer_at_once(run: &mut [Json], request_says: &str) {
+fn answer_at_once(run: &mut [Json], request_text: &str) {
     let mut asked = BTreeMap::new();
     for at in 0..run.len() {
         // A request is the pair `[caller, request]`, and a reply is `[caller, answer]`.
         let request = &input(&run[at])["Request"];
-        if !request.is_null() && mentions(&request[1], request_says) {
+        if !request.is_null() && mentions(&request[1], request_text) {
             asked.insert(request[0].to_string(), at);
         }
         let asked_at =
@@ -389,7 +405,7 @@ fn answer_at_once(run: &mut [Json], request_says: &str) {
 fn reads_and_events_at_once(run: &mut [Json]) {
     let mut all = run.iter_mut().filter_map(effects).flatten();
     let event = all.find(|effect| mentions(effect, "AnsweredReads")).expect("a read is answered").clone();
-    remove(run, |_, effect| mentions(effect, "AnsweredReads"));
+    remove_effects(run, |_, effect| mentions(effect, "AnsweredReads"));
     answer_at_once(run, "\"get\"");
     for all in run.iter_mut().filter_map(effects) {
         if let Some(reply) =

@@ -1,18 +1,19 @@
-//! Each wrong edit in the `edits.toml` of a folder breaks the properties that it names, and each property is broken by something.
+//! Mutation tests of the TLA+ specs: each edit in an `edits.toml` violates the properties that it names, and each property can be
+//! violated.
 //!
-//! An `Edit` is a bug planted in a TLA+ spec by a text replacement, and `unnoticed_by` returns the properties that still hold with it. A
-//! model's `when` says who checks it: these tests (`Test`), TLC in CI (`Ci`), or nobody by default (`Asked`). `complaints` runs checks in
-//! parallel and joins their errors.
+//! An `Edit` is a bug planted in a spec by a text replacement. `what` describes it, `breaks` and `also` name the properties, and
+//! `unnoticed_by` returns those that still hold. A model's `when` says who checks it: these tests (`Test`), TLC in CI (`Ci`), or nobody
+//! by default (`Asked`).
 use std::collections::BTreeSet;
 
 use insta::assert_snapshot;
 use synod_tests_child::redacted;
 use synod_tla::{Edit, Engine, Model, SpecDir, When};
 
-use crate::models::{checkout_specs, complaints};
+use crate::models::{checkout_specs, errors_of_parallel_checks};
 
 /// These say what the variables and constants are, and promise nothing.
-const NO_PROMISES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"];
+const WELL_FORMEDNESS_PROPERTIES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"];
 
 /// An edit is checked by the engine that checks its model, so `scripts/tlc` has the others.
 #[test]
@@ -26,13 +27,13 @@ fn each_wrong_edit_of_a_spec_is_noticed() {
     }
     edits.retain(|edit| when(edit) == When::Test);
     assert!(!edits.is_empty());
-    let complaints = complaints(&edits, |edit| {
+    let errors = errors_of_parallel_checks(&edits, |edit| {
         match &edit.unnoticed_by(&specs, Engine::TlaChecker).map_err(|error| error.to_string())?[..] {
             [] => Ok(()),
             holding => Err(format!("{}: {holding:?} of {} hold all the same", edit.what, edit.model)),
         }
     });
-    assert!(complaints.is_empty(), "\n{complaints}");
+    assert!(errors.is_empty(), "\n{errors}");
 }
 
 #[test]
@@ -72,24 +73,25 @@ fn every_property_is_broken_by_a_bug_or_by_an_edit() {
     let specs = checkout_specs();
     let mut broken = BTreeSet::new();
     for model in specs.models().iter().filter(|model| model.when != When::Asked) {
-        broken.extend(model.breaks.iter().map(|property| with_modules(&specs, model, property)));
+        broken.extend(model.breaks.iter().map(|property| qualified_name(&specs, model, property)));
     }
     for edit in Edit::all(&specs).expect("the lists of edits") {
         let model = specs.model(&edit.model).expect(&edit.what);
-        broken.extend(edit.properties().map(|property| with_modules(&specs, model, property)));
+        broken.extend(edit.properties().map(|property| qualified_name(&specs, model, property)));
     }
     let mut checked = BTreeSet::new();
     for model in specs.models() {
         let properties = specs.properties(model).expect("its cfg can be read");
-        let promises = properties.iter().filter(|property| !NO_PROMISES.contains(&property.as_str()));
-        checked.extend(promises.map(|property| with_modules(&specs, model, property)));
+        let guarantees =
+            properties.iter().filter(|property| !WELL_FORMEDNESS_PROPERTIES.contains(&property.as_str()));
+        checked.extend(guarantees.map(|property| qualified_name(&specs, model, property)));
     }
     let unbroken: Vec<_> = checked.difference(&broken).collect();
     assert!(unbroken.is_empty(), "give each an edit in edits.toml, or a model bug_…: {unbroken:#?}");
 }
 
 /// Several specs of a folder have an `Agreement`, so a property goes by the modules of the model that define its name.
-fn with_modules(specs: &SpecDir, model: &Model, property: &str) -> String {
+fn qualified_name(specs: &SpecDir, model: &Model, property: &str) -> String {
     let defines =
         |line: &str| line.strip_prefix(property).is_some_and(|rest| rest.trim_start().starts_with("=="));
     let modules = specs.modules(model).expect("a spec can be read").into_iter();

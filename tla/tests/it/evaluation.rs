@@ -1,13 +1,14 @@
-//! Sharing and caching change no value, and recursion takes no exponential time.
+//! Tests of the built-in TLA+ engine's evaluator: caching changes no value, and recursion takes no exponential time.
 //!
-//! `with_line` puts its text in line 6 of a module with `Init == x = 0` and `Next == x' = 1 - x`.
+//! `module_with_line` adds its text to a module with `Init == x = 0` and `Next == x' = 1 - x`. A verdict is the violated property, or the
+//! number of states if all hold. `refused_construct` returns what the engine reports as unsupported.
 use insta::assert_snapshot;
 use synod_tla::Verdict;
 
-use crate::modules::{check, refused_construct, verdict_text, with_line};
+use crate::modules::{INSERTED_LINE, model_check, module_with_line, refused_construct, verdict_text};
 
 fn verdict(line: &str, cfg: &str) -> String {
-    verdict_text(&check(&with_line(line), cfg).expect(line))
+    verdict_text(&model_check(&module_with_line(line), cfg).expect(line))
 }
 
 /// Each of these would take about 2^40 steps if a value were computed again at each use.
@@ -61,16 +62,21 @@ fn an_action_may_be_recursive() {
 #[test]
 fn valid_forms_that_the_engine_lacks_are_not_called_mistakes() {
     let passed = "RECURSIVE A(_, _)  A(v, n) == IF n = 0 THEN v = 1 ELSE A(v, n - 1)  Step == A(x', 2)";
-    assert_snapshot!(refused_construct(passed, "INIT Init NEXT Step", ("M.tla", 6)), @"a formula that it cannot evaluate: in A, x' has no value yet");
+    assert_snapshot!(refused_construct(passed, "INIT Init NEXT Step", INSERTED_LINE), @"a formula that it cannot evaluate: in A, x' has no value yet");
     assert_snapshot!(refused_construct("D == 1", "INIT Init NEXT Next CONSTANT D = [M]d", ("M.cfg", 1)), @"a value within one module, `= [Module]`");
 }
 
 #[test]
 fn a_printed_state_can_be_pasted_into_a_spec() {
     let first = r#"First == x = <<TRUE, -2147483647, "a\"\\", {{}}, [f |-> FALSE], "a b" :> 1, 0 :> <<>>>>"#;
-    let violated = check(&with_line(&format!("{first}  Inv == x # x")), "INIT First NEXT Next INVARIANT Inv");
+    let violated = model_check(
+        &module_with_line(&format!("{first}  Inv == x # x")),
+        "INIT First NEXT Next INVARIANT Inv",
+    );
     let Verdict::Violated(violation) = violated.expect(first).outcome.verdict else { panic!("Inv holds") };
-    let pasted = format!("{first}  Step == x' = x  Inv == x = {}", violation.story[0].state[0].1);
+    let counterexample = &violation.story;
+    let (_, printed_x) = &counterexample[0].state[0];
+    let pasted = format!("{first}  Step == x' = x  Inv == x = {printed_x}");
     assert_eq!(verdict(&pasted, "INIT First NEXT Step INVARIANT Inv"), "1 states");
 }
 
@@ -82,7 +88,7 @@ fn enabled_never_takes_a_primed_argument_for_a_constant() {
         )
     };
     for line in [line("A", "x' = 7"), line("x' = 7", "TRUE")] {
-        let refused = refused_construct(&line, "INIT Init NEXT Step", ("M.tla", 6));
+        let refused = refused_construct(&line, "INIT Init NEXT Step", INSERTED_LINE);
         assert_eq!(refused, "ENABLED in a recursive operator with a primed argument");
     }
     assert_eq!(verdict(&line("A", "x < 7"), "INIT Init NEXT Step"), "2 states");
@@ -99,7 +105,7 @@ fn a_complete_step_is_tested_without_combining_all_branches() {
         assert_eq!(verdict(line, "INIT Init NEXT Step"), format!("{states} states"), "{line}");
     }
     let open = r"Step == \A i \in 0..10001 : IF i = 10001 THEN x' = 1 ELSE TRUE";
-    assert_snapshot!(refused_construct(open, "INIT Init NEXT Step", ("M.tla", 6)), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
+    assert_snapshot!(refused_construct(open, "INIT Init NEXT Step", INSERTED_LINE), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
 }
 
 #[test]
@@ -107,7 +113,7 @@ fn a_value_cannot_outgrow_the_stack() {
     let doubling = "RECURSIVE W(_, _)  W(n, a) == IF n = 0 THEN <<a>> ELSE W(n - 1, W(n - 1, a))";
     for next in ["<<x>>", "(x :> 1)", "<<Len(W(12, x))>>"] {
         let line = format!("{doubling}  First == x = <<>>  Step == x' = {next}");
-        let refused = refused_construct(&line, "INIT First NEXT Step", ("M.tla", 6));
+        let refused = refused_construct(&line, "INIT First NEXT Step", INSERTED_LINE);
         assert!(refused.ends_with("nested more than 2000 deep"), "{refused}");
     }
 }
@@ -116,6 +122,8 @@ fn a_value_cannot_outgrow_the_stack() {
 fn an_error_names_the_argument_that_was_used() {
     let line =
         "RECURSIVE R(_, _)  R(n, a) == IF n = 0 THEN 0 ELSE R(0, <<x>>[88]) + a  Inv == R(1, <<x>>[77]) = 0";
-    let error = check(&with_line(line), "INIT Init NEXT Next INVARIANT Inv").expect_err(line).to_string();
+    let error = model_check(&module_with_line(line), "INIT Init NEXT Next INVARIANT Inv")
+        .expect_err(line)
+        .to_string();
     assert!(error.contains("77 is not in the domain"), "{error}");
 }

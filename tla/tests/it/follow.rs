@@ -12,13 +12,13 @@ use serde_json::{Value, json};
 use synod_tla::{Engine, Followed, Module, Original, SpecDir, TlaError, Verdict, export_for_tlc, follow};
 
 /// Returns a pre-vote request, and a reply that grants it.
-fn a_pre_vote() -> Vec<Value> {
-    let question = json!({"type": "PreVote", "term": 0, "from": "n1", "lastTerm": 0, "lastIndex": 0});
-    let answer = json!({"type": "PreVoteReply", "term": 0, "from": "n2", "to": "n1", "granted": true});
+fn pre_vote_trace() -> Vec<Value> {
+    let request = json!({"type": "PreVote", "term": 0, "from": "n1", "lastTerm": 0, "lastIndex": 0});
+    let reply = json!({"type": "PreVoteReply", "term": 0, "from": "n2", "to": "n1", "granted": true});
     vec![
         json!({"action": "StartPreVote", "node": "n1"}),
-        json!({"action": "HandlePreVoteRequest", "node": "n2", "m": question}),
-        json!({"action": "HandleVoteReply", "node": "n1", "m": answer}),
+        json!({"action": "HandlePreVoteRequest", "node": "n2", "m": request}),
+        json!({"action": "HandleVoteReply", "node": "n1", "m": reply}),
         json!({"action": "StartElection", "node": "n1", "post": {
             "role": "candidate", "currentTerm": 1, "votedFor": "n1", "leader": "nil",
             "lastIndex": 0, "lastTerm": 0, "commitIndex": 0,
@@ -26,50 +26,55 @@ fn a_pre_vote() -> Vec<Value> {
     ]
 }
 
-fn followed(events: &[Value]) -> Followed {
+fn validate_raft_trace(events: &[Value]) -> Followed {
     let specs = SpecDir::open(crate::tla_folder()).expect("the specs of this checkout");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
     follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
 }
 
-/// Asserts that the trace is rejected after `matched` events, with this conjunct and state, and returns the reason.
-fn rejected(events: &[Value], matched: usize, conjunct: &str, state: (&str, &str)) -> String {
-    let Followed::Rejected(rejected) = followed(events) else { panic!("it is accepted") };
+/// Asserts that the trace is rejected after `matched` events, at this conjunct, while `variable` contains `part`. Returns the reason.
+fn rejection_reason(
+    events: &[Value],
+    matched: usize,
+    conjunct: &str,
+    (variable, part): (&str, &str),
+) -> String {
+    let Followed::Rejected(rejected) = validate_raft_trace(events) else { panic!("it is accepted") };
     assert_eq!(rejected.matched, matched, "{}", rejected.why);
     let without_line = rejected.conjunct.as_deref().and_then(|it| Some(it.rsplit_once(" (Raft")?.0));
     assert_eq!(without_line, Some(conjunct), "{}", rejected.why);
-    let value = rejected.state.iter().find(|(name, _)| name == state.0).map(|(_, value)| &**value);
-    assert!(value.is_some_and(|value| value.contains(state.1)), "{}: {value:?}", state.0);
+    let value = rejected.state.iter().find(|(name, _)| name == variable).map(|(_, value)| &**value);
+    assert!(value.is_some_and(|value| value.contains(part)), "{variable}: {value:?}");
     rejected.why.clone()
 }
 
 #[test]
 #[ignore = "slow"]
 fn what_the_spec_does_is_accepted_and_so_is_its_beginning() {
-    let events = a_pre_vote();
+    let events = pre_vote_trace();
     for up_to in 0..=events.len() {
         let accepted = Followed::Accepted { states: up_to as u64 + 1 };
-        assert_eq!(followed(&events[..up_to]), accepted, "the first {up_to}");
+        assert_eq!(validate_raft_trace(&events[..up_to]), accepted, "the first {up_to}");
     }
 }
 
 #[test]
 fn an_action_too_early_is_not_enabled_for_want_of_votes() {
-    let mut events = a_pre_vote();
+    let mut events = pre_vote_trace();
     events.remove(2);
     let conjunct = "in CoreStartElection, MayStartElection, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3";
-    assert_snapshot!(rejected(&events, 2, conjunct, ("role", "pre-candidate")), @"StartElection is not enabled");
+    assert_snapshot!(rejection_reason(&events, 2, conjunct, ("role", "pre-candidate")), @"StartElection is not enabled");
 }
 
-const RECEIVED: &str = "in Received: Ev.m \\in msgs";
+const MESSAGE_WAS_SENT_CONJUNCT: &str = "in Received: Ev.m \\in msgs";
 
 #[test]
 fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
     let mut reasons = Vec::new();
     for (at, field, value, line) in [(2, "from", json!("n3"), "3"), (1, "lastIndex", json!(7), "2")] {
-        let mut events = a_pre_vote();
+        let mut events = pre_vote_trace();
         events[at]["m"][field] = value;
-        reasons.push(rejected(&events, at, RECEIVED, ("l", line)));
+        reasons.push(rejection_reason(&events, at, MESSAGE_WAS_SENT_CONJUNCT, ("l", line)));
     }
     assert_snapshot!(reasons.join("\n"), @"
     HandleVoteReply handles a message that was never sent
@@ -79,10 +84,10 @@ fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
 
 #[test]
 fn another_state_than_was_seen_is_reported_as_such() {
-    let mut events = a_pre_vote();
+    let mut events = pre_vote_trace();
     events[3]["post"]["votedFor"] = json!("n2");
     let conjunct = "in Post: votedFor'[s] = Ev.post.votedFor, which is \"n1\" = \"n2\"";
-    assert_snapshot!(rejected(&events, 3, conjunct, ("votes", "n2")), @r#"StartElection is enabled, but does not lead to the node's recorded state: {"commitIndex":0,"currentTerm":1,"lastIndex":0,"lastTerm":0,"leader":"nil","role":"candidate","votedFor":"n2"}"#);
+    assert_snapshot!(rejection_reason(&events, 3, conjunct, ("votes", "n2")), @r#"StartElection is enabled, but does not lead to the node's recorded state: {"commitIndex":0,"currentTerm":1,"lastIndex":0,"lastTerm":0,"leader":"nil","role":"candidate","votedFor":"n2"}"#);
 }
 
 /// For each rule that a leader or a voter could break, the rejection names its conjunct.
@@ -114,7 +119,10 @@ fn a_broken_rule_is_named() {
             json!({"action": "HandleAppendEntriesRequest", "node": "n1", "m": append}),
             "in HandleAppendEntriesRequest: m.from # s, which is \"n1\" # \"n1\"",
         ),
-        (json!({"action": "HandleRequestVoteRequest", "node": "n2", "m": vote("n1", 3)}), RECEIVED),
+        (
+            json!({"action": "HandleRequestVoteRequest", "node": "n2", "m": vote("n1", 3)}),
+            MESSAGE_WAS_SENT_CONJUNCT,
+        ),
         (
             json!({"action": "SendAppendEntries", "node": "n1", "prev": 0, "upTo": 2}),
             "in SendAppendEntries: upTo <= LastIndex(s), which is 2 <= 1",
@@ -125,23 +133,23 @@ fn a_broken_rule_is_named() {
         ),
     ];
     for (event, conjunct) in cases {
-        let mut events = a_leader();
+        let mut events = elected_leader_trace();
         let matched = events.len();
         events.push(event);
-        let why = rejected(&events, matched, conjunct, ("role", "leader"));
+        let why = rejection_reason(&events, matched, conjunct, ("role", "leader"));
         assert!(why.contains(events[matched]["action"].as_str().expect("it has one")), "{why}");
     }
 }
 
 /// `n1` leads term 1, has its first entry, and has sent it.
-fn a_leader() -> Vec<Value> {
-    let mut events = a_pre_vote();
-    let question = json!({"type": "RequestVote", "term": 1, "from": "n1", "lastTerm": 0, "lastIndex": 0});
-    let answer = json!({"type": "RequestVoteReply", "term": 1, "from": "n2", "to": "n1", "granted": true});
+fn elected_leader_trace() -> Vec<Value> {
+    let mut events = pre_vote_trace();
+    let request = json!({"type": "RequestVote", "term": 1, "from": "n1", "lastTerm": 0, "lastIndex": 0});
+    let reply = json!({"type": "RequestVoteReply", "term": 1, "from": "n2", "to": "n1", "granted": true});
     events.extend([
-        json!({"action": "UpdateTerm", "node": "n2", "m": question}),
-        json!({"action": "HandleRequestVoteRequest", "node": "n2", "m": question}),
-        json!({"action": "HandleVoteReply", "node": "n1", "m": answer}),
+        json!({"action": "UpdateTerm", "node": "n2", "m": request}),
+        json!({"action": "HandleRequestVoteRequest", "node": "n2", "m": request}),
+        json!({"action": "HandleVoteReply", "node": "n1", "m": reply}),
         json!({"action": "BecomeLeader", "node": "n1"}),
         json!({"action": "SendAppendEntries", "node": "n1", "prev": 0, "upTo": 1}),
     ]);
@@ -167,7 +175,7 @@ WasSeen == l > 1 => thrown > 0
 ====
 "#;
 
-fn dice(invariants: &str) -> SpecDir {
+fn dice_specs(invariants: &str) -> SpecDir {
     let specs = SpecDir::unpack().expect("a temporary folder");
     specs.write("dice/DiceTrace.tla", DICE_TRACE).expect("it can be written");
     let cfg = format!("SPECIFICATION TraceSpec\nINVARIANTS {invariants} TraceNotAccepted\n");
@@ -183,21 +191,21 @@ fn throw(faces: u32) -> Value {
 #[test]
 #[ignore = "slow"]
 fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
-    let specs = dice("");
-    let followed = |faces| follow(&specs, "dice/Dice", &[], &[throw(faces), throw(1)]);
-    assert!(matches!(followed(6), Ok(Followed::Accepted { states: 8.. })), "{:?}", followed(6));
-    let Err(error) = followed(11_000) else { panic!("that was too much") };
+    let specs = dice_specs("");
+    let validate = |faces| follow(&specs, "dice/Dice", &[], &[throw(faces), throw(1)]);
+    assert!(matches!(validate(6), Ok(Followed::Accepted { states: 8.. })), "{:?}", validate(6));
+    let Err(error) = validate(11_000) else { panic!("that was too much") };
     assert!(matches!(error, TlaError::LimitReached { .. }), "not a defect of the spec: {error}");
     assert_snapshot!(error, @"tla-checker stopped at a limit (the trace matches over 100 states per action; validate fewer steps) in dice/DiceTrace.follow, after 11001 states: there is no verdict");
 }
 
 #[test]
 fn a_property_that_breaks_is_a_rejection() {
-    let specs = dice("WasSeen NoSix");
+    let specs = dice_specs("WasSeen NoSix");
     let loaded = json!({"action": "Throw", "node": "n1", "faces": 6, "least": 6});
     // As long as another face fits, the six may not have been thrown.
-    let followed = follow(&specs, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)]);
-    let Ok(Followed::Rejected(rejected)) = followed else { panic!("{followed:?}") };
+    let verdict = follow(&specs, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)]);
+    let Ok(Followed::Rejected(rejected)) = verdict else { panic!("{verdict:?}") };
     assert_eq!(
         (rejected.matched, &*rejected.why),
         (2, "Throw is enabled, but then the property NoSix is violated")
@@ -208,7 +216,7 @@ fn a_property_that_breaks_is_a_rejection() {
 /// Reads a module with its cfg as any spec is read, and finds the verdict as TLC does.
 fn reaches_its_end(module: &Path) -> bool {
     let cfg = fs::read_to_string(module.with_extension("cfg")).expect("a cfg") + "\nCHECK_DEADLOCK FALSE";
-    let scratch = crate::modules::scratch();
+    let scratch = crate::modules::empty_spec_dir();
     let model =
         Module { tla: module.into(), cfg: scratch.write("Run.cfg", &cfg).expect("it can be written") };
     let report = model.check(Some(Engine::TlaChecker)).unwrap_or_else(|error| panic!("{error}"));
@@ -220,7 +228,8 @@ fn an_exported_trace_has_the_same_verdict() {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
     let folder = specs.folder().join("exported");
-    for (events, is_accepted) in [(&a_leader()[..], true), (&a_leader()[1..], false)] {
+    for (events, is_accepted) in [(&elected_leader_trace()[..], true), (&elected_leader_trace()[1..], false)]
+    {
         export_for_tlc(&specs, "raft/Raft", &nodes, events, &folder).expect("it can be written");
         assert_eq!(reaches_its_end(&folder.join("Run.tla")), is_accepted);
     }
@@ -242,13 +251,13 @@ fn the_examples_for_tlc_are_accepted() {
 /// Only the event after the one choice says which face it was.
 #[test]
 fn a_choice_is_kept_open_wherever_it_falls() {
-    let specs = dice("");
+    let specs = dice_specs("");
     for choice in 0..10 {
         let mut events = vec![throw(1); 12];
         events[choice] = throw(6);
         events[choice + 1]["was"] = json!(5);
-        let followed = follow(&specs, "dice/Dice", &[], &events);
-        assert!(matches!(followed, Ok(Followed::Accepted { .. })), "at event {choice}: {followed:?}");
+        let verdict = follow(&specs, "dice/Dice", &[], &events);
+        assert!(matches!(verdict, Ok(Followed::Accepted { .. })), "at event {choice}: {verdict:?}");
     }
 }
 
@@ -258,7 +267,7 @@ fn a_choice_is_kept_open_wherever_it_falls() {
 fn a_copy_is_judged_from_where_it_differs() {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
-    let events = a_leader();
+    let events = elected_leader_trace();
     let original =
         Original::follow(&specs, "raft/Raft", &nodes, &events).expect("a verdict").expect("accepted");
     let mut verdicts = [0, 0];
@@ -270,7 +279,11 @@ fn a_copy_is_judged_from_where_it_differs() {
                 copy.insert(to, moved);
             }
             let accepted = original.accepts_copy(&copy).expect("a verdict");
-            assert_eq!(accepted, matches!(followed(&copy), Followed::Accepted { .. }), "{from} to {to}");
+            assert_eq!(
+                accepted,
+                matches!(validate_raft_trace(&copy), Followed::Accepted { .. }),
+                "{from} to {to}"
+            );
             verdicts[usize::from(accepted)] += 1;
         }
     }

@@ -1,7 +1,7 @@
 //! `ENABLED` and fairness within an `INSTANCE` bind its variables before the substitution. The verdicts here are TLC's.
 use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{scratch, verdict_text};
+use crate::modules::{empty_spec_dir, verdict_text};
 
 const JOB: &str = r"---- MODULE Job ----
 VARIABLE done
@@ -18,7 +18,7 @@ const TEAM: &str = "---- MODULE Team ----\nVARIABLE over\nJ == INSTANCE Job WITH
 /// Checks the property `Refines` of a worker that retries for ever. Returns `"Refines"` if it is violated, the number of states if it
 /// holds, and `None` if the built-in engine does not support the spec.
 fn verdict(lines: &str) -> Option<String> {
-    let specs = scratch();
+    let specs = empty_spec_dir();
     let worker = format!(
         "---- MODULE Worker ----\nEXTENDS Naturals\nVARIABLE tries\nRetry == tries' = 1 - tries\n\
          Spec == tries = 0 /\\ [][Retry]_tries /\\ WF_tries(Retry)\n{lines}\n===="

@@ -1,12 +1,14 @@
-//! Logs against ordinary specs: the verdict, its line and its explanation.
+//! Tests of `validate_log`, which validates a user's JSON log against an ordinary TLA+ spec.
 //!
-//! `Spec::says` takes a log in short form. Lines are separated by `;`, and each has an action, then optional `[args]`, then `@{state}`.
+//! An expected result begins with `accepted STEPS`, `rejected LINE`, `undecided REASON` or `error MESSAGE`. A report's `misfit` is the
+//! first line that the spec does not allow.
 use std::fs;
 
 use serde_json::json;
 use synod_tla::{LogOptions, Module, Status, validate_log};
 use tempfile::TempDir;
 
+/// A module `M` and its cfg, in a temporary folder.
 struct Spec {
     folder: TempDir,
     options: LogOptions,
@@ -15,48 +17,49 @@ struct Spec {
 /// Writes a module with the variables `x` and `y`, and a cfg with these further lines.
 fn spec(definitions: &str, cfg: &str) -> Spec {
     let spec = Spec { folder: TempDir::new().expect("a folder"), options: LogOptions::default() };
-    spec.module("M", definitions);
+    spec.write_module("M", definitions);
     fs::write(spec.folder.path().join("M.cfg"), format!("INIT Init NEXT Next {cfg}")).expect("a file");
     spec
 }
 
 impl Spec {
-    fn module(&self, name: &str, definitions: &str) {
+    fn write_module(&self, name: &str, definitions: &str) {
         let text = format!(
             "---- MODULE {name} ---- EXTENDS Integers, Sequences, TLC VARIABLES x, y\n{definitions}\n===="
         );
         fs::write(self.folder.path().join(format!("{name}.tla")), text).expect("a file");
     }
 
+    /// Validates a log in short form: `;` separates lines, and each has an action, then optional `[args]`, then optional `@{state}`.
     #[track_caller]
-    fn says(&self, log: &str, expected: &str) {
+    fn assert_log(&self, log: &str, expected: &str) {
         let line = |short: &str| {
             let (call, state) = short.split_once('@').unwrap_or((short, "null"));
             let (action, args) = call.find('[').map_or((call, "null"), |at| call.split_at(at));
             format!("{{\"action\": \"{}\", \"args\": {args}, \"state\": {state}}}\n", action.trim())
         };
-        self.reads(log.split(';').map(line).collect::<String>(), expected);
+        self.assert_raw_log(log.split(';').map(line).collect::<String>(), expected);
     }
 
     /// Asserts that the result begins with the first part of `expected`, and has the others. `…` separates the parts.
     #[track_caller]
-    fn reads(&self, log: impl AsRef<[u8]>, expected: &str) {
-        let text = self.result(log.as_ref());
+    fn assert_raw_log(&self, log: impl AsRef<[u8]>, expected: &str) {
+        let text = self.result_text(log.as_ref());
         let mut parts = expected.split(" … ");
         let fits = parts.next().is_some_and(|it| text.starts_with(it)) && parts.all(|it| text.contains(it));
         assert!(fits, "expected {expected}\nfound {text}");
     }
 
-    fn result(&self, log: &[u8]) -> String {
+    fn result_text(&self, log: &[u8]) -> String {
         let module = Module::find(&self.folder.path().join("M.tla"), None).expect("a module");
         let report = match validate_log(&module, log, &self.options) {
             Ok(report) => report,
             Err(error) => return format!("error {error}"),
         };
         let mut text = match report.status {
-            Status::Holds => format!("ok {}", report.steps),
-            Status::NotChecked(reason) => format!("open {reason}"),
-            _ => "wrong".into(),
+            Status::Holds => format!("accepted {}", report.steps),
+            Status::NotChecked(reason) => format!("undecided {reason}"),
+            _ => "rejected".into(),
         };
         text.extend(report.misfit.map(|it| format!(" {}: {} | {}", it.line, it.why, it.details.join(" | "))));
         text.extend(report.verdicts.iter().map(|it| format!(" | {} {:?}", it.property, it.status)));
@@ -64,7 +67,7 @@ impl Spec {
     }
 }
 
-fn lock(cfg: &str) -> Spec {
+fn lock_spec(cfg: &str) -> Spec {
     let definitions = r"CONSTANTS Clients, Nil
         Init == x = Nil /\ y = 0
         Acquire(c) == x = Nil /\ x' = c /\ y' = y + 1
@@ -80,70 +83,70 @@ fn lock(cfg: &str) -> Spec {
 
 #[test]
 fn the_first_line_that_does_not_fit_is_explained() {
-    let lock = lock("");
-    lock.says(r#"Acquire["a"]@{"y":1}; Release["a"]@{"x":null}"#, r#"ok 2 … never ["Expire"]"#);
-    lock.says(
+    let lock = lock_spec("");
+    lock.assert_log(r#"Acquire["a"]@{"y":1}; Release["a"]@{"x":null}"#, r#"accepted 2 … never ["Expire"]"#);
+    lock.assert_log(
         r#"Acquire["a"]; Acquire["b"]; Nonsense"#,
-        r#"wrong 2: Acquire("b") is not enabled | false in Acquire: x = Nil, which is a = Nil (M.tla:4)"#,
+        r#"rejected 2: Acquire("b") is not enabled | false in Acquire: x = Nil, which is a = Nil (M.tla:4)"#,
     );
-    lock.says(
+    lock.assert_log(
         r#"Acquire["a"]@{"x":"a","y":9}"#,
-        "wrong 1 … logged state | y is 9 in the log, and 1 in the spec",
+        "rejected 1 … logged state | y is 9 in the log, and 1 in the spec",
     );
-    lock.says(r#"Acquire["z"]"#, r#"wrong 1 … c \in Clients, which is "z" \in {a, b} … --cfg"#);
-    lock.says(r#"Acquire; Release["b"]; Acquire; Release["a"]"#, "ok 4");
-    lock.says(r#"Acquire; Release["b"]@{"y":0}"#, "wrong 2 … y is 0 … 2 possible states");
+    lock.assert_log(r#"Acquire["z"]"#, r#"rejected 1 … c \in Clients, which is "z" \in {a, b} … --cfg"#);
+    lock.assert_log(r#"Acquire; Release["b"]; Acquire; Release["a"]"#, "accepted 4");
+    lock.assert_log(r#"Acquire; Release["b"]@{"y":0}"#, "rejected 2 … y is 0 … 2 possible states");
 }
 
 #[test]
 fn a_log_that_constrains_nothing_is_not_checked() {
-    let lock = lock("INVARIANT Small");
+    let lock = lock_spec("INVARIANT Small");
     for log in ["", "\n", "[]", r#"{"event": "Acquire"}"#, r#"{"action": "Init"}"#] {
-        lock.reads(log, "open the log has no step … Small NotChecked");
+        lock.assert_raw_log(log, "undecided the log has no step … Small NotChecked");
     }
-    lock.says("Next; Next[]@{}", "open each step names only");
-    lock.says(r#"Next@{"y":1}"#, "ok 1");
+    lock.assert_log("Next; Next[]@{}", "undecided each step names only");
+    lock.assert_log(r#"Next@{"y":1}"#, "accepted 1");
 }
 
 #[test]
 fn a_malformed_line_is_an_error_with_its_number() {
-    let lock = lock("");
-    lock.says("Acquire; Relaese", "error line 2 … did you mean `Release`?");
-    lock.says(r#"Acquire@{"Y":1}"#, "error line 1 … did you mean `y`?");
-    lock.says("Acquire[]", "error line 1: Acquire takes 1 argument, but `args` has 0");
-    lock.says("Acquire[[1.5]]", "error line 1: 1.5 is not");
-    lock.says(r##"Acquire[{"#map":[1]}]"##, "error line 1 … pairs");
-    lock.says("Acquire@3", "error line 1: `state` must be");
-    lock.says("Acquire; Init", "error line 2: Init may only be the first");
-    lock.reads(r#"{"acton": "Acquire", "args": []}"#, "error line 1: `action` is missing");
-    lock.reads("{}\n{\"action\": \"Acq", "error line 2: the last line is cut off");
-    lock.reads("{}\n{'action': 1}", "error line 2: invalid JSON in column 2");
-    lock.reads("{}\nstarting", "error line 2: this is not a JSON object");
-    lock.reads("[{},", "error line 1: the array is cut off");
+    let lock = lock_spec("");
+    lock.assert_log("Acquire; Relaese", "error line 2 … did you mean `Release`?");
+    lock.assert_log(r#"Acquire@{"Y":1}"#, "error line 1 … did you mean `y`?");
+    lock.assert_log("Acquire[]", "error line 1: Acquire takes 1 argument, but `args` has 0");
+    lock.assert_log("Acquire[[1.5]]", "error line 1: 1.5 is not");
+    lock.assert_log(r##"Acquire[{"#map":[1]}]"##, "error line 1 … pairs");
+    lock.assert_log("Acquire@3", "error line 1: `state` must be");
+    lock.assert_log("Acquire; Init", "error line 2: Init may only be the first");
+    lock.assert_raw_log(r#"{"acton": "Acquire", "args": []}"#, "error line 1: `action` is missing");
+    lock.assert_raw_log("{}\n{\"action\": \"Acq", "error line 2: the last line is cut off");
+    lock.assert_raw_log("{}\n{'action': 1}", "error line 2: invalid JSON in column 2");
+    lock.assert_raw_log("{}\nstarting", "error line 2: this is not a JSON object");
+    lock.assert_raw_log("[{},", "error line 1: the array is cut off");
 }
 
 #[test]
 fn lines_keep_their_numbers_in_each_encoding() {
-    let lock = lock("");
+    let lock = lock_spec("");
     let log = "{\"action\":\n\"Acquire\"}\n\n{\"text\": \"é🔒\"}\n{\"action\": \"Acquire\"}";
-    let marked = format!("\u{feff}{}", log.replace('\n', "\r\n"));
-    let expected = "wrong 5 … line 4 has no `action`";
-    for text in [log, &marked, &log.replace('\n', "\r"), &format!("[{}]", log.replace("}\n", "},\n"))] {
-        lock.reads(text, expected);
+    let with_bom = format!("\u{feff}{}", log.replace('\n', "\r\n"));
+    let expected = "rejected 5 … line 4 has no `action`";
+    for text in [log, &with_bom, &log.replace('\n', "\r"), &format!("[{}]", log.replace("}\n", "},\n"))] {
+        lock.assert_raw_log(text, expected);
     }
     for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-        lock.reads(marked.encode_utf16().flat_map(bytes).collect::<Vec<_>>(), expected);
+        lock.assert_raw_log(with_bom.encode_utf16().flat_map(bytes).collect::<Vec<_>>(), expected);
     }
 }
 
 #[test]
 fn a_cfg_for_model_checking_gives_the_safety_properties() {
     let log = "Acquire; Expire; Acquire";
-    lock("CONSTRAINT Small SYMMETRY Alike PROPERTY Live")
-        .says(log, "ok 3 … Live NotChecked … CONSTRAINT Small is ignored … SYMMETRY Alike");
-    lock("INVARIANT Small").says("Acquire", "ok 1 | Small Holds");
-    lock("INVARIANT Small").says(log, "wrong 3 … which is 2 < 2 … Small Violated");
-    lock("PROPERTY Still").says(log, "wrong 1 … y' = y, which is 1 = 0 … Still Violated");
+    lock_spec("CONSTRAINT Small SYMMETRY Alike PROPERTY Live")
+        .assert_log(log, "accepted 3 … Live NotChecked … CONSTRAINT Small is ignored … SYMMETRY Alike");
+    lock_spec("INVARIANT Small").assert_log("Acquire", "accepted 1 | Small Holds");
+    lock_spec("INVARIANT Small").assert_log(log, "rejected 3 … which is 2 < 2 … Small Violated");
+    lock_spec("PROPERTY Still").assert_log(log, "rejected 1 … y' = y, which is 1 = 0 … Still Violated");
 }
 
 #[test]
@@ -154,9 +157,12 @@ fn a_property_is_decided_only_if_all_fitting_behaviours_agree() {
         Zero == x = 0
         Odd == 1 \div y = 1";
     let coin = spec(definitions, "INVARIANTS Zero Odd");
-    coin.says(r#"Toss; Toss@{"x":0}"#, "ok 2 | Zero NotChecked … violate it at line 1 … Odd NotChecked");
-    coin.says(r#"Toss; Toss@{"x":0,"y":0}"#, "ok 2 | Zero Holds");
-    coin.says(r#"Toss; Toss@{"x":0,"y":1}"#, "wrong 2 … Zero at line 1 … Zero Violated");
+    coin.assert_log(
+        r#"Toss; Toss@{"x":0}"#,
+        "accepted 2 | Zero NotChecked … violate it at line 1 … Odd NotChecked",
+    );
+    coin.assert_log(r#"Toss; Toss@{"x":0,"y":0}"#, "accepted 2 | Zero Holds");
+    coin.assert_log(r#"Toss; Toss@{"x":0,"y":1}"#, "rejected 2 … Zero at line 1 … Zero Violated");
 }
 
 #[test]
@@ -170,18 +176,19 @@ fn a_logged_value_is_tested_against_its_set() {
         Next == \/ \E v \in Nat : Write(v) \/ Keep \/ Send([to |-> 1, n |-> v])
                 \/ \E r \in [s : SUBSET Int, q : Seq(STRING), f : [0..1 -> 1..2000000000]] : Store(r)
                 \/ Jump";
-    let wide = spec(definitions, "");
-    let says = |log: &str, expected| wide.says(&format!(r#"Init@{{"x":5}}; {log}"#), expected);
-    says(r#"Write[5000000000]; Keep; Write@{"x":3}; Jump@{"x":4}; Send[{"n":7,"to":1}]"#, "ok 5");
-    says(r#"Store[{"s":[9,-1],"q":["a"],"f":[7,8]}]@{"y":[9,7,1,-1]}"#, "ok 1");
-    says(r#"Store[{"s":[],"q":[],"f":[7,0]}]"#, "wrong 2");
-    says(r#"Store[{"s":[],"q":[],"f":[7,8]}]@{"y":[7]}"#, "wrong 2 … the log lacks 0");
-    says("Write[-1]", r"wrong 2 … -1 \in Nat");
-    says(r#"Send[{"n":7,"to":2}]"#, "wrong 2 … other arguments");
-    says(r#"Jump@{"x":5}"#, "wrong 2 … false in Jump … the log has 5");
-    says("Write", "error line 2 … infinitely many … log it");
-    wide.says("Keep", "error line 1 … Begin the log with");
-    wide.says(r#"Init@{"x":1,"y":1}"#, "wrong 1: no initial state … y is 1 in the log");
+    let unbounded = spec(definitions, "");
+    let assert_log =
+        |log: &str, expected| unbounded.assert_log(&format!(r#"Init@{{"x":5}}; {log}"#), expected);
+    assert_log(r#"Write[5000000000]; Keep; Write@{"x":3}; Jump@{"x":4}; Send[{"n":7,"to":1}]"#, "accepted 5");
+    assert_log(r#"Store[{"s":[9,-1],"q":["a"],"f":[7,8]}]@{"y":[9,7,1,-1]}"#, "accepted 1");
+    assert_log(r#"Store[{"s":[],"q":[],"f":[7,0]}]"#, "rejected 2");
+    assert_log(r#"Store[{"s":[],"q":[],"f":[7,8]}]@{"y":[7]}"#, "rejected 2 … the log lacks 0");
+    assert_log("Write[-1]", r"rejected 2 … -1 \in Nat");
+    assert_log(r#"Send[{"n":7,"to":2}]"#, "rejected 2 … other arguments");
+    assert_log(r#"Jump@{"x":5}"#, "rejected 2 … false in Jump … the log has 5");
+    assert_log("Write", "error line 2 … infinitely many … log it");
+    unbounded.assert_log("Keep", "error line 1 … Begin the log with");
+    unbounded.assert_log(r#"Init@{"x":1,"y":1}"#, "rejected 1: no initial state … y is 1 in the log");
 }
 
 #[test]
@@ -197,24 +204,24 @@ fn an_action_counts_with_the_formula_around_it() {
                 \/ \E v \in Int : Read(v) /\ UNCHANGED <<x, y>>
                 \/ \E v \in {} : Never";
     let nested = spec(definitions, "");
-    nested.module("Inner", "Up == x' = x + 1");
-    nested.says(r#"I!Up@{"y":1}; Read[1]; Note[2]; Mark[2]"#, r#"ok 4 | never ["Never"]"#);
-    nested.says("Up; Step; Step; Up", "wrong 4 … y # 7, which is 7 # 7");
-    nested.says("Up; Up; Up", "wrong 3 … x < 2, which is 2 < 2");
-    nested.says("Up; Up; Mark[3]", "wrong 3");
-    nested.says("Read[1]", "wrong 1 … false in Read: v = x, which is 1 = 0");
-    nested.says("Note[5]", "wrong 1 … such as (1)");
-    nested.says("Never", "wrong 1");
+    nested.write_module("Inner", "Up == x' = x + 1");
+    nested.assert_log(r#"I!Up@{"y":1}; Read[1]; Note[2]; Mark[2]"#, r#"accepted 4 | never ["Never"]"#);
+    nested.assert_log("Up; Step; Step; Up", "rejected 4 … y # 7, which is 7 # 7");
+    nested.assert_log("Up; Up; Up", "rejected 3 … x < 2, which is 2 < 2");
+    nested.assert_log("Up; Up; Mark[3]", "rejected 3");
+    nested.assert_log("Read[1]", "rejected 1 … false in Read: v = x, which is 1 = 0");
+    nested.assert_log("Note[5]", "rejected 1 … such as (1)");
+    nested.assert_log("Never", "rejected 1");
 }
 
 #[test]
 fn unlogged_actions_happen_between_lines() {
-    let mut lock = lock("");
+    let mut lock = lock_spec("");
     lock.options = LogOptions::default().unlogged(["Expire"]);
-    lock.says(r#"Acquire["a"]; Acquire["b"]; Release["b"]"#, "ok 3");
-    lock.says(r#"Acquire["a"]; Release["b"]"#, "wrong 2");
+    lock.assert_log(r#"Acquire["a"]; Acquire["b"]; Release["b"]"#, "accepted 3");
+    lock.assert_log(r#"Acquire["a"]; Release["b"]"#, "rejected 2");
     lock.options = LogOptions::default().unlogged(["Expire", "Acquire"]).max_states(20);
-    lock.says("Release", "error line 1: more than 20 states … differ in x, y");
+    lock.assert_log("Release", "error line 1: more than 20 states … differ in x, y");
 }
 
 #[test]
@@ -223,21 +230,21 @@ fn a_misfit_is_no_violation_where_the_spec_may_allow_more() {
         Divide == y' = 1 \div x /\ x' = x
         Pick(n) == y' = (CHOOSE v \in 1..2 : v >= n) /\ x' = x
         Next == Divide \/ \E n \in 1..2 : Pick(n)";
-    let open = spec(definitions, "");
-    open.says(r#"Pick[2]@{"x":0}; Divide"#, "error line 2: Divide cannot be evaluated");
-    open.says("Divide", "ok 1 … in a possible state at line 1");
-    open.says(r#"Divide; Pick[2]@{"x":0}"#, "open in a possible state at line 1");
-    open.says(r#"Divide@{"x":1,"y":1}; Pick[2]@{"x":0}"#, "wrong 2");
-    open.says(r#"Pick[1]@{"y":2}"#, "open several values satisfy the CHOOSE");
-    open.says(r#"Pick[2]@{"y":1}"#, "wrong 1");
+    let choosing = spec(definitions, "");
+    choosing.assert_log(r#"Pick[2]@{"x":0}; Divide"#, "error line 2: Divide cannot be evaluated");
+    choosing.assert_log("Divide", "accepted 1 … in a possible state at line 1");
+    choosing.assert_log(r#"Divide; Pick[2]@{"x":0}"#, "undecided in a possible state at line 1");
+    choosing.assert_log(r#"Divide@{"x":1,"y":1}; Pick[2]@{"x":0}"#, "rejected 2");
+    choosing.assert_log(r#"Pick[1]@{"y":2}"#, "undecided several values satisfy the CHOOSE");
+    choosing.assert_log(r#"Pick[2]@{"y":1}"#, "rejected 1");
 }
 
 #[test]
 fn json_stands_for_the_obvious_value() {
     let check = |value: &str, right: &[serde_json::Value], wrong: &[serde_json::Value]| {
         let spec = spec(&format!(r"Init == x = 0 /\ y = 0  Next == x' = ({value}) /\ y' = y"), "");
-        right.iter().for_each(|it| spec.says(&format!("Next@{}", json!({"x": it})), "ok"));
-        wrong.iter().for_each(|it| spec.says(&format!("Next@{}", json!({"x": it})), "wrong"));
+        right.iter().for_each(|it| spec.assert_log(&format!("Next@{}", json!({"x": it})), "accepted"));
+        wrong.iter().for_each(|it| spec.assert_log(&format!("Next@{}", json!({"x": it})), "rejected"));
     };
     check("4", &[json!(4.0), json!({"#bigint": "4"})], &[json!("4"), json!(null)]);
     check("{1, 2}", &[json!([2, 1]), json!({"$set": [1, 2]})], &[json!([1, 1]), json!({"#tup": [1, 2]})]);
@@ -259,10 +266,10 @@ fn a_line_with_all_variables_settles_earlier_choices() {
         Pick == y' = (CHOOSE v \in 1..2 : TRUE) /\ x' = x
         Copy == x' = y /\ y' = 0
         Next == Pick \/ Copy";
-    let open = spec(definitions, "");
-    open.says(r#"Pick@{"x":0}; Copy@{"x":2}"#, "open several values");
-    open.says(r#"Pick@{"x":0,"y":1}; Copy@{"x":2}"#, "wrong 2");
-    open.says(r#"Pick@{"x":0,"y":1}; Pick; Copy@{"x":2}"#, "open several values");
+    let choosing = spec(definitions, "");
+    choosing.assert_log(r#"Pick@{"x":0}; Copy@{"x":2}"#, "undecided several values");
+    choosing.assert_log(r#"Pick@{"x":0,"y":1}; Copy@{"x":2}"#, "rejected 2");
+    choosing.assert_log(r#"Pick@{"x":0,"y":1}; Pick; Copy@{"x":2}"#, "undecided several values");
 }
 
 #[test]
@@ -270,36 +277,36 @@ fn a_choice_that_only_orders_a_fold_leaves_no_doubt() {
     let check = |fold: &str, call: &str, expected| {
         println!("{fold}");
         let definitions = format!(r"{fold} Init == x = 1..4 /\ y = 0 Next == y' = {call} /\ x' = x");
-        spec(&definitions, "").says(r#"Next@{"y":-99}"#, expected);
+        spec(&definitions, "").assert_log(r#"Next@{"y":-99}"#, expected);
     };
     for (step, expected) in [
-        (r"e * a + F(S \ {e}, a)", "wrong"),
-        (r"F(S \ {e}, a * e)", "wrong"),
-        (r"IF e > 2 THEN F(S \ {e}, a) + 1 ELSE F(S \ {e}, a)", "wrong"),
-        (r"LET m == F(S \ {e}, a) IN IF e > m THEN e ELSE m", "wrong"),
-        (r"e - F(S \ {e}, a)", "open"),
-        (r"e + 2 * F(S \ {e}, a)", "open"),
-        (r"e + F(S \ {e}, a) + F(S \ {e}, a)", "open"),
-        (r"e + F(S \ {e, e + 1}, a)", "open"),
-        (r"e * a + F(S \ {e}, a + 1)", "open"),
-        (r"F(S \ {e}, a + a + e)", "open"),
-        (r"(IF 2 \in S THEN e ELSE 0) + F(S \ {e}, a)", "open"),
-        (r"IF e > 2 THEN e ELSE F(S \ {e}, a)", "open"),
-        (r"(CHOOSE v \in 0..e : TRUE) + F(S \ {e}, a)", "open"),
+        (r"e * a + F(S \ {e}, a)", "rejected"),
+        (r"F(S \ {e}, a * e)", "rejected"),
+        (r"IF e > 2 THEN F(S \ {e}, a) + 1 ELSE F(S \ {e}, a)", "rejected"),
+        (r"LET m == F(S \ {e}, a) IN IF e > m THEN e ELSE m", "rejected"),
+        (r"e - F(S \ {e}, a)", "undecided"),
+        (r"e + 2 * F(S \ {e}, a)", "undecided"),
+        (r"e + F(S \ {e}, a) + F(S \ {e}, a)", "undecided"),
+        (r"e + F(S \ {e, e + 1}, a)", "undecided"),
+        (r"e * a + F(S \ {e}, a + 1)", "undecided"),
+        (r"F(S \ {e}, a + a + e)", "undecided"),
+        (r"(IF 2 \in S THEN e ELSE 0) + F(S \ {e}, a)", "undecided"),
+        (r"IF e > 2 THEN e ELSE F(S \ {e}, a)", "undecided"),
+        (r"(CHOOSE v \in 0..e : TRUE) + F(S \ {e}, a)", "undecided"),
     ] {
         let head = r"RECURSIVE F(_, _) F(S, a) == IF S = {} THEN a ELSE LET e == CHOOSE e \in S : TRUE IN";
         check(&format!("{head} {step}"), "F(x, 1)", expected);
     }
     let function = r"Fold(op(_, _), base, S) ==
         LET f[s \in SUBSET S] == IF s = {} THEN base ELSE LET e == CHOOSE e \in s : TRUE IN op(e, f[s \ {e}]) IN f[S]";
-    check(function, "Fold(LAMBDA a, b : a + b, 0, x)", "wrong");
-    check(function, r"Fold(LAMBDA a, b : {a} \cup b, {}, x)", "wrong");
-    check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "open");
+    check(function, "Fold(LAMBDA a, b : a + b, 0, x)", "rejected");
+    check(function, r"Fold(LAMBDA a, b : {a} \cup b, {}, x)", "rejected");
+    check(function, "Fold(LAMBDA a, b : Append(b, a), <<>>, x)", "undecided");
 }
 
 #[test]
 fn a_variable_outside_state_gets_a_warning() {
     let spec = spec(r"Init == x = 0 /\ y = 0 Set == x' = 1 /\ y' = 1 Next == Set", "");
     let line = r#"{"action": "Set", "x": 7, "y": 7, "state": {"x": 1}}"#;
-    spec.reads([line; 2].join("\n"), "ok 2 … `y` in line 1 was not compared");
+    spec.assert_raw_log([line; 2].join("\n"), "accepted 2 … `y` in line 1 was not compared");
 }

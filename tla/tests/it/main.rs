@@ -1,5 +1,4 @@
-//! The specs and the code that they are about: every small model, the engine on traces made by hand, and recorded runs of each
-//! algorithm.
+//! Tests of the TLA+ specs, of the built-in engine that checks them, and of each algorithm against its spec.
 //!
 //! The modules `*_conform` convert simulated runs to JSON events, one for each action of the spec, and validate them. The modules
 //! `*_dialogues` do so for the text scripts of the algorithms' own tests. `conform.rs` has their helpers.
@@ -14,7 +13,7 @@ mod evaluation;
 mod follow;
 mod logs;
 
-// Runs of the real code are behaviours of their specs, and corrupted copies of them are not.
+// Runs of the real code are behaviours of their specs, and corrupted traces are not.
 mod conform;
 mod raft_conform;
 mod raft_full_conform;

@@ -1,4 +1,7 @@
-//! Runs of MapReduce under faults are behaviours of its spec, and corrupted copies are not.
+//! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and rejects corrupted traces.
+//!
+//! A trace has a JSON event for each action of the spec. The coordinator does `Assign` and `Commit`, and a worker `Begin` and `CarryOut`.
+//! The field `n` numbers an assignment, and `m` is the message that an event handles.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -6,16 +9,17 @@ use synod_lab::{Algorithm, mapreduce::MapReduce};
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, are_behaviours_in, copies_are_rejected, is, moved, next, twice,
-    validate_without_branching,
+    Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_for_duration, duplicate_next_action,
+    find_event_from, has_action, move_event, validate_without_branching,
 };
 
-const RUNS: Runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 600 };
+const RUNS: Runs =
+    Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
 
 #[test]
 #[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
-    const OFTEN: &[&str] = &[
+    const REQUIRED_ACTIONS: &[&str] = &[
         "Accept",
         "Assign",
         "Commit",
@@ -28,42 +32,50 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
         "Fail",
         "Forget",
     ];
-    are_behaviours_in::<MapReduce>(&RUNS, Duration::from_secs(20), MapReduce::config, OFTEN);
+    assert_runs_conform_for_duration::<MapReduce>(
+        &RUNS,
+        Duration::from_secs(20),
+        MapReduce::config,
+        REQUIRED_ACTIONS,
+    );
 }
 
-/// Each step says all that the spec has to know, so the time that it takes grows with the run and not with the choices.
+/// Each event has exactly one successor state, so the validation time depends only on the length of the run.
 #[test]
 #[ignore = "slow"]
-fn a_run_leaves_the_spec_no_choice() {
-    let followed = validate_without_branching::<MapReduce>(&Runs { actions: 2_000, ..RUNS }, 1);
-    assert!(followed > 1_000, "only {followed} actions");
+fn a_run_is_validated_without_branching() {
+    let seed = 1;
+    let validated = validate_without_branching::<MapReduce>(&Runs { max_events: 2_000, ..RUNS }, seed);
+    assert!(validated > 1_000, "only {validated} actions");
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_are_rejected() {
-    copies_are_rejected::<MapReduce>(&RUNS, &CORRUPTIONS);
+fn corrupted_traces_are_rejected() {
+    assert_corruptions_rejected::<MapReduce>(&RUNS, &CORRUPTIONS);
 }
 
 const CORRUPTIONS: Corruptions = Corruptions {
-    needed: &["Accept", "Assign", "Commit", "Begin", "CarryOut"],
-    sent_by: &[("Completed", "CarryOut"), ("Failed", "Fail")],
-    others: &[
-        ("committed twice", |events, start| twice(events, start, "Commit")),
-        ("begun before it is ordered", begun_before_it_is_ordered),
+    actions_to_drop: &["Accept", "Assign", "Commit", "Begin", "CarryOut"],
+    message_sending_actions: &[("Completed", "CarryOut"), ("Failed", "Fail")],
+    custom: &[
+        ("committed twice", |events, start| duplicate_next_action(events, start, "Commit")),
+        ("begun before it is assigned", begun_before_it_is_assigned),
         ("reduced before the maps are committed", reduced_too_early),
     ],
 };
 
-fn begun_before_it_is_ordered(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let begun = next(&events, index, |event| is(event, &["Begin"]))?;
-    let ordered = next(&events, 0, |event| is(event, &["Assign"]) && event["n"] == events[begun]["m"]["n"])?;
-    Some(moved(events, begun, ordered))
+fn begun_before_it_is_assigned(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let begun = find_event_from(&events, start, |event| has_action(event, &["Begin"]))?;
+    let assigned = find_event_from(&events, 0, |event| {
+        has_action(event, &["Assign"]) && event["n"] == events[begun]["m"]["n"]
+    })?;
+    Some(move_event(events, begun, assigned))
 }
 
 /// The first reduce task of a job is given out before the last of its map tasks is committed.
-fn reduced_too_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let reduce = next(&events, index, |event| event["task"]["phase"] == "reduce")?;
-    let committed = (0..reduce).rfind(|index| is(&events[*index], &["Commit"]))?;
-    Some(moved(events, reduce, committed))
+fn reduced_too_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let reduce = find_event_from(&events, start, |event| event["task"]["phase"] == "reduce")?;
+    let committed = (0..reduce).rfind(|index| has_action(&events[*index], &["Commit"]))?;
+    Some(move_event(events, reduce, committed))
 }

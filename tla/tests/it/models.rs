@@ -20,16 +20,16 @@ fn every_quick_model_comes_out_as_expected() {
     let specs = checkout_specs();
     let is_quick = |model: &&Model| model.when == When::Test && model.engines.contains(&Engine::TlaChecker);
     let models: Vec<_> = specs.models().iter().filter(is_quick).collect();
-    let of = |algorithm: &str| models.iter().filter(|model| model.algorithm() == algorithm).count();
+    let model_count = |algorithm: &str| models.iter().filter(|model| model.algorithm() == algorithm).count();
     for algorithm in models.iter().map(|model| model.algorithm()).collect::<BTreeSet<_>>() {
-        assert!(of(algorithm) >= 5, "{algorithm} has only {} quick models", of(algorithm));
+        assert!(model_count(algorithm) >= 5, "{algorithm} has only {} quick models", model_count(algorithm));
     }
-    let complaints = complaints(&models, |model| {
+    let errors = errors_of_parallel_checks(&models, |model| {
         let outcome = Engine::TlaChecker.run(&specs, model).map_err(|error| error.to_string())?;
         eprintln!("{}: {outcome}", model.cfg);
         model.compare(&outcome).map_err(|difference| format!("{}: {difference}", model.cfg))
     });
-    assert!(complaints.is_empty(), "\n{complaints}");
+    assert!(errors.is_empty(), "\n{errors}");
 }
 
 /// These counts are published for other specs of the same algorithms, so `expected.toml` cannot be adjusted to fit ours.
@@ -44,9 +44,9 @@ fn published_counts_are_reproduced() {
         ("paxos/MCPaxos.small", 3_921, "tlaplus/Examples, MCPaxosTiny"),
     ];
     let specs = checkout_specs();
-    for (cfg, distinct, by) in PUBLISHED {
+    for (cfg, distinct, source) in PUBLISHED {
         let model = specs.model(cfg).expect("it is on the list");
-        assert_eq!(model.distinct, Some(*distinct), "{cfg}, by {by}");
+        assert_eq!(model.distinct, Some(*distinct), "{cfg}, by {source}");
     }
 }
 
@@ -55,10 +55,11 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
     let specs = checkout_specs();
     let expected: BTreeSet<_> = specs.models().iter().map(|model| model.cfg.clone()).collect();
     assert_eq!(expected.len(), specs.models().len(), "a model is listed twice");
-    let mut there = BTreeSet::new();
+    let mut on_disk = BTreeSet::new();
     for algorithm in expected.iter().filter_map(|cfg| cfg.split_once('/')).map(|(folder, _)| folder) {
-        let files = |below| {
-            fs::read_dir(specs.folder().join(algorithm).join(below)).expect("a folder of specs can be read")
+        let files = |subfolder| {
+            fs::read_dir(specs.folder().join(algorithm).join(subfolder))
+                .expect("a folder of specs can be read")
         };
         for file in files(".").chain(files("models")) {
             let name = file.expect("a folder of specs can be read").file_name();
@@ -68,11 +69,11 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
             if let Some(cfg) =
                 name.strip_suffix(".cfg").filter(|cfg| cfg.contains('.') && !cfg.ends_with(".follow"))
             {
-                there.insert(format!("{algorithm}/{cfg}"));
+                on_disk.insert(format!("{algorithm}/{cfg}"));
             }
         }
     }
-    assert_eq!(expected, there);
+    assert_eq!(expected, on_disk);
 }
 
 /// TLC and the editors take `MCRaft.cfg` by default.
@@ -88,10 +89,10 @@ fn a_cfg_without_a_name_repeats_a_model_that_holds() {
     assert!(bounds("raft/MCRaft").is_some());
     let module_of = |model: &Model| format!("{}/{}", model.algorithm(), model.module());
     for module in specs.models().iter().map(module_of).collect::<BTreeSet<_>>() {
-        let Some(plain) = bounds(&module) else { continue };
+        let Some(default_bounds) = bounds(&module) else { continue };
         let mut holding =
             specs.models().iter().filter(|model| module_of(model) == module && model.breaks.is_none());
-        assert!(holding.any(|model| bounds(&model.cfg).as_ref() == Some(&plain)), "{module}.cfg");
+        assert!(holding.any(|model| bounds(&model.cfg).as_ref() == Some(&default_bounds)), "{module}.cfg");
     }
 }
 
@@ -123,7 +124,10 @@ fn witnesses_and_bugs_must_break_and_nothing_else_may() {
 }
 
 /// Checks as many items at a time as there are cores, and returns a line for each that fails.
-pub(crate) fn complaints<T: Sync>(items: &[T], check: impl Fn(&T) -> Result<(), String> + Sync) -> String {
+pub(crate) fn errors_of_parallel_checks<T: Sync>(
+    items: &[T],
+    check: impl Fn(&T) -> Result<(), String> + Sync,
+) -> String {
     let next = AtomicUsize::new(0);
     let work = || -> Vec<String> {
         let mine = std::iter::from_fn(|| items.get(next.fetch_add(1, Ordering::Relaxed)));

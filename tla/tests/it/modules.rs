@@ -2,7 +2,7 @@
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
 //!
-//! A refusal means that the engine leaves the spec to TLC. `typo_error` instead returns an error that blames the spec. An expected verdict
+//! A refusal means that the engine leaves the spec to TLC. `spec_error` instead returns an error that blames the spec. An expected verdict
 //! is the name of the violated property, or the number of states if all hold.
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use serde_json::json;
 use synod_tests_child::redacted;
 use synod_tla::{Engine, Followed, Module, Report, SpecDir, TlaError, Verdict, Violation, follow};
 
-use crate::typos::typo_error;
+use crate::typos::spec_error;
 
 fn specs() -> PathBuf {
     crate::tla_folder().join("tests/specs")
@@ -25,19 +25,22 @@ pub(crate) fn verdict_text(report: &Report) -> String {
 }
 
 /// An empty temporary folder.
-pub(crate) fn scratch() -> SpecDir {
+pub(crate) fn empty_spec_dir() -> SpecDir {
     // `copy` takes only the specs and cfgs that lie directly in a folder, and `src` has none.
     SpecDir::at(crate::tla_folder()).copy("src").expect("a temporary folder")
 }
 
-pub(crate) fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
-    let specs = scratch();
+pub(crate) fn model_check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
+    let specs = empty_spec_dir();
     Module { tla: specs.write("M.tla", tla)?, cfg: specs.write("M.cfg", cfg)? }
         .check(Some(Engine::TlaChecker))
 }
 
+/// The file and line at which `module_with_line` puts its text.
+pub(crate) const INSERTED_LINE: (&str, usize) = ("M.tla", 6);
+
 /// Returns a module whose sixth line is this text.
-pub(crate) fn with_line(line: &str) -> String {
+pub(crate) fn module_with_line(line: &str) -> String {
     let head =
         "---- MODULE M ----\nEXTENDS Integers, Sequences, TLC\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x";
     format!("{head}\n{line}\n====\n")
@@ -101,7 +104,7 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         "Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]",
         "Inv == TRUE  INSTANCE SequencesExt",
     ] {
-        constructs.push(refused_construct(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6)));
+        constructs.push(refused_construct(line, "INIT Init NEXT Next INVARIANT Inv", INSERTED_LINE));
     }
     assert_snapshot!(constructs.join("\n"), @r#"
     a formula that it cannot evaluate: in Inv, a 32-bit overflow: 2147483648
@@ -123,14 +126,14 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     "#);
     // The first two are not assignments, and TLC evaluates the second disjunct of the third.
     for step in ["Step == 1 = x'", "Step == x'[1] = 1", "Step == (x = 0 \\/ <<1>>[x] = 1) /\\ x' = x"] {
-        let checked = check(&with_line(step), "INIT Init NEXT Step");
+        let checked = model_check(&module_with_line(step), "INIT Init NEXT Step");
         assert!(
             matches!(checked, Err(TlaError::Refused { .. } | TlaError::BadModule { .. })),
             "{step}: {checked:?}"
         );
     }
     assert_snapshot!(refused_construct("", "INIT Init NEXT Next\nPOSTCONDITION Init", ("M.cfg", 2)), @"a POSTCONDITION");
-    assert_snapshot!(refused_construct(r"P == \A k \in {x} : [](x = k)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6)), @"a temporal formula within a quantifier over a set that is not constant");
+    assert_snapshot!(refused_construct(r"P == \A k \in {x} : [](x = k)", "INIT Init NEXT Next PROPERTY P", INSERTED_LINE), @"a temporal formula within a quantifier over a set that is not constant");
     assert_snapshot!(refused_construct("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2)), @"the shape of the property P");
 }
 
@@ -156,7 +159,7 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
         constructs.push(refused_construct(
             &format!("Inv == {formula}"),
             "INIT Init NEXT Next INVARIANT Inv",
-            ("M.tla", 6),
+            INSERTED_LINE,
         ));
     }
     constructs.dedup();
@@ -171,13 +174,13 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> TRUE] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare FALSE with 1, because their kinds differ; only a model value compares with every kind
     "#);
-    assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6)), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
+    assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", INSERTED_LINE), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
 
 #[test]
 fn liveness_compares_a_state_with_its_successors() {
     let line = r#"Spec == Init /\ [][x' = "a"]_x  P == <>(<<x>> # <<>>)"#;
-    assert_snapshot!(refused_construct(line, "SPECIFICATION Spec PROPERTY P", ("M.tla", 6)), @r#"a formula that it cannot evaluate: TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
+    assert_snapshot!(refused_construct(line, "SPECIFICATION Spec PROPERTY P", INSERTED_LINE), @r#"a formula that it cannot evaluate: TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
 
 #[test]
@@ -187,11 +190,13 @@ fn the_initial_state_selects_the_branch_of_a_temporal_if() {
             r"Spec == Init /\ [][Next]_x /\ WF_x(Next)  P == IF x = {first} THEN <>(x = 1) ELSE <>(x = 2)"
         );
         assert_eq!(
-            verdict_text(&check(&with_line(&line), "SPECIFICATION Spec PROPERTY P").expect(&line)),
+            verdict_text(
+                &model_check(&module_with_line(&line), "SPECIFICATION Spec PROPERTY P").expect(&line)
+            ),
             verdict
         );
     }
-    assert_snapshot!(refused_construct("P == Soon:: <>(x = 1)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6)), @"a label on an action or a temporal formula");
+    assert_snapshot!(refused_construct("P == Soon:: <>(x = 1)", "INIT Init NEXT Next PROPERTY P", INSERTED_LINE), @"a label on an action or a temporal formula");
 }
 
 /// TLC stops with an error at each of these, although the part with the error does not decide the value.
@@ -207,7 +212,7 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
         r#"U == [zz |-> 0]  Inv == \E s \in {"zz", "yy"} : [yy |-> 1][s] = 1"#,
         r#"U == [zz |-> 0]  Inv == ~ \A s \in {"zz", "yy"} : [yy |-> 1][s] = 2"#,
     ] {
-        errors.push(redacted(&typo_error(line, "INIT Init NEXT Next INVARIANT Inv")));
+        errors.push(redacted(&spec_error(line, "INIT Init NEXT Next INVARIANT Inv")));
     }
     assert_snapshot!(errors.join("\n"), @r#"
     [dir]/M.tla:6: in Inv, 1 \div 0 is undefined; guard it with `… # 0`
@@ -228,7 +233,7 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
         constructs.push(refused_construct(
             line,
             "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A",
-            ("M.tla", 6),
+            INSERTED_LINE,
         ));
     }
     assert_snapshot!(constructs.join("\n"), @"
@@ -238,9 +243,10 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
     a value of another shape in a test of membership in SUBSET
     ");
     let early = r"VARIABLE y  First == Init /\ y = 0  Step == Next /\ ~UNCHANGED <<x, y>> /\ y' = y";
-    assert_snapshot!(redacted(&typo_error(early, "INIT First NEXT Step")), @"[dir]/M.tla:6: in Step, y' is read before it has a value; an earlier conjunct must have `y' = …`");
+    assert_snapshot!(redacted(&spec_error(early, "INIT First NEXT Step")), @"[dir]/M.tla:6: in Step, y' is read before it has a value; an earlier conjunct must have `y' = …`");
     let fine = r#"CONSTANT A  Inv == A \in SUBSET {1} \cup {A} /\ A \notin Seq(Nat) /\ \E s \in {"a", "b"} : s = "b""#;
-    let report = check(&with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
+    let report =
+        model_check(&module_with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
     assert_eq!(verdict_text(&report), "2 states");
 }
 
@@ -264,17 +270,18 @@ fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
         let line = format!(
             r"Fixed == TRUE \/ Assert(FALSE, 1)  First == Init /\ (x = 0 \/ Assert(FALSE, 2))  Step == {step}"
         );
-        let report = check(&with_line(&line), "INIT First NEXT Step").expect(step);
+        let report = model_check(&module_with_line(&line), "INIT First NEXT Step").expect(step);
         assert_eq!((&*verdict_text(&report), report.printed.len()), (verdict, 0), "{step}");
     }
     let unordered = r#"Step == Next /\ \E s \in {<<"b">>, <<"a">>} : x' >= 0 /\ Assert(s = <<"b">>, 1)"#;
-    assert_snapshot!(refused_construct(unordered, "INIT Init NEXT Step", ("M.tla", 6)), @"a formula that it cannot evaluate: in Step, an Assert that fails where TLC may not evaluate it");
+    assert_snapshot!(refused_construct(unordered, "INIT Init NEXT Step", INSERTED_LINE), @"a formula that it cannot evaluate: in Step, an Assert that fails where TLC may not evaluate it");
 }
 
 #[test]
 fn an_action_constraint_sees_only_steps_within_the_constraint() {
     let line = "Step == x' = x + 1  Small == x < 3  Sure == Assert(x' < 3, 1)";
-    let report = check(&with_line(line), "INIT Init NEXT Step CONSTRAINT Small ACTION_CONSTRAINT Sure");
+    let report =
+        model_check(&module_with_line(line), "INIT Init NEXT Step CONSTRAINT Small ACTION_CONSTRAINT Sure");
     assert_eq!(verdict_text(&report.expect(line)), "3 states");
 }
 
@@ -291,19 +298,23 @@ fn a_level_error_is_reported_also_in_an_unused_definition() {
         "U == {[]Init} = {}",
         "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
     ] {
-        let error = check(&with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
+        let error = model_check(&module_with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
         insta::allow_duplicates! {
             assert_snapshot!(redacted(&error), @"[dir]/M.tla:6: a level error: a variable, prime or temporal operator appears where TLA+ allows none");
         }
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
-    assert_eq!(verdict_text(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
+    assert_eq!(
+        verdict_text(&model_check(&module_with_line(fine), "INIT Init NEXT Next").expect(fine)),
+        "2 states"
+    );
     assert_snapshot!(refused_construct("CONSTANT N  D == x", "INIT Init NEXT Next\nCONSTANT N <- D", ("M.cfg", 2)), @"D, which is not constant, for the constant N");
     assert_snapshot!(refused_construct("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2)), @"a replacement of STRING, which is part of the language");
 }
 
+/// Asserts that the engine refuses the module at this file and line, and returns the unsupported construct.
 pub(crate) fn refused_construct(line: &str, cfg: &str, (file, number): (&str, usize)) -> String {
-    let checked = check(&with_line(line), cfg);
+    let checked = model_check(&module_with_line(line), cfg);
     let Err(error @ TlaError::Refused { refusal, .. }) = &checked else { panic!("{line}: {checked:?}") };
     assert!(refusal.file.ends_with(file) && refusal.line == number, "{line}: {refusal}");
     assert!(
@@ -315,7 +326,8 @@ pub(crate) fn refused_construct(line: &str, cfg: &str, (file, number): (&str, us
 
 #[test]
 fn only_what_the_cfg_names_is_checked_and_every_assumption() {
-    let verdict = |line| verdict_text(&check(&with_line(line), "INIT Init NEXT Next").expect(line));
+    let verdict =
+        |line| verdict_text(&model_check(&module_with_line(line), "INIT Init NEXT Next").expect(line));
     assert_eq!(verdict("TypeOK == FALSE  Inv == FALSE"), "2 states");
     assert_eq!(verdict("ASSUME 1 > 2"), "the ASSUME in line 6 of M");
 }
@@ -324,8 +336,8 @@ fn only_what_the_cfg_names_is_checked_and_every_assumption() {
 fn files_from_windows_are_read() {
     let saved = |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n"));
     let cfg = "INIT Init \\* größer\nNEXT Step\n(* CHECK_DEADLOCK TRUE *)\nCHECK_DEADLOCK\nFALSE\n";
-    let report =
-        check(&saved(&with_line("Step == /\\ x = 0\n        /\\ Next")), &saved(cfg)).expect("a verdict");
+    let report = model_check(&saved(&module_with_line("Step == /\\ x = 0\n        /\\ Next")), &saved(cfg))
+        .expect("a verdict");
     assert_eq!((verdict_text(&report), report.checks_deadlock), ("2 states".into(), false));
 }
 
@@ -341,7 +353,7 @@ fn a_missing_cfg_is_reported_with_those_that_are_there() {
 /// `-n^2` is not `(-n)^2`, and `Nat` has no end.
 #[test]
 fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
-    let specs = scratch();
+    let specs = empty_spec_dir();
     let spec = "---- MODULE OwnTrace ----\nEXTENDS Integers\nCONSTANT Trace\nVARIABLE l\nInit == l = 1\n\
                 Next == l' = l + 1 /\\ Trace[l].n \\in Nat /\\ Trace[l].square = -Trace[l].n^2\n====";
     specs.write("own/OwnTrace.tla", spec).expect("it can be written");

@@ -1,7 +1,9 @@
-//! Runs of both kinds of Paxos under faults are behaviours of their specs, and corrupted copies of them are not.
+//! Trace validation of single-decree Paxos and Multi-Paxos: the TLA+ specs accept the traces of simulated runs under faults, and reject
+//! corrupted traces.
 //!
-//! “One decree” is single-decree Paxos, and “a log” is Multi-Paxos. An epoch numbers a set of acceptors: an event's `reconfigured` lists
-//! those that it starts, and `schedule` those in a snapshot. `Choose.reconfigured` requires a `Choose` in which that field is not empty.
+//! A trace has a JSON event for each action of the spec. Its `m` is the message that it handles. An epoch numbers a set of acceptors: an
+//! event's `reconfigured` lists those that it starts, and `schedule` those in a snapshot. The required action `Choose.reconfigured` is a
+//! `Choose` in which that field is not empty.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -10,54 +12,66 @@ use synod_paxos::multi::Config;
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, Setting, are_behaviours, are_behaviours_under, are_behaviours_with,
-    copies_are_rejected, copies_are_rejected_under, increment_field, is, moved, next,
-    validate_without_branching,
+    Corruptions, RunSetup, Runs, assert_corruptions_rejected, assert_corruptions_rejected_with_setup,
+    assert_runs_conform, assert_runs_conform_with_config, assert_runs_conform_with_setup, find_event_from,
+    has_action, increment_field, move_event, validate_without_branching,
 };
 
-const LOGS: Runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 1_500 };
+const MULTI_PAXOS_RUNS: Runs =
+    Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
 #[test]
-fn runs_of_one_decree_are_behaviours_of_the_spec() {
-    let runs = Runs { seeds: 12, nodes: &[3, 5], operations: 30, faults: &Fault::DEFAULT, actions: 1_000 };
-    are_behaviours::<Paxos>(&runs, &["Restart", "Phase1a", "Phase1b", "Phase2a", "Phase2b"]);
+fn runs_of_single_decree_paxos_are_behaviours_of_the_spec() {
+    let runs = Runs {
+        seeds: 12,
+        cluster_sizes: &[3, 5],
+        operations: 30,
+        faults: &Fault::DEFAULT,
+        max_events: 1_000,
+    };
+    let required_actions = ["Restart", "Phase1a", "Phase1b", "Phase2a", "Phase2b"];
+    assert_runs_conform::<Paxos>(&runs, &required_actions);
 }
 
 /// Once a value is chosen, only a restarted node begins a ballot: it takes minutes until there are enough to corrupt.
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_one_decree_are_rejected() {
-    let runs = Runs { seeds: 8, nodes: &[3, 5], operations: 1_000, faults: &Fault::DEFAULT, actions: 300 };
+fn corrupted_traces_of_single_decree_paxos_are_rejected() {
+    let runs = Runs {
+        seeds: 8,
+        cluster_sizes: &[3, 5],
+        operations: 1_000,
+        faults: &Fault::DEFAULT,
+        max_events: 300,
+    };
     let corruptions = Corruptions {
-        needed: &["Phase1a", "Phase2a"],
-        sent_by: &[],
-        others: &[
-            ("heard before it was said", received_before_sent),
-            ("bound by nothing", ignores_reported_votes),
-            ("another value heard", another_value_heard),
+        actions_to_drop: &["Phase1a", "Phase2a"],
+        message_sending_actions: &[],
+        custom: &[
+            ("received before it was sent", received_before_sent),
+            ("ignores reported votes", ignores_reported_votes),
+            ("another value accepted", another_value_accepted),
         ],
     };
-    let setting = Setting { time: Duration::from_secs(120), ..runs.with(Paxos::config) };
-    copies_are_rejected_under::<Paxos>(&runs, &setting, &corruptions);
+    let setup = RunSetup { time: Duration::from_secs(120), ..runs.setup_with(Paxos::config) };
+    assert_corruptions_rejected_with_setup::<Paxos>(&runs, &setup, &corruptions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn runs_of_a_log_are_behaviours_of_the_spec() {
-    are_behaviours::<MultiPaxos>(
-        &LOGS,
-        &[
-            "Restart",
-            "Prepare",
-            "Promise",
-            "HandlePromise",
-            "BecomeLeader",
-            "Propose",
-            "Choose",
-            "Learn",
-            "AnswerReads",
-        ],
-    );
+fn runs_of_multi_paxos_are_behaviours_of_the_spec() {
+    let required_actions = [
+        "Restart",
+        "Prepare",
+        "Promise",
+        "HandlePromise",
+        "BecomeLeader",
+        "Propose",
+        "Choose",
+        "Learn",
+        "AnswerReads",
+    ];
+    assert_runs_conform::<MultiPaxos>(&MULTI_PAXOS_RUNS, &required_actions);
 }
 
 /// The logs are compacted all the time, messages are small, and the phase 2 quorum is not a majority.
@@ -73,8 +87,8 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
         config.quorums.phase_1 += 1;
         config
     };
-    let required = ["Restart", "Propose", "TakeSnapshot", "SendInstall", "InstallSnapshot"];
-    are_behaviours_with::<MultiPaxos>(&LOGS, config, &required);
+    let required_actions = ["Restart", "Propose", "TakeSnapshot", "SendInstall", "InstallSnapshot"];
+    assert_runs_conform_with_config::<MultiPaxos>(&MULTI_PAXOS_RUNS, config, &required_actions);
 }
 
 /// Crashes undo what servers did before they sent pings and pongs, and boots leave most of the log to later steps.
@@ -82,15 +96,20 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
     let config = |nodes| Config { window: 2, max_slots_per_message: 2, ..MultiPaxos::config(nodes) };
-    let runs = Runs { seeds: 4, nodes: &[3], operations: 60, faults: &[Fault::Crash], actions: 1_800 };
-    let setting =
-        Setting { time: Duration::from_secs(15), set: &[("disk.sync", "100ms..200ms")], ..runs.with(config) };
-    are_behaviours_under::<MultiPaxos>(&runs, &setting, &["Choose", "Reexecute.deferred"]);
+    let runs =
+        Runs { seeds: 4, cluster_sizes: &[3], operations: 60, faults: &[Fault::Crash], max_events: 1_800 };
+    let setup = RunSetup {
+        time: Duration::from_secs(15),
+        overrides: &[("disk.sync", "100ms..200ms")],
+        ..runs.setup_with(config)
+    };
+    let required_actions = ["Choose", "Reexecute.deferred"];
+    assert_runs_conform_with_setup::<MultiPaxos>(&runs, &setup, &required_actions);
 }
 
 /// Clients request reconfigurations. With five servers the window is long, so several are pending at once. With four, each takes effect
 /// soon, and a restart executes the whole log in one step. The log is compacted every `snapshot_every` slots.
-fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Config> {
+fn reconfiguring_setup(runs: &Runs, snapshot_every: usize) -> RunSetup<impl Fn(u32) -> Config> {
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
         (config.window, config.max_slots_per_message) = if nodes == 5 { (40, 2) } else { (8, 256) };
@@ -98,91 +117,111 @@ fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Confi
         config.kept_behind_snapshot = 0;
         config
     };
-    Setting { time: Duration::from_secs(20), set: &[("load.churn", "4")], ..runs.with(config) }
+    RunSetup { time: Duration::from_secs(20), overrides: &[("load.churn", "4")], ..runs.setup_with(config) }
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
-    let runs = Runs { seeds: 8, nodes: &[5, 4], operations: 150, faults: &Fault::DEFAULT, actions: 2_500 };
-    are_behaviours_under::<MultiPaxos>(
-        &runs,
-        &churning(&runs, 60),
-        &[
-            "Choose.reconfigured",
-            "Learn.reconfigured",
-            "Reexecute.reconfigured",
-            "TakeSnapshot",
-            "InstallSnapshot",
-            "BecomeLeader",
-            "AnswerReads",
-        ],
-    );
+    let runs = Runs {
+        seeds: 8,
+        cluster_sizes: &[5, 4],
+        operations: 150,
+        faults: &Fault::DEFAULT,
+        max_events: 2_500,
+    };
+    let required_actions = [
+        "Choose.reconfigured",
+        "Learn.reconfigured",
+        "Reexecute.reconfigured",
+        "TakeSnapshot",
+        "InstallSnapshot",
+        "BecomeLeader",
+        "AnswerReads",
+    ];
+    assert_runs_conform_with_setup::<MultiPaxos>(&runs, &reconfiguring_setup(&runs, 60), &required_actions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_log_is_followed_without_a_detour() {
-    let runs =
-        Runs { seeds: 1, nodes: &[3], operations: 800, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
-    assert_eq!(validate_without_branching::<MultiPaxos>(&runs, 1), 1_000);
+fn multi_paxos_is_validated_without_branching() {
+    let runs = Runs {
+        seeds: 1,
+        cluster_sizes: &[3],
+        operations: 800,
+        faults: &[Fault::Loss, Fault::Crash],
+        max_events: 1_000,
+    };
+    let seed = 1;
+    assert_eq!(validate_without_branching::<MultiPaxos>(&runs, seed), 1_000);
 }
 
-const OF_A_LOG: Corruptions = Corruptions {
-    needed: &["Prepare", "Promise", "HandlePromise", "BecomeLeader", "Propose", "Choose"],
-    sent_by: &[("Prepare", "Prepare"), ("Promise", "Promise"), ("Accepted", "Accept")],
-    others: &[("chosen early", chosen_early), ("another value", another_value)],
+const MULTI_PAXOS_CORRUPTIONS: Corruptions = Corruptions {
+    actions_to_drop: &["Prepare", "Promise", "HandlePromise", "BecomeLeader", "Propose", "Choose"],
+    message_sending_actions: &[("Prepare", "Prepare"), ("Promise", "Promise"), ("Accepted", "Accept")],
+    custom: &[("chosen early", chosen_early), ("another value", another_value_proposed)],
 };
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_a_log_are_rejected() {
-    let runs =
-        Runs { seeds: 3, nodes: &[3], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 400 };
-    copies_are_rejected::<MultiPaxos>(&runs, &OF_A_LOG);
+fn corrupted_traces_of_multi_paxos_are_rejected() {
+    let runs = Runs {
+        seeds: 3,
+        cluster_sizes: &[3],
+        operations: 40,
+        faults: &[Fault::Loss, Fault::Crash],
+        max_events: 400,
+    };
+    assert_corruptions_rejected::<MultiPaxos>(&runs, &MULTI_PAXOS_CORRUPTIONS);
 }
 
-/// These copies also corrupt the sets of acceptors.
+/// These corruptions also change the sets of acceptors.
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_a_log_that_says_who_decides_are_rejected() {
-    let runs =
-        Runs { seeds: 2, nodes: &[4], operations: 100, faults: &[Fault::Loss, Fault::Crash], actions: 500 };
+fn corrupted_traces_of_reconfigurations_are_rejected() {
+    let runs = Runs {
+        seeds: 2,
+        cluster_sizes: &[4],
+        operations: 100,
+        faults: &[Fault::Loss, Fault::Crash],
+        max_events: 500,
+    };
     let corruptions = Corruptions {
-        others: &[
+        custom: &[
             ("another epoch", another_epoch),
             ("another first slot", another_first_slot),
-            ("an epoch unsaid", unreported_epoch),
+            ("unreported epoch", unreported_epoch),
             ("other members", other_members),
-            ("other members kept", other_members_kept),
+            ("other members in a snapshot", other_members_in_snapshot),
         ],
-        ..OF_A_LOG
+        ..MULTI_PAXOS_CORRUPTIONS
     };
-    let setting = Setting { time: Duration::from_secs(3), ..churning(&runs, 5) };
-    copies_are_rejected_under::<MultiPaxos>(&runs, &setting, &corruptions);
+    let setup = RunSetup { time: Duration::from_secs(3), ..reconfiguring_setup(&runs, 5) };
+    assert_corruptions_rejected_with_setup::<MultiPaxos>(&runs, &setup, &corruptions);
 }
 
 /// An acceptor takes part in a ballot before its proposer has announced it.
-fn received_before_sent(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let late = next(&events, index, |event| event["m"].is_object())?;
-    let by = if events[late]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
-    let sent_at =
-        (0..late).find(|at| is(&events[*at], &[by]) && events[*at]["bal"] == events[late]["bal"])?;
-    Some(moved(events, late, sent_at))
+fn received_before_sent(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let late = find_event_from(&events, start, |event| event["m"].is_object())?;
+    let sending_action = if events[late]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
+    let sent_at = (0..late).find(|at| {
+        has_action(&events[*at], &[sending_action]) && events[*at]["bal"] == events[late]["bal"]
+    })?;
+    Some(move_event(events, late, sent_at))
 }
 
 /// A proposer ignores the reported votes and proposes its own value, and all nodes receive that.
-fn ignores_reported_votes(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let proposes = |event: &Json| is(event, &["Phase2a"]);
+fn ignores_reported_votes(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let proposes = |event: &Json| has_action(event, &["Phase2a"]);
     let is_bound = |at: usize| {
         proposes(&events[at])
             && events[..at].iter().any(|before| proposes(before) && before["val"] == events[at]["val"])
     };
-    let bound = (index..events.len()).find(|at| is_bound(*at))?;
+    let bound = (start..events.len()).find(|at| is_bound(*at))?;
     let ballot = events[bound]["bal"].clone();
     let own = json!("c99#1");
     for event in events.iter_mut().filter(|event| event["bal"] == ballot) {
-        if is(event, &["Phase2a"]) {
+        if has_action(event, &["Phase2a"]) {
             event["val"] = own.clone();
         }
         if event["m"]["type"] == "2a" {
@@ -193,75 +232,78 @@ fn ignores_reported_votes(mut events: Vec<Json>, index: usize) -> Option<Vec<Jso
 }
 
 /// An acceptor votes for something else than what was proposed.
-fn another_value_heard(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index = next(&events, index, |event| event["m"]["type"] == "2a")?;
+fn another_value_accepted(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| event["m"]["type"] == "2a")?;
     events[index]["m"]["val"] = json!("c99#1");
     Some(events)
 }
 
 /// A server treats one slot too many as chosen.
-fn chosen_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    increment_field(events, index, &["Choose", "Learn"], ["through", "chosen"])
+fn chosen_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    increment_field(events, start, &["Choose", "Learn"], ["through", "chosen"])
 }
 
 /// The leader proposes something else than what it sends.
-fn another_value(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index = next(&events, index, |event| is(event, &["Propose"]))?;
+fn another_value_proposed(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| has_action(event, &["Propose"]))?;
     events[index]["values"][0] = json!([99, 1]);
     Some(events)
 }
 
 /// A server that executes a reconfiguration gives it too high an epoch.
-fn another_epoch(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    increment_in_reconfiguration(events, index, "epoch")
+fn another_epoch(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    increment_in_reconfiguration(events, start, "epoch")
 }
 
 /// A reconfiguration takes effect one slot too late.
-fn another_first_slot(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    increment_in_reconfiguration(events, index, "from")
+fn another_first_slot(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    increment_in_reconfiguration(events, start, "from")
 }
 
-fn increment_in_reconfiguration(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
-    let index = next(&events, index, brings_an_epoch)?;
+fn increment_in_reconfiguration(mut events: Vec<Json>, start: usize, field: &str) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, starts_an_epoch)?;
     let value = &mut events[index]["reconfigured"][0][field];
     *value = json!(value.as_u64()? + 1);
     Some(events)
 }
 
 /// A server that executes a reconfiguration does not report that it took effect.
-fn unreported_epoch(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index = next(&events, index, brings_an_epoch)?;
+fn unreported_epoch(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, starts_an_epoch)?;
     events[index]["reconfigured"].as_array_mut()?.remove(0);
     Some(events)
 }
 
-fn brings_an_epoch(event: &Json) -> bool {
+fn starts_an_epoch(event: &Json) -> bool {
     event["reconfigured"].as_array().is_some_and(|epochs| !epochs.is_empty())
 }
 
 /// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever it appears.
-fn other_members(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+fn other_members(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     // A value has a third element, with the new members, only if it is a reconfiguration.
     let is_reconfiguration = |value: &Json| value.get(2).is_some();
-    let proposed = next(&events, index, |event| {
-        is(event, &["Propose"]) && values(event).iter().any(is_reconfiguration)
+    let proposed = find_event_from(&events, start, |event| {
+        has_action(event, &["Propose"]) && values(event).iter().any(is_reconfiguration)
     })?;
-    let asked = values(&events[proposed]).iter().find(|value| is_reconfiguration(value))?.clone();
-    let kept =
-        |event: &Json| epochs(event).iter().any(|era| era["members"]["$set"] == sorted(&asked[2]["members"]));
+    let requested = values(&events[proposed]).iter().find(|value| is_reconfiguration(value))?.clone();
+    let records_members = |event: &Json| {
+        snapshot_epochs(event)
+            .iter()
+            .any(|epoch| epoch["members"]["$set"] == sorted(&requested[2]["members"]))
+    };
     // A later snapshot must record these members, or the rest of the run might not reveal the change.
-    next(&events, proposed, kept)?;
-    let mut other = asked.clone();
+    find_event_from(&events, proposed, records_members)?;
+    let mut other = requested.clone();
     let members = other[2]["members"].as_array_mut()?;
-    let stranger = (1..=4).map(|node| json!(format!("n{node}"))).find(|node| !members.contains(node))?;
-    members[0] = stranger;
-    events.iter_mut().for_each(|event| replace(event, &asked, &other));
+    let non_member = (1..=4).map(|node| json!(format!("n{node}"))).find(|node| !members.contains(node))?;
+    members[0] = non_member;
+    events.iter_mut().for_each(|event| replace(event, &requested, &other));
     Some(events)
 }
 
 /// A snapshot stores other acceptors than the log named.
-fn other_members_kept(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let index = next(&events, index, |event| !epochs(event).is_empty())?;
+fn other_members_in_snapshot(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| !snapshot_epochs(event).is_empty())?;
     events[index]["schedule"][0]["members"]["$set"].as_array_mut()?.remove(0);
     Some(events)
 }
@@ -270,7 +312,7 @@ fn values(event: &Json) -> &[Json] {
     event["values"].as_array().map_or(&[], Vec::as_slice)
 }
 
-fn epochs(event: &Json) -> &[Json] {
+fn snapshot_epochs(event: &Json) -> &[Json] {
     event["schedule"].as_array().map_or(&[], Vec::as_slice)
 }
 

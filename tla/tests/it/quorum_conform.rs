@@ -1,6 +1,8 @@
-//! Runs of the atomic registers and of Dynamo under faults are behaviours of their specs, and corrupted copies are not.
+//! Trace validation of ABD registers and Dynamo: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted
+//! traces.
 //!
-//! An event also lists what its node replied, stored and sent. `{"$set": [..]}` is the JSON form of a TLA+ set.
+//! A trace has a JSON event for each action of the spec. An event also lists what its node replied, stored and sent. `{"$set": [..]}` is
+//! the JSON form of a TLA+ set.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -8,101 +10,110 @@ use synod_lab::{Algorithm, ConfigOf, Simulated, abd::Abd, dynamo::Dynamo};
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, Setting, are_behaviours, are_behaviours_under, copies_are_rejected,
-    copies_are_rejected_under, next, validate_without_branching,
+    Corruptions, RunSetup, Runs, assert_corruptions_rejected, assert_corruptions_rejected_with_setup,
+    assert_runs_conform, assert_runs_conform_with_setup, find_event_from, validate_without_branching,
 };
 
-const RUNS: Runs = Runs { seeds: 4, nodes: &[3, 5], operations: 40, faults: &Fault::DEFAULT, actions: 1_000 };
-const FEW: Runs = Runs { seeds: 2, faults: &[Fault::Loss, Fault::Crash], actions: 400, ..RUNS };
+const RUNS: Runs =
+    Runs { seeds: 4, cluster_sizes: &[3, 5], operations: 40, faults: &Fault::DEFAULT, max_events: 1_000 };
+const SHORT_RUNS: Runs = Runs { seeds: 2, faults: &[Fault::Loss, Fault::Crash], max_events: 400, ..RUNS };
 
 /// Clients delete often, and servers garbage-collect the deleted keys soon.
-fn deleting() -> Setting<impl Fn(u32) -> ConfigOf<Dynamo>> {
+fn frequent_deletes_setup() -> RunSetup<impl Fn(u32) -> ConfigOf<Dynamo>> {
     let soon = Duration::from_millis(20)..Duration::from_millis(100);
     let config = move |nodes| ConfigOf::<Dynamo> { collect_every: soon.clone(), ..Dynamo::config(nodes) };
-    Setting { set: &[("load.deletes", "70")], ..RUNS.with(config) }
+    RunSetup { overrides: &[("load.deletes", "70")], ..RUNS.setup_with(config) }
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_registers_are_behaviours_of_the_spec() {
-    are_behaviours::<Abd>(
-        &RUNS,
-        &["ChooseTag", "WriteBack", "HandleStore", "Answer", "AskAgain", "Redirect"],
-    );
+    let required_actions = ["ChooseTag", "WriteBack", "HandleStore", "Answer", "AskAgain", "Redirect"];
+    assert_runs_conform::<Abd>(&RUNS, &required_actions);
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_dynamo_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 2, ..RUNS };
-    are_behaviours_under::<Dynamo>(&runs, &deleting(), &["Write", "AnswerPut", "EndCensus", "HandleForget"]);
+    let required_actions = ["Write", "AnswerPut", "EndCensus", "HandleForget"];
+    assert_runs_conform_with_setup::<Dynamo>(&runs, &frequent_deletes_setup(), &required_actions);
     // Lost messages leave work for hinted handoff and read repair.
-    let lossy = Setting {
-        set: &[("network.loss", "0.25"), ("load.keys", "1"), ("load.deletes", "0")],
-        ..RUNS.with(Dynamo::config)
+    let lossy = RunSetup {
+        overrides: &[("network.loss", "0.25"), ("load.keys", "1"), ("load.deletes", "0")],
+        ..RUNS.setup_with(Dynamo::config)
     };
-    are_behaviours_under::<Dynamo>(
-        &RUNS,
-        &lossy,
-        &["AnswerGet", "ReadRepair", "HandleRepair", "HandleTaken"],
-    );
+    let required_actions = ["AnswerGet", "ReadRepair", "HandleRepair", "HandleTaken"];
+    assert_runs_conform_with_setup::<Dynamo>(&RUNS, &lossy, &required_actions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn so_are_runs_in_which_disks_are_lost() {
-    let runs = Runs { seeds: 5, nodes: &[5], operations: 20, faults: &[Fault::Wipe], ..RUNS };
-    let setting = runs.with(|nodes| Dynamo::losing_disks(Dynamo::config(nodes)));
-    are_behaviours_under::<Dynamo>(&runs, &Setting { time: Duration::from_secs(20), ..setting }, &["Wipe"]);
+fn runs_of_dynamo_with_lost_disks_are_behaviours_of_the_spec() {
+    let runs = Runs { seeds: 5, cluster_sizes: &[5], operations: 20, faults: &[Fault::Wipe], ..RUNS };
+    let setup = runs.setup_with(|nodes| Dynamo::losing_disks(Dynamo::config(nodes)));
+    let required_actions = ["Wipe"];
+    assert_runs_conform_with_setup::<Dynamo>(
+        &runs,
+        &RunSetup { time: Duration::from_secs(20), ..setup },
+        &required_actions,
+    );
 }
 
 /// Each event has exactly one successor state, so the validation time depends only on the length of the run.
 #[test]
 #[ignore = "slow"]
-fn a_run_fits_in_one_way() {
+fn a_run_is_validated_without_branching() {
+    let seed = 3;
     assert!(
-        validate_without_branching::<Abd>(&FEW, 3) >= 100
-            && validate_without_branching::<Dynamo>(&FEW, 3) >= 100
+        validate_without_branching::<Abd>(&SHORT_RUNS, seed) >= 100
+            && validate_without_branching::<Dynamo>(&SHORT_RUNS, seed) >= 100
     );
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_registers_are_rejected() {
+fn corrupted_traces_of_registers_are_rejected() {
     let corruptions = Corruptions {
-        needed: &["Begin", "ChooseTag", "WriteBack", "StoreOwn"],
-        sent_by: &[("Query", "Begin")],
-        others: &[
+        actions_to_drop: &["Begin", "ChooseTag", "WriteBack", "StoreOwn"],
+        message_sending_actions: &[("Query", "Begin")],
+        custom: &[
             ("wrong answer", |events, start| {
-                with_item(events, start, "replies", "val", json!({ "$set": [-1] }))
+                corrupt_item_field(events, start, "replies", "val", json!({ "$set": [-1] }))
             }),
-            ("wrong record", |events, start| with_item(events, start, "stored", "key", json!(99))),
-            ("wrong message", |events, start| with_item(events, start, "sent", "to", json!("n9"))),
+            ("wrong record", |events, start| corrupt_item_field(events, start, "stored", "key", json!(99))),
+            ("wrong message", |events, start| corrupt_item_field(events, start, "sent", "to", json!("n9"))),
         ],
     };
-    copies_are_rejected::<Abd>(&FEW, &corruptions);
+    assert_corruptions_rejected::<Abd>(&SHORT_RUNS, &corruptions);
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_dynamo_are_rejected() {
+fn corrupted_traces_of_dynamo_are_rejected() {
     let corruptions = Corruptions {
-        needed: &["Write", "BeginGet"],
-        sent_by: &[],
-        others: &[
+        actions_to_drop: &["Write", "BeginGet"],
+        message_sending_actions: &[],
+        custom: &[
             ("wrong answer", |events, start| {
-                with_item(events, start, "replies", "siblings", json!({ "$set": [-1] }))
+                corrupt_item_field(events, start, "replies", "siblings", json!({ "$set": [-1] }))
             }),
-            ("wrong record", |events, start| with_item(events, start, "kept", "epoch", json!(99))),
-            ("wrong message", |events, start| with_item(events, start, "sent", "era", json!(99))),
+            ("wrong record", |events, start| corrupt_item_field(events, start, "kept", "epoch", json!(99))),
+            ("wrong message", |events, start| corrupt_item_field(events, start, "sent", "era", json!(99))),
         ],
     };
-    copies_are_rejected_under::<Dynamo>(&FEW, &deleting(), &corruptions);
+    assert_corruptions_rejected_with_setup::<Dynamo>(&SHORT_RUNS, &frequent_deletes_setup(), &corruptions);
 }
 
 /// Changes a field of the next item of this list that has the field.
-fn with_item(mut events: Vec<Json>, index: usize, list: &str, field: &str, wrong: Json) -> Option<Vec<Json>> {
-    let index = next(&events, index, |event| !event[list]["$set"][0][field].is_null())?;
+fn corrupt_item_field(
+    mut events: Vec<Json>,
+    start: usize,
+    list: &str,
+    field: &str,
+    wrong: Json,
+) -> Option<Vec<Json>> {
+    let index = find_event_from(&events, start, |event| !event[list]["$set"][0][field].is_null())?;
     events[index][list]["$set"][0][field] = wrong;
     Some(events)
 }

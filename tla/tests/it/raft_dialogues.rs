@@ -1,6 +1,7 @@
-//! Validates the golden dialogues of Raft against `Raft.tla`.
+//! Validates the golden dialogues of `synod-raft` against `Raft.tla`.
 //!
-//! `accepted` asserts that the spec allows them, and returns the number of states that it visited.
+//! A dialogue is a text script of that crate's tests, which delivers each message by hand. `play` runs it, and its steps become events,
+//! one for each action of the spec.
 use std::fs;
 
 use serde_json::json;
@@ -8,7 +9,7 @@ use synod_lab::{conform::names, raft::Raft};
 use synod_protocol::by_hand::dialogue::play;
 use synod_tla::SpecDir;
 
-use crate::conform::{accepted, actions_of};
+use crate::conform::{assert_trace_accepted, to_spec_events};
 
 // The scripted cluster of Raft's own tests. Only part of it is used here.
 #[allow(dead_code, reason = "raft's own tests use the rest")]
@@ -26,11 +27,11 @@ fn dialogues_are_behaviours_of_the_spec() {
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
         let (script::Stage(cluster), _) = play(&fs::read_to_string(&path).expect("it can be read"));
-        let events = actions_of::<Raft>(&cluster.steps);
+        let events = to_spec_events::<Raft>(&cluster.steps);
         let constants = [("Server", json!(names(cluster.ids().count() as u32)))];
-        // Each event has exactly one successor state.
+        // The result is the number of visited states: the initial one, and one for each event.
         assert_eq!(
-            accepted::<Raft>(&specs, &path.to_string_lossy(), &constants, &events),
+            assert_trace_accepted::<Raft>(&specs, &path.to_string_lossy(), &constants, &events),
             events.len() as u64 + 1
         );
         assert!(events.len() > 10, "{}: only {} actions", path.display(), events.len());

@@ -1,4 +1,4 @@
-//! Runs of the whole Raft are behaviours of `FullRaft.tla`, and copies of them that break a rule beyond Figure 2 are not.
+//! Trace validation of the full Raft: `FullRaft.tla` accepts simulated runs, and rejects traces that break a rule beyond Figure 2.
 //!
 //! Each run is converted to JSON events, one for each action of the spec; `m` is the message that an event handles, and `post` is the
 //! node's state after it.
@@ -15,10 +15,13 @@ use synod_raft::Settings;
 use synod_simulator::Fault;
 use synod_tla::{Original, SpecDir};
 
-use crate::conform::{Runs, Setting, are_behaviours, are_behaviours_under, is, next, run_with};
+use crate::conform::{
+    RunSetup, Runs, assert_runs_conform, assert_runs_conform_with_setup, find_event_from, has_action,
+    record_trace,
+};
 
 /// Disks lag, and servers and members change often enough for a short run.
-const BUSY: &[(&str, &str)] = &[
+const BUSY_OVERRIDES: &[(&str, &str)] = &[
     ("disk.sync", "5ms..40ms"),
     ("load.churn", "4"),
     ("load.transfers", "4"),
@@ -28,13 +31,13 @@ const BUSY: &[(&str, &str)] = &[
 
 const BUSY_RUNS: Runs = Runs {
     seeds: 4,
-    nodes: &[4],
+    cluster_sizes: &[4],
     operations: 80,
     faults: &[Fault::Loss, Fault::Crash, Fault::Wipe],
-    actions: 2_000,
+    max_events: 2_000,
 };
 
-fn with_everything(nodes: u32) -> Settings {
+fn with_all_features(nodes: u32) -> Settings {
     let mut settings = FullRaft::config(nodes);
     settings.snapshot_after_bytes = Some(1);
     settings.max_bytes_per_message = Some(100);
@@ -48,55 +51,66 @@ fn with_everything(nodes: u32) -> Settings {
 #[test]
 #[ignore = "slow"]
 fn default_runs_under_all_faults_are_behaviours_of_the_spec() {
-    let runs =
-        Runs { seeds: 3, nodes: &[3, 5, 1], operations: 60, faults: &Fault::WITH_WIPE, actions: 1_500 };
-    are_behaviours::<FullRaft>(&runs, &["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"]);
+    let runs = Runs {
+        seeds: 3,
+        cluster_sizes: &[3, 5, 1],
+        operations: 60,
+        faults: &Fault::WITH_WIPE,
+        max_events: 1_500,
+    };
+    let required_actions = ["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"];
+    assert_runs_conform::<FullRaft>(&runs, &required_actions);
 }
 
 /// Validates busy runs without leases, after one more change of the settings.
-fn are_behaviours_after(change: fn(&mut Settings), required_actions: &[&str]) {
+fn assert_busy_runs_conform(change: fn(&mut Settings), required_actions: &[&str]) {
     let config = |nodes| {
-        let mut settings = with_everything(nodes);
+        let mut settings = with_all_features(nodes);
         settings.lease_drift_ppm = None;
         change(&mut settings);
         settings
     };
     let runs = Runs { seeds: 2, ..BUSY_RUNS };
-    are_behaviours_under::<FullRaft>(&runs, &Setting { set: BUSY, ..runs.with(config) }, required_actions);
+    assert_runs_conform_with_setup::<FullRaft>(
+        &runs,
+        &RunSetup { overrides: BUSY_OVERRIDES, ..runs.setup_with(config) },
+        required_actions,
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_without_early_sends_are_behaviours_of_the_spec() {
-    are_behaviours_after(|it| it.send_early = false, &["SendHeartbeat", "TakeSnapshot", "AnswerReads"]);
+    assert_busy_runs_conform(|it| it.send_early = false, &["SendHeartbeat", "TakeSnapshot", "AnswerReads"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
-    are_behaviours_after(|it| it.snapshot_piece_bytes = Some(1), &["TakeSnapshot"]);
+    assert_busy_runs_conform(|it| it.snapshot_piece_bytes = Some(1), &["TakeSnapshot"]);
 }
 
-/// Each copy ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
+/// Each corrupted trace ends with the action that must not be possible, so that nothing after it can be the reason for its rejection.
 #[test]
 #[ignore = "slow"]
-fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
+fn busy_runs_take_every_action_and_their_corrupted_traces_are_rejected() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
+    let setup = RunSetup { overrides: BUSY_OVERRIDES, ..BUSY_RUNS.setup_with(with_all_features) };
     let mut missing: BTreeSet<_> =
-        actions(&specs).into_iter().chain(EDITS.iter().map(|it| it.0.to_owned())).collect();
+        spec_actions(&specs).into_iter().chain(CORRUPTIONS.iter().map(|it| it.0.to_owned())).collect();
     for seed in 0..5 * BUSY_RUNS.seeds {
         // A change of the code changes the runs, and then a rare action may need further seeds.
         if seed >= BUSY_RUNS.seeds && missing.is_empty() {
             break;
         }
-        let (constants, events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
+        let (constants, events) = record_trace::<FullRaft>(&BUSY_RUNS, &setup, seed);
         let original = Original::follow(&specs, FullRaft::SPEC, &constants, &events).expect("a verdict");
         let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
-        missing.retain(|action| !events.iter().any(|event| is(event, &[action])));
-        for (name, action, edit) in EDITS {
-            let Some(index) = next(&events, 0, |event| is(event, &[action]) && !acknowledges_nothing(event))
-            else {
+        missing.retain(|action| !events.iter().any(|event| has_action(event, &[action])));
+        for (name, action, edit) in CORRUPTIONS {
+            let Some(index) = find_event_from(&events, 0, |event| {
+                has_action(event, &[action]) && !acknowledges_nothing(event)
+            }) else {
                 continue;
             };
             let mut copy = events[..=index].to_vec();
@@ -114,11 +128,12 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
 #[ignore = "slow"]
 fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
-    let is_such_a_vote = |event: &Json| is(event, &["HandleVoteReply"]) && event["m"]["disk"].is_number();
+    let setup = RunSetup { overrides: BUSY_OVERRIDES, ..BUSY_RUNS.setup_with(with_all_features) };
+    let is_vote_naming_a_disk =
+        |event: &Json| has_action(event, &["HandleVoteReply"]) && event["m"]["disk"].is_number();
     let found = (0..5 * BUSY_RUNS.seeds).find_map(|seed| {
-        let (constants, mut events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
-        events.truncate(next(&events, 0, is_such_a_vote)? + 1);
+        let (constants, mut events) = record_trace::<FullRaft>(&BUSY_RUNS, &setup, seed);
+        events.truncate(find_event_from(&events, 0, is_vote_naming_a_disk)? + 1);
         Some((constants, events))
     });
     let (constants, mut events) = found.expect("a server stands with a new disk");
@@ -132,6 +147,7 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
             event["m"].as_object_mut().expect("a message is an object").remove("disk");
         }
     }
+    // `arranged` is the last pass of the conversion to events, and adapts the traces of earlier versions.
     let arranged = FullRaft::arranged((0..).zip(events).collect());
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
@@ -141,11 +157,11 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
 #[ignore = "slow"]
 fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
+    let setup = RunSetup { overrides: BUSY_OVERRIDES, ..BUSY_RUNS.setup_with(with_all_features) };
     let has_admission = |event: &Json| event["m"]["entries"][0]["call"] == "admission";
     let found = (0..5 * BUSY_RUNS.seeds).find_map(|seed| {
-        let (constants, mut events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
-        events.truncate(next(&events, 0, has_admission)? + 1);
+        let (constants, mut events) = record_trace::<FullRaft>(&BUSY_RUNS, &setup, seed);
+        events.truncate(find_event_from(&events, 0, has_admission)? + 1);
         Some((constants, events))
     });
     let (constants, events) = found.expect("a server is sent an admission");
@@ -161,7 +177,7 @@ fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
         *entry = json!({ "term": entry["term"], "call": "no-op" });
     }
     assert!(!is_accepted(&copy), "the leader sends another entry than it has appended");
-    for event in copy.iter_mut().filter(|event| is(event, &["HandleJoin"])) {
+    for event in copy.iter_mut().filter(|event| has_action(event, &["HandleJoin"])) {
         event["noOp"] = json!(true);
     }
     assert!(is_accepted(&copy));
@@ -173,57 +189,69 @@ fn acknowledges_nothing(event: &Json) -> bool {
     event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
 }
 
-/// Changes a run that ends with the event at this index.
-type Edit = fn(&mut Vec<Json>, usize);
+/// Changes a trace that ends with the event at this index.
+type Corruption = fn(&mut Vec<Json>, usize);
 
 /// Each row has a description of the bug, the action whose first occurrence is edited, and the edit.
-const EDITS: &[(&str, &str, Edit)] = &[
-    ("Stored arrives before the sync", "HandleStored", |run, at| without_syncs(run, at, "BecomeLeader")),
-    ("an acknowledgement arrives before the sync", "HandleAppendEntriesReply", |run, at| {
-        without_syncs(run, at, "HandleAppendEntriesRequest");
+const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
+    ("Stored arrives before the sync", "HandleStored", |trace, at| {
+        remove_senders_syncs(trace, at, "BecomeLeader")
     }),
-    ("a heartbeat commits too much", "SendBareHeartbeat", |run, at| run[at]["index"] = json!(1_000)),
-    ("a snapshot has more than is committed", "TakeSnapshot", |run, at| run[at]["index"] = json!(1_000)),
-    ("a dropped entry is sent", "SendSnapshot", |run, at| {
-        run[at] = json!({ "action": "SendAppendEntries", "node": run[at]["node"], "prev": 0, "upTo": 1 });
+    ("an acknowledgement arrives before the sync", "HandleAppendEntriesReply", |trace, at| {
+        remove_senders_syncs(trace, at, "HandleAppendEntriesRequest");
     }),
-    ("a snapshot is installed without its data", "HandleChunk", |run, at| then(run, at, "InstallSnapshot")),
-    ("an old snapshot is installed", "InstallSnapshot", |run, at| then(run, at, "InstallSnapshot")),
-    ("voters change in one step", "AppendMembers", |run, at| {
-        run[at]["members"] =
+    ("a heartbeat commits too much", "SendBareHeartbeat", |trace, at| trace[at]["index"] = json!(1_000)),
+    ("a snapshot has more than is committed", "TakeSnapshot", |trace, at| trace[at]["index"] = json!(1_000)),
+    ("a dropped entry is sent", "SendSnapshot", |trace, at| {
+        trace[at] = json!({ "action": "SendAppendEntries", "node": trace[at]["node"], "prev": 0, "upTo": 1 });
+    }),
+    ("a snapshot is installed without its data", "HandleChunk", |trace, at| {
+        append_action(trace, at, "InstallSnapshot")
+    }),
+    ("an old snapshot is installed", "InstallSnapshot", |trace, at| {
+        append_action(trace, at, "InstallSnapshot")
+    }),
+    ("voters change in one step", "AppendMembers", |trace, at| {
+        trace[at]["members"] =
             json!({ "voters": { "$set": ["n1"] }, "outgoing": { "$set": [] }, "learners": { "$set": [] } });
     }),
-    ("members change before the last change is committed", "AppendMembers", |run, at| {
-        then(run, at, "AppendMembers");
-        run[at + 1]["members"]["outgoing"] = json!({ "$set": [] });
+    ("members change before the last change is committed", "AppendMembers", |trace, at| {
+        append_action(trace, at, "AppendMembers");
+        trace[at + 1]["members"]["outgoing"] = json!({ "$set": [] });
     }),
-    ("a blank server campaigns", "AskToJoin", |run, at| then(run, at, "StartPreVote")),
-    ("a server is admitted at once", "HandleJoin", |run, at| then(run, at, "SendAdmit")),
-    ("a server campaigns below its floor", "HandleAdmit", |run, at| then(run, at, "StartPreVote")),
+    ("a blank server campaigns", "AskToJoin", |trace, at| append_action(trace, at, "StartPreVote")),
+    ("a server is admitted at once", "HandleJoin", |trace, at| append_action(trace, at, "SendAdmit")),
+    ("a server campaigns below its floor", "HandleAdmit", |trace, at| {
+        append_action(trace, at, "StartPreVote")
+    }),
     ("a lease begins before its round is confirmed", "StartRound", read_by_lease),
     ("a lease outlasts TimeoutNow", "SendTimeoutNow", read_by_lease),
-    ("a follower reads by an index of its own", "AnswerFollowerRead", |run, at| run[at]["index"] = json!(0)),
-    ("a follower lets sessions expire", "HandleHeartbeat", |run, at| then(run, at, "AppendExpiry")),
+    ("a follower reads by an index of its own", "AnswerFollowerRead", |trace, at| {
+        trace[at]["index"] = json!(0)
+    }),
+    ("a follower lets sessions expire", "HandleHeartbeat", |trace, at| {
+        append_action(trace, at, "AppendExpiry")
+    }),
 ];
 
 /// The same node goes on with this action, and with the same arguments.
-fn then(run: &mut Vec<Json>, at: usize, action: &str) {
-    run.push(run[at].clone());
-    run[at + 1]["action"] = json!(action);
+fn append_action(trace: &mut Vec<Json>, at: usize, action: &str) {
+    trace.push(trace[at].clone());
+    trace[at + 1]["action"] = json!(action);
 }
 
-fn read_by_lease(run: &mut Vec<Json>, at: usize) {
-    then(run, at, "ReadByLease");
-    run[at + 1]["id"] = json!({ "call": "a read", "via": run[at]["node"] });
+fn read_by_lease(trace: &mut Vec<Json>, at: usize) {
+    append_action(trace, at, "ReadByLease");
+    trace[at + 1]["id"] = json!({ "call": "a read", "via": trace[at]["node"] });
 }
 
 /// The sender of the last message has synced nothing since its first action of this name.
-fn without_syncs(run: &mut Vec<Json>, at: usize, since: &str) {
-    let sender = run[at]["m"]["from"].clone();
+fn remove_senders_syncs(trace: &mut Vec<Json>, at: usize, since: &str) {
+    let sender = trace[at]["m"]["from"].clone();
     let mut has_begun = false;
-    run.retain(|event| {
-        has_begun |= event["node"] == sender && is(event, &[since]);
-        !(has_begun && event["node"] == sender && is(event, &["Sync"]))
+    trace.retain(|event| {
+        has_begun |= event["node"] == sender && has_action(event, &[since]);
+        !(has_begun && event["node"] == sender && has_action(event, &["Sync"]))
     });
 }
 
@@ -231,21 +259,21 @@ fn without_syncs(run: &mut Vec<Json>, at: usize, since: &str) {
 #[test]
 fn each_action_is_defined_in_the_module_that_the_lab_names() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    for action in actions(&specs) {
+    for action in spec_actions(&specs) {
         let module = FullRaft::module_of(&action);
-        assert!(text_of(&specs, module).contains(&format!("\n{action}(")), "{module} lacks {action}");
+        assert!(module_text(&specs, module).contains(&format!("\n{action}(")), "{module} lacks {action}");
     }
 }
 
 /// Returns the actions that the trace spec follows, without `Look` and `Receive`, which only check the state.
-fn actions(specs: &SpecDir) -> Vec<String> {
-    let text = text_of(specs, "FullRaftTrace");
+fn spec_actions(specs: &SpecDir) -> Vec<String> {
+    let text = module_text(specs, "FullRaftTrace");
     let names = text.split("Is(\"").skip(1).filter_map(|rest| rest.split('"').next());
     let names: Vec<_> = names.filter(|name| !["Look", "Receive"].contains(name)).map(str::to_owned).collect();
     assert!(names.len() > 40, "only {names:?}");
     names
 }
 
-fn text_of(specs: &SpecDir, module: &str) -> String {
+fn module_text(specs: &SpecDir, module: &str) -> String {
     fs::read_to_string(specs.folder().join(format!("raft/{module}.tla"))).expect("a module of the spec")
 }

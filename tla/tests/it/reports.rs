@@ -1,7 +1,7 @@
-//! A report says what was checked, and what was not.
+//! The `Report` of a TLA+ model check says what was checked, and what was not.
 //!
-//! `with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `check(module, cfg)` runs the
-//! built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states.
+//! `module_with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `model_check(module, cfg)`
+//! runs the built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states.
 use std::{sync::Mutex, time::Duration};
 
 use insta::assert_snapshot;
@@ -9,20 +9,20 @@ use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, Options, Report, SpecDir, Status, TlaError, Verdict};
 
 use crate::{
-    modules::{check, scratch, verdict_text, with_line},
-    typos::typo_error,
+    modules::{empty_spec_dir, model_check, module_with_line, verdict_text},
+    typos::spec_error,
 };
 
 fn report(line: &str, cfg: &str) -> Report {
-    check(&with_line(line), cfg).expect(line)
+    model_check(&module_with_line(line), cfg).expect(line)
 }
 
 fn verdicts(report: &Report) -> Vec<String> {
-    let word = |status: &Status| match status {
+    let status_text = |status: &Status| match status {
         Status::NotChecked(reason) => reason.clone(),
         other => format!("{other:?}"),
     };
-    report.verdicts.iter().map(|it| format!("{}: {}", it.property, word(&it.status))).collect()
+    report.verdicts.iter().map(|it| format!("{}: {}", it.property, status_text(&it.status))).collect()
 }
 
 const PROPERTIES: &str =
@@ -30,19 +30,19 @@ const PROPERTIES: &str =
 
 #[test]
 fn each_property_has_a_verdict() {
-    let of = |cfg: &str| verdicts(&report(PROPERTIES, &format!("INIT Init NEXT Next {cfg}")));
+    let verdicts_with = |cfg: &str| verdicts(&report(PROPERTIES, &format!("INIT Init NEXT Next {cfg}")));
     assert_eq!(
-        of("INVARIANT Small (* Zero *) PROPERTY Stays"),
+        verdicts_with("INVARIANT Small (* Zero *) PROPERTY Stays"),
         ["Small: Holds", "Stays: Holds", "deadlock freedom: Holds"]
     );
     let stopped = "Small: the search stopped at the violation of Zero";
     assert_eq!(
-        of("INVARIANTS Small Zero CHECK_DEADLOCK FALSE"),
+        verdicts_with("INVARIANTS Small Zero CHECK_DEADLOCK FALSE"),
         [stopped, "Zero: Violated", "deadlock freedom: CHECK_DEADLOCK is off"]
     );
     // Liveness is checked after all states are known, and each property by itself.
     assert_eq!(
-        of("PROPERTIES Ends Stays Rises"),
+        verdicts_with("PROPERTIES Ends Stays Rises"),
         ["Ends: Violated", "Stays: Holds", "Rises: Violated", "deadlock freedom: Holds"]
     );
 }
@@ -59,9 +59,9 @@ fn a_check_without_a_property_or_a_state_has_a_warning() {
         (&*verdicts(&outside)[0], outside.never_fired),
         ("deadlock freedom: the model has no state", None)
     );
-    assert_snapshot!(redacted(&typo_error(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv")), @"[dir]/M.tla:4: the CONSTRAINT Never excludes every initial state, so no property can be checked");
-    let error =
-        check(&with_line(never), "INIT Never NEXT Next INVARIANT Inv").expect_err("nothing is checked");
+    assert_snapshot!(redacted(&spec_error(never, "INIT Init NEXT Next CONSTRAINT Never INVARIANT Inv")), @"[dir]/M.tla:4: the CONSTRAINT Never excludes every initial state, so no property can be checked");
+    let error = model_check(&module_with_line(never), "INIT Never NEXT Next INVARIANT Inv")
+        .expect_err("nothing is checked");
     assert_snapshot!(redacted(&error.to_string()), @"[dir]/M.tla:6: no state satisfies the initial predicate, so no property can be checked");
 }
 
@@ -88,11 +88,12 @@ fn actions_that_never_fire_are_listed() {
 
 #[test]
 fn an_action_of_an_instance_is_told_from_its_namesakes() {
-    let specs = scratch();
+    let specs = empty_spec_dir();
     let write = |name, text: &str| specs.write(name, text).expect("it can be written");
     write("A.tla", "---- MODULE A ----\nCONSTANT K\nVARIABLE x\nN == x = K /\\ x' = K\n====");
     let line = r"R == INSTANCE A WITH K <- 0  S == INSTANCE A WITH K <- 7  N == x = 9 /\ Next  Step == Next \/ N \/ R!N \/ S!N";
-    let module = Module { tla: write("M.tla", &with_line(line)), cfg: write("M.cfg", "INIT Init NEXT Step") };
+    let module =
+        Module { tla: write("M.tla", &module_with_line(line)), cfg: write("M.cfg", "INIT Init NEXT Step") };
     assert_eq!(module.check(Some(Engine::TlaChecker)).expect(line).never_fired.expect(line), ["N", "S!N"]);
 }
 
@@ -127,7 +128,8 @@ fn a_failed_assert_has_its_trace_and_prints_are_kept() {
     );
     assert_eq!(verdict_text(&report), r#"the Assert "x is 1""#);
     let Verdict::Violated(violation) = &report.outcome.verdict else { panic!("{report:?}") };
-    assert_eq!(violation.story.iter().map(|it| &*it.state[0].1).collect::<Vec<_>>(), ["0", "1"]);
+    let counterexample = &violation.story;
+    assert_eq!(counterexample.iter().map(|it| &*it.state[0].1).collect::<Vec<_>>(), ["0", "1"]);
     assert_eq!(verdicts(&report)[1], r#"the Assert "x is 1": Violated"#);
     assert_eq!(report.printed, [r#"<<"at", 0>>"#, r#"<<"at", 1>>"#]);
 }
@@ -155,8 +157,8 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         r"Step == Next /\ {k..k + 9999 : k \in 1..60} # {}",
         r"RECURSIVE D(_, _)  D(s, n) == IF n = 0 THEN s ELSE D(s \o s, n - 1)  Step == x' = Len(D(<<1>>, 20))",
     ] {
-        let specs = scratch();
-        let tla = specs.write("M.tla", &with_line(line)).expect("it can be written");
+        let specs = empty_spec_dir();
+        let tla = specs.write("M.tla", &module_with_line(line)).expect("it can be written");
         let cfg = specs.write("M.cfg", "INIT Init NEXT Step").expect("it can be written");
         let checked = Module { tla, cfg }
             .check_with(&Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 20));

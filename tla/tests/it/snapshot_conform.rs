@@ -1,7 +1,8 @@
-//! Runs of snapshots and of a stream under faults are behaviours of their specs, and corrupted copies are not.
+//! Trace validation of distributed snapshots and stream checkpoints: the TLA+ specs accept the traces of simulated runs under faults, and
+//! reject corrupted traces.
 //!
-//! Snapshots are taken with Chandy–Lamport markers, or with coloured messages, which need no ordered channels. The stream is a pipeline
-//! that takes checkpoints with aligned or unaligned barriers.
+//! A trace has a JSON event for each action of the spec. Snapshots are taken with Chandy–Lamport markers, or with coloured messages,
+//! which need no ordered channels. The stream is a pipeline that takes checkpoints with aligned or unaligned barriers.
 use serde_json::{Value as Json, json};
 use synod_lab::{
     Algorithm,
@@ -14,78 +15,113 @@ use synod_snapshot::{
     stream::{self, Barriers},
 };
 
-use crate::conform::{Corruptions, Runs, Setting, are_behaviours_under, copies_are_rejected_under, next};
+use crate::conform::{
+    Corruptions, RunSetup, Runs, assert_corruptions_rejected_with_setup, assert_runs_conform_with_setup,
+    find_event_from,
+};
 
-const SNAPSHOTS: Runs =
-    Runs { seeds: 2, nodes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, actions: 300 };
-const STREAMS: Runs = Runs { nodes: &[5, 6], operations: 30, actions: 500, ..SNAPSHOTS };
+const SNAPSHOT_RUNS: Runs =
+    Runs { seeds: 2, cluster_sizes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
+const STREAM_RUNS: Runs = Runs { cluster_sizes: &[5, 6], operations: 30, max_events: 500, ..SNAPSHOT_RUNS };
 
 /// The usual crashes are too rare for runs as short as these.
-fn crashing<C>(config: C) -> Setting<C> {
-    Setting { set: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")], ..SNAPSHOTS.with(config) }
+fn frequent_crashes_setup<C>(config: C) -> RunSetup<C> {
+    RunSetup {
+        overrides: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")],
+        ..SNAPSHOT_RUNS.setup_with(config)
+    }
 }
 
-fn unaligned(nodes: u32) -> stream::Config {
+fn unaligned_config(nodes: u32) -> stream::Config {
     stream::Config { barriers: Barriers::Unaligned, ..Stream::config(nodes) }
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
-    let required = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
-    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(Snapshot::config), &required);
+    let required_actions = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
+    assert_runs_conform_with_setup::<Snapshot>(
+        &SNAPSHOT_RUNS,
+        &frequent_crashes_setup(Snapshot::config),
+        &required_actions,
+    );
     let colours = |nodes| Config { marks: Marks::Colours, ordered: false, ..Snapshot::config(nodes) };
-    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(colours), &required);
+    assert_runs_conform_with_setup::<Snapshot>(
+        &SNAPSHOT_RUNS,
+        &frequent_crashes_setup(colours),
+        &required_actions,
+    );
     let token = |nodes| Config { application: Kind::Token, channels: Channels::Ring, ..colours(nodes) };
-    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(token), &required);
+    assert_runs_conform_with_setup::<Snapshot>(
+        &SNAPSHOT_RUNS,
+        &frequent_crashes_setup(token),
+        &required_actions,
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_a_stream_are_behaviours_of_the_spec() {
-    let required = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
-    are_behaviours_under::<Stream>(&STREAMS, &crashing(Stream::config), &required);
-    let required = ["Process", "Overtake", "Store", "Complete", "Begin", "Restore"];
-    are_behaviours_under::<Stream>(&STREAMS, &crashing(unaligned), &required);
+    let required_actions = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
+    assert_runs_conform_with_setup::<Stream>(
+        &STREAM_RUNS,
+        &frequent_crashes_setup(Stream::config),
+        &required_actions,
+    );
+    let required_actions = ["Process", "Overtake", "Store", "Complete", "Begin", "Restore"];
+    assert_runs_conform_with_setup::<Stream>(
+        &STREAM_RUNS,
+        &frequent_crashes_setup(unaligned_config),
+        &required_actions,
+    );
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_snapshots_are_rejected() {
-    let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..SNAPSHOTS };
+fn corrupted_traces_of_snapshots_are_rejected() {
+    let runs = Runs { cluster_sizes: &[3], faults: &[Fault::Loss, Fault::Crash], ..SNAPSHOT_RUNS };
     let corruptions = Corruptions {
-        needed: &["Send", "Receive", "Record", "TakeMarker", "Report"],
-        sent_by: &[],
-        others: &[
+        actions_to_drop: &["Send", "Receive", "Record", "TakeMarker", "Report"],
+        message_sending_actions: &[],
+        custom: &[
             ("another answer", |events, start| increment_a_number(events, start, "replies")),
             ("another record", |events, start| increment_a_number(events, start, "written")),
             ("another packet", |events, start| increment_a_number(events, start, "packets")),
         ],
     };
-    copies_are_rejected_under::<Snapshot>(&runs, &crashing(Snapshot::config), &corruptions);
+    assert_corruptions_rejected_with_setup::<Snapshot>(
+        &runs,
+        &frequent_crashes_setup(Snapshot::config),
+        &corruptions,
+    );
 }
 
 #[test]
 #[ignore = "slow"]
-fn corrupted_copies_of_a_stream_are_rejected() {
-    let runs = Runs { nodes: &[5], faults: &[Fault::Loss, Fault::Crash], actions: 300, ..STREAMS };
+fn corrupted_traces_of_a_stream_are_rejected() {
+    let runs =
+        Runs { cluster_sizes: &[5], faults: &[Fault::Loss, Fault::Crash], max_events: 300, ..STREAM_RUNS };
     let corruptions = Corruptions {
-        needed: &["AppendEntry", "Emit", "Arrive", "Process", "Overtake"],
-        sent_by: &[],
-        others: &[
+        actions_to_drop: &["AppendEntry", "Emit", "Arrive", "Process", "Overtake"],
+        message_sending_actions: &[],
+        custom: &[
             ("another answer", |events, start| increment_a_number(events, start, "replies")),
             ("another record", |events, start| increment_a_number(events, start, "records")),
             ("another packet", |events, start| increment_a_number(events, start, "packets")),
         ],
     };
-    copies_are_rejected_under::<Stream>(&runs, &crashing(unaligned), &corruptions);
+    assert_corruptions_rejected_with_setup::<Stream>(
+        &runs,
+        &frequent_crashes_setup(unaligned_config),
+        &corruptions,
+    );
 }
 
 /// Increments one number in this field of an action.
-fn increment_a_number(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
-    let at = next(&events, index, |event| !numbers(&mut event[field].clone()).is_empty())?;
+fn increment_a_number(mut events: Vec<Json>, start: usize, field: &str) -> Option<Vec<Json>> {
+    let at = find_event_from(&events, start, |event| !numbers(&mut event[field].clone()).is_empty())?;
     let mut numbers = numbers(&mut events[at][field]);
-    let number = numbers.swap_remove(index % numbers.len());
+    let number = numbers.swap_remove(start % numbers.len());
     *number = json!(number.as_i64()? + 1);
     Some(events)
 }

@@ -1,4 +1,7 @@
-//! `SpecTest` on small specs: the steps that a driver gets, the results that it may give, and the claims of the outcome.
+//! Tests of `SpecTest`, the model-based tester, on small TLA+ specs.
+//!
+//! `SpecTest` walks a spec's transitions, has a `Driver` apply each step to the code under test, and compares their states. It returns
+//! the `Coverage` of the transitions, or a `Mismatch` with the path of actions that leads to it.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -17,7 +20,7 @@ Read == UNCHANGED x
 Next == Read \/ \E n \in 1..2 : Add(n)
 Small == x < 4";
 
-const ENDLESS: &str = "VARIABLE x Init == x = 0 Next == x' \\in {x + 1, x + 2} Small == x < 4";
+const UNBOUNDED_COUNTER: &str = "VARIABLE x Init == x = 0 Next == x' \\in {x + 1, x + 2} Small == x < 4";
 
 fn spec(body: &str, cfg: &str) -> (TempDir, SpecTest) {
     let dir = TempDir::new().unwrap();
@@ -27,17 +30,17 @@ fn spec(body: &str, cfg: &str) -> (TempDir, SpecTest) {
     (dir, SpecTest::new(tla))
 }
 
-fn check(dir: &TempDir) -> Report {
+fn model_check(dir: &TempDir) -> Report {
     Module::find(&dir.path().join("M.tla"), None).unwrap().check(Some(Engine::TlaChecker)).unwrap()
 }
 
-type Next = Result<i64, DriverError>;
-type Code<'a> = Box<dyn FnMut(i64, &Step) -> Next + 'a>;
+type NextValue = Result<i64, DriverError>;
+type CodeUnderTest<'a> = Box<dyn FnMut(i64, &Step) -> NextValue + 'a>;
 
-/// Shows one number as `x`. The box makes the object `!Send`.
-struct Number<'a>(i64, Code<'a>);
+/// Holds the value of `x`, and the code that computes the next one. The box makes the driver `!Send`.
+struct NumberDriver<'a>(i64, CodeUnderTest<'a>);
 
-impl Driver for Number<'_> {
+impl Driver for NumberDriver<'_> {
     fn apply(&mut self, step: &Step) -> Result<(), DriverError> {
         self.0 = self.1(self.0, step)?;
         Ok(())
@@ -48,17 +51,20 @@ impl Driver for Number<'_> {
     }
 }
 
-/// Each object starts at 0, with its own copy of the closure.
-fn run(test: &SpecTest, code: impl FnMut(i64, &Step) -> Next + Clone + Sync) -> Result<Coverage, TestError> {
-    test.run(|_| Ok(Number(0, Box::new(code.clone()))))
+/// Each driver starts at 0, with its own copy of the closure.
+fn run(
+    test: &SpecTest,
+    code: impl FnMut(i64, &Step) -> NextValue + Clone + Sync,
+) -> Result<Coverage, TestError> {
+    test.run(|_| Ok(NumberDriver(0, Box::new(code.clone()))))
 }
 
-fn add(x: i64, step: &Step) -> Next {
+fn add(x: i64, step: &Step) -> NextValue {
     Ok(x + step.arg(0).unwrap_or(0))
 }
 
 #[track_caller]
-fn mismatch(result: Result<Coverage, TestError>) -> Mismatch {
+fn expect_mismatch(result: Result<Coverage, TestError>) -> Mismatch {
     let Err(TestError::Mismatch(found)) = result else { panic!("{result:?}") };
     *found
 }
@@ -66,6 +72,7 @@ fn mismatch(result: Result<Coverage, TestError>) -> Mismatch {
 #[test]
 fn a_mismatch_has_a_shortest_path_for_each_seed() {
     let (_dir, test) = spec(COUNTER, "");
+    // These are the transitions of `Read`, `Add(1)` and `Add(2)`.
     assert_eq!(run(&test, add).unwrap().taken, 7 + 6 + 5);
     let expected = "the code leaves the spec after 3 steps, and on no shorter path
   0. Init    x = 0
@@ -85,7 +92,7 @@ x differs
 fn a_path_keeps_the_steps_that_change_only_hidden_state() {
     let (_dir, test) = spec(COUNTER, "");
     let mut reads = 0;
-    let found = mismatch(run(&test, move |x, step| {
+    let found = expect_mismatch(run(&test, move |x, step| {
         reads += i64::from(step.action() == "Read");
         add(x + reads / 3, step)
     }));
@@ -93,28 +100,28 @@ fn a_path_keeps_the_steps_that_change_only_hidden_state() {
     assert!(found.is_shortest && found.reproduces);
 
     let once = Mutex::new(Some(9));
-    let found = mismatch(run(&test, |x, step| add(once.lock().unwrap().take().unwrap_or(x), step)));
+    let found = expect_mismatch(run(&test, |x, step| add(once.lock().unwrap().take().unwrap_or(x), step)));
     assert!(!found.is_shortest && !found.reproduces);
 }
 
 #[test]
 fn errors_and_panics_have_a_path() {
     let (_dir, test) = spec(COUNTER, "");
-    let found = mismatch(run(&test, |x, step| if x == 2 { panic!("at {x}") } else { add(x, step) }));
+    let found = expect_mismatch(run(&test, |x, step| if x == 2 { panic!("at {x}") } else { add(x, step) }));
     assert_eq!((found.path.len(), found.error.as_deref()), (2, Some("the code panicked: at 2")));
-    let found = mismatch(run(&test, |_, step| step.arg(0)));
+    let found = expect_mismatch(run(&test, |_, step| step.arg(0)));
     assert_eq!(found.error.as_deref(), Some("the driver failed: Read has no argument 0; the first is 0"));
     assert!(found.to_string().starts_with("the code or its driver fails in step 1"), "{found}");
-    assert!(mismatch(test.run::<Number<'_>>(|_| Err("no disk".into()))).path.is_empty());
+    assert!(expect_mismatch(test.run::<NumberDriver<'_>>(|_| Err("no disk".into()))).path.is_empty());
 }
 
 #[test]
 fn any_allowed_result_is_accepted_even_outside_the_constraint() {
-    let (_dir, test) = spec(ENDLESS, "CONSTRAINT Small");
+    let (_dir, test) = spec(UNBOUNDED_COUNTER, "CONSTRAINT Small");
     let coverage = run(&test, |x, _| Ok(x + 2)).unwrap();
     assert_eq!((coverage.taken, coverage.not_taken), (1, [("Next".into(), 4)].into()));
     assert!(run(&test, |_, step| step.var("x")).unwrap().is_complete());
-    assert_eq!(mismatch(run(&test, |x, _| Ok(x + 3))).path, ["Next"]);
+    assert_eq!(expect_mismatch(run(&test, |x, _| Ok(x + 3))).path, ["Next"]);
     // This code returns to 1 only once, so the test must give that state up.
     let once = Mutex::new(Some(1));
     let coverage = run(&test, |x, _| Ok(x + once.lock().unwrap().take().unwrap_or(2))).unwrap();
@@ -140,19 +147,19 @@ Next == Toss \/ Show \/ Claim(1) \/ Claim(2)";
         assert_eq!((taken, ambiguous > 0, unobserved), (3, true, vec!["coin".into()]));
     }
     let changes_its_mind = |x, step: &Step| Ok(x + i64::from(step.action() == "Show"));
-    assert_eq!(mismatch(run(&test, changes_its_mind)).path, ["Toss", "Show", "Show"]);
+    assert_eq!(expect_mismatch(run(&test, changes_its_mind)).path, ["Toss", "Show", "Show"]);
 }
 
 #[test]
-fn an_object_is_made_for_each_initial_state() {
+fn a_driver_is_made_for_each_initial_state() {
     let (_dir, test) = spec(r"VARIABLES x, k Init == x \in 0..1 /\ k \in 2..3 Next == x' = k /\ k' = k", "");
     let coverage = test.run(|initial| {
         let k = initial.var("k")?;
-        Ok(Number(initial.var("x")?, Box::new(move |_, _| Ok(k))))
+        Ok(NumberDriver(initial.var("x")?, Box::new(move |_, _| Ok(k))))
     });
     assert!(coverage.unwrap().is_complete());
     assert!(run(&test, |_, _| Ok(2)).unwrap().not_taken.contains_key("Init"));
-    assert!(mismatch(test.run(|_| Ok(Number(7, Box::new(add))))).path.is_empty());
+    assert!(expect_mismatch(test.run(|_| Ok(NumberDriver(7, Box::new(add))))).path.is_empty());
 }
 
 #[test]
@@ -171,7 +178,7 @@ fn a_test_of_nothing_is_an_error() {
     for state in [json!({}), json!(null), json!([0]), json!({"x": 0, "y": 0})] {
         assert!(matches!(test.run(|_| Ok(Fixed(state.clone()))), Err(TestError::BadState { .. })));
     }
-    for test in [test.clone().max_steps(0), test.clone().actions(["Ad"]), test.replay(&check(&dir))] {
+    for test in [test.clone().max_steps(0), test.clone().actions(["Ad"]), test.replay(&model_check(&dir))] {
         assert!(matches!(run(&test, add), Err(TestError::Spec(_))));
     }
     for body in [
@@ -244,7 +251,7 @@ Next == Put(N1, [type |-> "Vote", from |-> N1, terms |-> 1..2], <<<<1, 2>> :> TR
 
 #[test]
 fn a_large_model_is_sampled_by_its_seed() {
-    let (_dir, test) = spec(ENDLESS, "");
+    let (_dir, test) = spec(UNBOUNDED_COUNTER, "");
     let sample = |seed| run(&test.clone().max_steps(500).seed(seed), |_, step| step.var("x")).unwrap();
     let coverage = sample(1);
     assert_eq!((coverage.steps, coverage.sampled_by, coverage.is_counted), (500, Some(1), false));
@@ -268,11 +275,11 @@ fn the_steps_grow_linearly_with_the_depth_of_a_model() {
 
 #[test]
 fn a_replay_succeeds_only_at_the_end_of_the_counterexample() {
-    let (dir, test) = spec(ENDLESS, "CONSTRAINT Small INVARIANT Small");
-    let test = test.replay(&check(&dir));
+    let (dir, test) = spec(UNBOUNDED_COUNTER, "CONSTRAINT Small INVARIANT Small");
+    let test = test.replay(&model_check(&dir));
     assert_eq!(run(&test, |x, _| Ok(x + 2)).unwrap().taken, 2);
     assert!(matches!(run(&test, |x, _| Ok(x + 1)), Err(TestError::Diverged { step: 1, .. })));
-    assert_eq!(mismatch(run(&test, |_, _| Ok(2))).path.len(), 2);
+    assert_eq!(expect_mismatch(run(&test, |_, _| Ok(2))).path.len(), 2);
 }
 
 #[test]
@@ -280,7 +287,7 @@ fn a_counterexample_is_data() {
     let (dir, _) = spec(COUNTER, "INVARIANT Small");
     let calls = json!([{"action": "Next", "args": []}, {"action": "Add", "args": [2]}]);
     let last = json!({"action": "Add", "args": [2], "calls": calls, "state": {"x": "4"}, "values": {"x": 4}});
-    assert_eq!(check(&dir).counterexample_json().unwrap()[2], last);
+    assert_eq!(model_check(&dir).counterexample_json().unwrap()[2], last);
 }
 
 #[test]
@@ -313,7 +320,7 @@ fn a_mismatch_names_a_choice_that_the_code_may_have_made_differently() {
     for (condition, is_open) in [("TRUE", true), ("v < 2", false)] {
         let (_dir, test) =
             spec(&format!(r"VARIABLE x Init == x = 0 Next == x' = CHOOSE v \in 1..2 : {condition}"), "");
-        let text = mismatch(run(&test, |_, _| Ok(2))).to_string();
+        let text = expect_mismatch(run(&test, |_, _| Ok(2))).to_string();
         assert_eq!(text.contains("the CHOOSE in"), is_open, "{text}");
     }
 }

@@ -1,7 +1,7 @@
-//! A search has the same counts and the same counterexample on any number of threads.
+//! The built-in TLA+ model checker gives the same counts and the same counterexample on any number of threads.
 use synod_tla::{Engine, Module, Options};
 
-use crate::modules::{scratch, verdict_text};
+use crate::modules::{empty_spec_dir, verdict_text};
 
 /// Many shortest paths lead to each state, and many states of one level violate `Low`.
 const GRID: &str = r"---- MODULE Grid ----
@@ -18,7 +18,7 @@ Ends == <>(at[4] = 4)
 
 #[test]
 fn the_number_of_threads_changes_no_result() {
-    let specs = scratch();
+    let specs = empty_spec_dir();
     let tla = specs.write("Grid.tla", GRID).expect("it can be written");
     for (checks, verdict, depth) in [
         ("CHECK_DEADLOCK FALSE", "625 states", 17),

@@ -1,19 +1,21 @@
 //! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know is not a typo.
 //!
-//! `with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `check(module, cfg)` runs the
-//! built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states. `refused_construct` returns the construct
-//! that is reported as unsupported at this file and line.
+//! `module_with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `model_check(module, cfg)`
+//! runs the built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states. `refused_construct` returns the
+//! construct that is reported as unsupported at this file and line.
 use insta::assert_snapshot;
 use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{check, refused_construct, scratch, verdict_text, with_line};
+use crate::modules::{
+    INSERTED_LINE, empty_spec_dir, model_check, module_with_line, refused_construct, verdict_text,
+};
 
 const CFG: &str = "INIT Init NEXT Next INVARIANT Inv";
 
 /// Checks a module that has this line, and returns the error, which must blame the module and not the engine.
-pub(crate) fn typo_error(line: &str, cfg: &str) -> String {
-    let checked = check(&with_line(line), cfg);
+pub(crate) fn spec_error(line: &str, cfg: &str) -> String {
+    let checked = model_check(&module_with_line(line), cfg);
     let Err(error @ TlaError::BadModule { .. }) = &checked else { panic!("{line}: {checked:?}") };
     assert!(!error.to_string().contains("engine"), "{line}: {error}");
     error.to_string()
@@ -52,7 +54,7 @@ fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
         "Inv == [value |-> x].vaule = 0",
         "CONSTANT N  Inv == TRUE",
     ] {
-        errors.push(redacted(&typo_error(line, CFG)));
+        errors.push(redacted(&spec_error(line, CFG)));
     }
     assert_snapshot!(errors.join("\n"), @r"
     [dir]/M.tla:6: `Inti` is not defined; did you mean `Init`?
@@ -85,7 +87,7 @@ fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
     [dir]/M.tla:6: the constant N has no value; write `CONSTANT N = …` into the cfg
     ");
     let forgets = r"VARIABLE y  First == Init /\ y = 0  Step == x' = x";
-    assert_snapshot!(redacted(&typo_error(forgets, "INIT First NEXT Step")), @"[dir]/M.tla:6: in Step, a step gives y' no value; write `y' = …` or `UNCHANGED y`");
+    assert_snapshot!(redacted(&spec_error(forgets, "INIT First NEXT Step")), @"[dir]/M.tla:6: in Step, a step gives y' no value; write `y' = …` or `UNCHANGED y`");
 }
 
 #[test]
@@ -103,7 +105,7 @@ fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
         "CONSTANT Procs = <<1>>",
         "INVARIANT Next",
     ] {
-        errors.push(redacted(&typo_error(
+        errors.push(redacted(&spec_error(
             "TypeOK == TRUE  Live == <>Init",
             &format!("INIT Init NEXT Next\n{line}"),
         )));
@@ -120,7 +122,7 @@ fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
     [dir]/M.cfg:2: a cfg has no ranges or other expressions; list a set as in `Procs = {1, 2, 3}`, or define `MCProcs == …` in the module and write `Procs <- MCProcs`
     [dir]/M.cfg:2: this formula has variables, primes or temporal operators where TLC allows none
     ");
-    assert_snapshot!(redacted(&typo_error("CONSTANT Limit", "INIT Init NEXT Next\nCONSTANT Limt = 1")), @"[dir]/M.cfg:2: there is no constant `Limt`; did you mean `Limit`?");
+    assert_snapshot!(redacted(&spec_error("CONSTANT Limit", "INIT Init NEXT Next\nCONSTANT Limt = 1")), @"[dir]/M.cfg:2: there is no constant `Limt`; did you mean `Limit`?");
 }
 
 #[test]
@@ -136,8 +138,9 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
         "LET I == INSTANCE Naturals\n  Inner == 1 IN TRUE",
     ] {
         let line = format!("Inv == {body}\nAfter == x = 0");
-        constructs.push(refused_construct(&line, CFG, ("M.tla", 6)));
-        let report = check(&with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
+        constructs.push(refused_construct(&line, CFG, INSERTED_LINE));
+        let report =
+            model_check(&module_with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
         assert_eq!(verdict_text(&report), "After");
         insta::allow_duplicates! {
             assert_snapshot!(report.notes[0], @"the model does not use these definitions, and they were not read: Inv");
@@ -156,8 +159,8 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
 
 #[test]
 fn a_file_in_utf_16_is_refused_with_a_remedy() {
-    let specs = scratch();
-    let [tla, cfg] = [("M.tla", &*with_line("")), ("M.cfg", "INIT Init NEXT Next")]
+    let specs = empty_spec_dir();
+    let [tla, cfg] = [("M.tla", &*module_with_line("")), ("M.cfg", "INIT Init NEXT Next")]
         .map(|(name, text)| specs.write(name, text).expect("it can be written"));
     let mut errors = Vec::new();
     for file in [&cfg, &tla] {
@@ -181,10 +184,10 @@ fn a_file_in_utf_16_is_refused_with_a_remedy() {
 fn no_assumption_is_skipped() {
     let cfg = "INIT Init NEXT Next";
     for skipped in [r"U == Next \cdot Next", "THEOREM Init => x = 0 BY DEF Init", "USE DEF Init"] {
-        let report = check(&with_line(&format!("{skipped}\nASSUME FALSE")), cfg).expect(skipped);
+        let report = model_check(&module_with_line(&format!("{skipped}\nASSUME FALSE")), cfg).expect(skipped);
         assert_eq!(verdict_text(&report), "the ASSUME in line 7 of M");
-        let hidden = check(&with_line(&format!("{skipped}  ASSUME FALSE")), cfg);
+        let hidden = model_check(&module_with_line(&format!("{skipped}  ASSUME FALSE")), cfg);
         assert!(matches!(hidden, Err(TlaError::Refused { .. })), "{skipped}: {hidden:?}");
     }
-    assert_snapshot!(refused_construct("ASSUME Named == 1 < 0.5", cfg, ("M.tla", 6)), @"a number with a decimal point");
+    assert_snapshot!(refused_construct("ASSUME Named == 1 < 0.5", cfg, INSERTED_LINE), @"a number with a decimal point");
 }
