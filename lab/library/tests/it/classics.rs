@@ -1,13 +1,13 @@
-//! Classic bugs of Raft are found soon, and a test can choose its faults, sizes and invariants.
+//! Sweeps of a hosted library find the classic bugs of Raft, and a test can choose its faults, cluster sizes and invariants.
 //!
-//! `cluster(name)` is a small Raft with the planted bug of that name. `holds(cluster, n)` expects `n` seeds to pass, `failure(cluster)`
-//! returns the report of a seed that fails within 100 seeds, and `swept(cluster, n)` returns the result of `n` seeds.
+//! `cluster(name)` is a small Raft with the planted bug of that name. `assert_seeds_pass` and `sweep_seeds` take a number of seeds, and
+//! `failure_report` expects one of 100 to fail.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use synod_lab_library::Fault;
 
-use crate::{failure, headline, holds, swept, violates};
+use crate::{assert_seeds_pass, assert_violates, failure_report, headline, sweep_seeds};
 
 #[path = "../../examples/planted_raft/raft.rs"]
 mod raft;
@@ -16,22 +16,22 @@ use raft::{Raft, cluster};
 #[test]
 #[ignore = "slow"]
 fn the_correct_raft_holds_with_any_size() {
-    holds(cluster("none"), 10);
-    holds(cluster("none").nodes([1, 2, 9]), 6);
-    holds(cluster("none").nodes([13]), 1);
+    assert_seeds_pass(cluster("none"), 10);
+    assert_seeds_pass(cluster("none").nodes([1, 2, 9]), 6);
+    assert_seeds_pass(cluster("none").nodes([13]), 1);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_lease_that_never_ends_is_found_in_100_seeds() {
-    violates(cluster("endless-lease"), "Linearizability");
+    assert_violates(cluster("endless-lease"), "Linearizability");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
-    let report =
-        swept(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100).unwrap_err();
+    let report = sweep_seeds(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100)
+        .unwrap_err();
     assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n1 and n4 both lead term 1");
     assert!(!report.contains("in a cluster of 3"), "{report}");
 }
@@ -39,9 +39,9 @@ fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
 #[test]
 #[ignore = "slow"]
 fn only_the_chosen_faults_strike() {
-    assert_snapshot!(headline(&failure(cluster("acknowledged-before-sync"))), @"✗ seed 5: Agreement violated: up to entry 2, n2 has executed different calls than n5 did");
-    holds(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
-    let report = failure(cluster("log-not-compared").without_faults([Fault::Pause]));
+    assert_snapshot!(headline(&failure_report(cluster("acknowledged-before-sync"))), @"✗ seed 5: Agreement violated: up to entry 2, n2 has executed different calls than n5 did");
+    assert_seeds_pass(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
+    let report = failure_report(cluster("log-not-compared").without_faults([Fault::Pause]));
     assert_snapshot!(headline(&report), @"✗ seed 3: Agreement violated: up to entry 4, n4 has executed different calls than n2 did");
     let timed = report.lines().find(|line| line.contains("timed")).expect("it needs timing");
     assert_snapshot!(timed.split(',').next().expect("it has a first part").trim(), @"fails in a timed run of 4 nodes");
@@ -50,7 +50,7 @@ fn only_the_chosen_faults_strike() {
 #[test]
 #[ignore = "slow"]
 fn an_invariant_sees_all_nodes_and_remembers_one_run() {
-    let checked = |bug| {
+    let with_invariant = |bug| {
         // For each commit index, the term of its entry and the term in which it was first seen committed.
         let mut committed = BTreeMap::new();
         cluster(bug).invariant("Leader Completeness", move |nodes: &[(u64, &Raft)]| {
@@ -68,18 +68,18 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
             Ok(())
         })
     };
-    holds(checked("none"), 5);
-    assert_snapshot!(headline(&failure(checked("log-not-compared"))), @"✗ seed 0: Leader Completeness violated: n2 leads without entry 7 (lab/library/tests/it/classics.rs:[line])");
+    assert_seeds_pass(with_invariant("none"), 5);
+    assert_snapshot!(headline(&failure_report(with_invariant("log-not-compared"))), @"✗ seed 0: Leader Completeness violated: n2 leads without entry 7 (lab/library/tests/it/classics.rs:[line])");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_named_voters_confirm_a_read() {
     // Synod is given a single voter, which the majority that Raft really asks need not include.
-    let few = |raft: &Raft| vec![1 + raft.term % 3];
-    violates(cluster("none").voters(few), "Confirmed Reads");
-    assert_snapshot!(headline(&failure(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");
-    holds(cluster("none").nodes([3]).voters(|_: &Raft| vec![1, 2, 3]), 3);
+    let single_voter = |raft: &Raft| vec![1 + raft.term % 3];
+    assert_violates(cluster("none").voters(single_voter), "Confirmed Reads");
+    assert_snapshot!(headline(&failure_report(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");
+    assert_seeds_pass(cluster("none").nodes([3]).voters(|_: &Raft| vec![1, 2, 3]), 3);
 }
 
 #[test]

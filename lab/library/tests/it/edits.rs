@@ -1,42 +1,45 @@
-//! Replicas that agree, but have lost acknowledged edits, fail if they have a version.
+//! A sweep of a hosted replicated data type finds lost edits, even if all replicas agree.
 //!
-//! A version is a map of counters that shows which edits a replica includes. `holds(cluster, n)` expects `n` seeds to pass, and
-//! `failure(cluster)` returns the report of a seed that fails. A message is a list of key and count, 8 bytes each, which `number` decodes.
+//! That check needs `DataType::version`, a version vector of the edits that a replica includes. The library here is a grow-only counter,
+//! whose messages are pairs of key and count, 8 bytes each.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 use synod_tests_child::{Program, labelled};
 
-use crate::{failure, headline, holds, replicas::number};
+use crate::{assert_seeds_pass, failure_report, headline, replicas::decode_u64};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Bug {
     None,
     NeverSyncs,
-    Wipes,
+    MergeClearsCounts,
 }
 
 /// A grow-only counter with an entry for each incarnation (`life`) of each node.
-struct Counts {
+struct GrowOnlyCounter {
     counts: BTreeMap<u64, u64>,
     boot: Boot,
     bug: Bug,
 }
 
-fn counts(bug: Bug) -> Cluster {
-    let boot =
-        move |boot: &Boot| Counts { counts: boot.disk.saved().unwrap_or_default(), boot: boot.clone(), bug };
+fn counter_cluster(bug: Bug) -> Cluster {
+    let boot = move |boot: &Boot| GrowOnlyCounter {
+        counts: boot.disk.saved().unwrap_or_default(),
+        boot: boot.clone(),
+        bug,
+    };
     Cluster::data_type("counts", boot).setting("version", [1])
 }
 
-impl Library for Counts {
+impl Library for GrowOnlyCounter {
     fn receive(&mut self, _: u64, message: &[u8], _: &mut Io) {
         for pair in message.chunks(16) {
-            let count = self.counts.entry(number(pair)).or_default();
-            *count = number(&pair[8..]).max(*count);
+            let count = self.counts.entry(decode_u64(pair)).or_default();
+            *count = decode_u64(&pair[8..]).max(*count);
         }
-        if self.bug == Bug::Wipes {
+        if self.bug == Bug::MergeClearsCounts {
             self.counts.clear();
         }
     }
@@ -49,7 +52,7 @@ impl Library for Counts {
     }
 }
 
-impl DataType for Counts {
+impl DataType for GrowOnlyCounter {
     fn edit(&mut self, _: u64, _: &mut Io) {
         *self.counts.entry(self.boot.life * self.boot.nodes + self.boot.id).or_default() += 1;
         self.boot.disk.save(&self.counts);
@@ -69,19 +72,19 @@ impl DataType for Counts {
 
 #[test]
 fn synced_edits_survive() {
-    holds(counts(Bug::None), 10);
+    assert_seeds_pass(counter_cluster(Bug::None), 10);
 }
 
 #[test]
 #[ignore = "slow"]
 fn edits_that_are_never_synced_or_that_a_merge_wipes_are_lost() {
-    assert_snapshot!(headline(&failure(counts(Bug::NeverSyncs))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
-    assert_snapshot!(headline(&failure(counts(Bug::Wipes))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
+    assert_snapshot!(headline(&failure_report(counter_cluster(Bug::NeverSyncs))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
+    assert_snapshot!(headline(&failure_report(counter_cluster(Bug::MergeClearsCounts))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
 }
 
 #[test]
 fn without_a_version_lost_edits_pass() {
-    holds(counts(Bug::Wipes).setting("version", [0]), 2);
+    assert_seeds_pass(counter_cluster(Bug::MergeClearsCounts).setting("version", [0]), 2);
 }
 
 /// The note bypasses the capture of the test harness, so only another process can read it.

@@ -1,7 +1,8 @@
 //! A failure of a hosted library is shrunk, kept, drawn and replayed, and a run has spans.
 //!
-//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus. `swept(cluster, n)` runs `n` seeds,
-//! and saves a failure in `folder()` as a replay file (`.jsonl`) and an HTML timeline, the film. Spans are OpenTelemetry's.
+//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus. `sweep_seeds(cluster, n)` runs `n`
+//! seeds, and saves a failure in `failure_folder()` as a replay file (`.jsonl`) and an HTML timeline, the film. Spans are
+//! OpenTelemetry's.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -10,20 +11,20 @@ use synod_telemetry::trace_file::Header;
 use synod_tests_child::labelled;
 
 use crate::{
-    folder,
+    failure_folder,
     logs::{self, Bug},
-    swept,
+    sweep_seeds,
 };
 
 #[test]
 fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     let buggy = logs::cluster(Bug::DecidesAlone);
-    let report = swept(buggy.clone(), 10).unwrap_err();
+    let report = sweep_seeds(buggy.clone(), 10).unwrap_err();
     assert_snapshot!(labelled(&report, "2").lines().next().expect("it has two actions"), @"2 actions, shrunk from 11, in a cluster of 3; messages that are not shown never arrive");
     assert!(report.contains("settings: batch_inputs="), "{report}");
 
     let file = |ending| {
-        let mut paths = fs::read_dir(folder()).unwrap().map(|file| file.unwrap().path());
+        let mut paths = fs::read_dir(failure_folder()).unwrap().map(|file| file.unwrap().path());
         fs::read_to_string(paths.find(|path| path.extension().unwrap() == ending).unwrap()).unwrap()
     };
     assert!(file("html").contains("<html"));
@@ -32,7 +33,7 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     let lacking = buggy.clone().setting("newer", [1]).replay(&file("jsonl")).unwrap_err();
     assert_snapshot!(lacking, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
 
-    let again = buggy.keeping_failures_in(folder()).try_sweep(500..501).unwrap_err();
+    let again = buggy.keeping_failures_in(failure_folder()).try_sweep(500..501).unwrap_err();
     // The kept failure comes first, and is not shrunk again.
     assert_snapshot!(labelled(&again, "2").lines().next().expect("it has two actions"), @"2 actions, in a cluster of 3; messages that are not shown never arrive");
     assert!(again.contains("this is a replay") && !report.contains("this is a replay"), "{again}");

@@ -1,22 +1,22 @@
-//! The checks of logs, on a small library that runs one instance of Paxos for each index.
+//! Tests the checks for hosted replicated logs (`Log`), on a toy library that runs one instance of Paxos for each index.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. A ticket identifies a
-//! read that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life` counts a node's earlier
-//! boots.
+//! A ticket identifies a read that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life`
+//! counts a node's earlier boots.
 use std::collections::{BTreeMap, BTreeSet};
 
 use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod_lab_library::{Boot, Cluster, Disk, Io, Library, Log};
 
-use crate::{failure, headline, holds, violates};
+use crate::{assert_seeds_pass, assert_violates, failure_report, headline};
 
+/// The planted bugs. A node that acts alone asks no quorum.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Bug {
     None,
     NeverSyncs,
     DecidesAlone,
-    DecidedFalls,
+    DecidedIndexFalls,
     SkipsAnIndex,
     InventsAnEntry,
     InventsASnapshot,
@@ -30,6 +30,7 @@ const RECORDS: u64 = 0;
 const CLONES: u64 = 1;
 const BACKGROUND: u64 = 2;
 
+/// An acceptor's state for one index. `accepted` is a ballot and its entry.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Slot {
     promised: u64,
@@ -46,6 +47,7 @@ enum Message {
     Snapshot(String),
 }
 
+/// A proposer's attempt to decide the next index in one ballot.
 #[derive(Default)]
 struct Round {
     ballot: u64,
@@ -143,7 +145,7 @@ impl Paxos {
         let index = index + u64::from(self.bug == Bug::SkipsAnIndex && index == 3);
         io.apply(index, if self.bug == Bug::InventsAnEntry { b"noise" } else { entry.as_bytes() });
         self.entries.retain(|pending| pending != entry);
-        self.decided = if self.bug == Bug::DecidedFalls { index % 4 } else { index };
+        self.decided = if self.bug == Bug::DecidedIndexFalls { index % 4 } else { index };
         self.start_round(io);
     }
 }
@@ -249,7 +251,7 @@ impl Log for Paxos {
 #[ignore = "slow"]
 fn the_correct_log_holds_with_each_kind_of_storage() {
     for storage in [RECORDS, CLONES, BACKGROUND] {
-        holds(cluster(Bug::None).setting("storage", [storage]), 3);
+        assert_seeds_pass(cluster(Bug::None).setting("storage", [storage]), 3);
     }
 }
 
@@ -257,7 +259,7 @@ fn the_correct_log_holds_with_each_kind_of_storage() {
 #[ignore = "slow"]
 fn a_crash_loses_records_and_clones_that_were_not_synced() {
     for storage in [RECORDS, CLONES] {
-        violates(cluster(Bug::NeverSyncs).setting("storage", [storage]), "Agreement");
+        assert_violates(cluster(Bug::NeverSyncs).setting("storage", [storage]), "Agreement");
     }
 }
 
@@ -265,20 +267,20 @@ fn a_crash_loses_records_and_clones_that_were_not_synced() {
 #[ignore = "slow"]
 fn each_planted_bug_is_found_by_its_check() {
     let bugs = [Bug::DecidesAlone, Bug::SkipsAnIndex, Bug::InventsAnEntry, Bug::InventsASnapshot];
-    assert_snapshot!(bugs.map(|bug| headline(&failure(cluster(bug)))).join("\n"), @r#"
+    assert_snapshot!(bugs.map(|bug| headline(&failure_report(cluster(bug)))).join("\n"), @r#"
     ✗ seed 0: Agreement violated: up to entry 1, n1 has executed different calls than n2 did
     ✗ seed 0: Entries are applied in order violated: n2 applies entry 4 after entry 2
     ✗ seed 0: Validity violated: n2 applies an entry that no client proposed: "noise"
     ✗ seed 0: Validity violated: n3 restores a snapshot that no node took
     "#);
-    violates(cluster(Bug::DecidedFalls), "The decided index never falls");
-    violates(cluster(Bug::FollowerReadsAlone), "Linearizability");
-    violates(cluster(Bug::DropsProposals), "Liveness");
+    assert_violates(cluster(Bug::DecidedIndexFalls), "The decided index never falls");
+    assert_violates(cluster(Bug::FollowerReadsAlone), "Linearizability");
+    assert_violates(cluster(Bug::DropsProposals), "Liveness");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_majority_confirms_the_reads_of_a_leader() {
-    violates(cluster(Bug::LeaderReadsAlone), "Confirmed Reads");
-    violates(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability");
+    assert_violates(cluster(Bug::LeaderReadsAlone), "Confirmed Reads");
+    assert_violates(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability");
 }

@@ -1,4 +1,6 @@
-//! Tiny libraries with planted bugs: each check of the crate passes the correct library, and catches its bug.
+//! Tests of hosting third-party libraries in the simulator. Each check must pass a correct toy library, and catch a bug planted in it.
+//!
+//! A `Cluster` describes the test of one library, and a sweep runs it under faults with a range of seeds.
 use std::{fs, path::PathBuf, thread, time::Duration};
 
 use synod_lab_library::Cluster;
@@ -23,39 +25,39 @@ mod template;
 #[test]
 #[ignore = "slow"]
 fn the_template_holds_and_fails_as_the_guide_says() {
-    holds(template::cluster(), 2);
-    violates(template::cluster().setting("resend", [0]), "Convergence after the heal");
+    assert_seeds_pass(template::cluster(), 2);
+    assert_violates(template::cluster().setting("resend", [0]), "Convergence after the heal");
 }
 
 /// Returns the folder for the failures of this test.
-fn folder() -> PathBuf {
+fn failure_folder() -> PathBuf {
     let test = thread::current().name().unwrap_or("main").replace("::", "-");
     PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("library").join(test)
 }
 
 /// Sweeps without the failures that an earlier run of this test has kept.
-fn swept(cluster: Cluster, seeds: u64) -> Result<(), String> {
-    let _ = fs::remove_dir_all(folder());
-    cluster.keeping_failures_in(folder()).try_sweep(0..seeds)
+fn sweep_seeds(cluster: Cluster, seeds: u64) -> Result<(), String> {
+    let _ = fs::remove_dir_all(failure_folder());
+    cluster.keeping_failures_in(failure_folder()).try_sweep(0..seeds)
 }
 
 #[track_caller]
-fn holds(cluster: Cluster, seeds: u64) {
-    swept(cluster, seeds).unwrap_or_else(|report| panic!("{report}"));
+fn assert_seeds_pass(cluster: Cluster, seeds: u64) {
+    sweep_seeds(cluster, seeds).unwrap_or_else(|report| panic!("{report}"));
 }
 
 /// Expects a violation of this property, and returns the report.
 #[track_caller]
-fn violates(cluster: Cluster, property: &str) -> String {
-    let report = failure(cluster);
+fn assert_violates(cluster: Cluster, property: &str) -> String {
+    let report = failure_report(cluster);
     assert!(report.contains(&format!("{property} violated")), "{property} is not violated in: {report}");
     report
 }
 
 /// Expects a failure, and returns the report. Only the verdict matters, so nothing is shrunk.
 #[track_caller]
-fn failure(cluster: Cluster) -> String {
-    swept(cluster.shrinking_for(Duration::ZERO), 100).expect_err("a seed fails")
+fn failure_report(cluster: Cluster) -> String {
+    sweep_seeds(cluster.shrinking_for(Duration::ZERO), 100).expect_err("a seed fails")
 }
 
 /// Returns the line of a report that names the failure, for a snapshot.

@@ -1,47 +1,47 @@
-//! The checks of membership, on a failure detector that sends heartbeats to all nodes.
+//! Tests the checks for hosted membership libraries (`Membership`), on a failure detector that sends heartbeats to all nodes.
 //!
-//! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes, which must list each other.
-//! `holds(cluster, n)` expects `n` seeds to pass, `failure(cluster)` returns the report of a seed that fails, and `swept(cluster, n)`
-//! returns the result. Failures are saved in `folder()`, and a later sweep would replay them first.
+//! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes, which must list each other. A
+//! sweep first replays the failures that are saved in `failure_folder()`.
 use std::{collections::BTreeMap, fs, time::Duration};
 
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, Io, Library, Membership};
 
-use crate::{failure, folder, headline, holds, swept};
+use crate::{assert_seeds_pass, failure_folder, failure_report, headline, sweep_seeds};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Bug {
     None,
-    Silent,
+    SendsNoHeartbeats,
     ListsEverybody,
-    NeverForgives,
+    NeverReadmitsAPeer,
 }
 
 struct Heartbeats {
     bug: Bug,
     peers: Vec<u64>,
     /// When each peer was last heard.
-    heard: BTreeMap<u64, Duration>,
+    last_heard: BTreeMap<u64, Duration>,
     now: Duration,
 }
 
 impl Heartbeats {
     fn is_alive(&self, peer: &u64) -> bool {
-        self.heard.get(peer).is_some_and(|heard| self.now - *heard < Duration::from_secs(3))
+        self.last_heard.get(peer).is_some_and(|last_heard| self.now - *last_heard < Duration::from_secs(3))
     }
 }
 
 impl Library for Heartbeats {
     fn receive(&mut self, from: u64, _: &[u8], io: &mut Io) {
-        if self.bug != Bug::NeverForgives || self.is_alive(&from) || !self.heard.contains_key(&from) {
-            self.heard.insert(from, io.elapsed());
+        if self.bug != Bug::NeverReadmitsAPeer || self.is_alive(&from) || !self.last_heard.contains_key(&from)
+        {
+            self.last_heard.insert(from, io.elapsed());
         }
     }
 
     fn tick(&mut self, io: &mut Io) {
         self.now = io.elapsed();
-        if self.bug != Bug::Silent {
+        if self.bug != Bug::SendsNoHeartbeats {
             self.peers.iter().for_each(|peer| io.send(*peer, "Heartbeat", []));
         }
     }
@@ -61,7 +61,7 @@ fn cluster(bug: Bug) -> Cluster {
     let boot = move |boot: &Boot| Heartbeats {
         bug,
         peers: boot.peers(),
-        heard: BTreeMap::new(),
+        last_heard: BTreeMap::new(),
         now: Duration::ZERO,
     };
     Cluster::membership("heartbeats", boot).tick_every(Duration::from_millis(500))
@@ -69,21 +69,22 @@ fn cluster(bug: Bug) -> Cluster {
 
 #[test]
 fn the_correct_detector_holds() {
-    holds(cluster(Bug::None), 10);
+    assert_seeds_pass(cluster(Bug::None), 10);
 }
 
 #[test]
 fn a_detector_that_sees_nobody_does_not_pass() {
-    assert_snapshot!(headline(&failure(cluster(Bug::Silent))), @"✗ seed 0: Members are the live nodes violated: 15s after the heal, n2 sees n2, and the live nodes are n2 n4 n5");
+    assert_snapshot!(headline(&failure_report(cluster(Bug::SendsNoHeartbeats))), @"✗ seed 0: Members are the live nodes violated: 15s after the heal, n2 sees n2, and the live nodes are n2 n4 n5");
 }
 
 /// Every seed must fail, also one whose clients call only nodes that are cut off.
 #[test]
 #[ignore = "slow"]
 fn nodes_that_are_cut_off_must_be_given_up() {
-    let cluster = cluster(Bug::ListsEverybody).shrinking_for(Duration::ZERO).keeping_failures_in(folder());
+    let cluster =
+        cluster(Bug::ListsEverybody).shrinking_for(Duration::ZERO).keeping_failures_in(failure_folder());
     for seed in 0..12 {
-        let _ = fs::remove_dir_all(folder());
+        let _ = fs::remove_dir_all(failure_folder());
         let report = cluster.try_sweep(seed..seed + 1).expect_err("the members were not checked");
         assert!(report.contains("Members are the live nodes violated"), "{report}");
     }
@@ -92,7 +93,7 @@ fn nodes_that_are_cut_off_must_be_given_up() {
 #[test]
 #[ignore = "slow"]
 fn nodes_that_come_back_must_be_seen_again() {
-    let report =
-        swept(cluster(Bug::NeverForgives).keep_going().shrinking_for(Duration::ZERO), 5).unwrap_err();
+    let report = sweep_seeds(cluster(Bug::NeverReadmitsAPeer).keep_going().shrinking_for(Duration::ZERO), 5)
+        .unwrap_err();
     assert!(report.contains("Convergence after the heal violated"), "{report}");
 }

@@ -1,7 +1,7 @@
-//! The checks of replicated data types, and the inputs that every library gets, on a counter.
+//! Tests the checks for hosted replicated data types (`DataType`), and the inputs that every hosted library gets, on a counter.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. Each seed picks one value
-//! of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick is 75 ms by default.
+//! Each seed picks one value of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick
+//! is 75 ms by default.
 use std::{
     sync::{
         Arc,
@@ -13,14 +13,14 @@ use std::{
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 
-use crate::{failure, headline, holds, violates};
+use crate::{assert_seeds_pass, assert_violates, failure_report, headline};
 
 /// A counter that keeps the greatest count. `hook` sees each input, and plants the bugs.
 pub(crate) struct Counter {
     pub(crate) count: u64,
     pub(crate) peers: Vec<u64>,
     /// A hook may use this as it likes.
-    pub(crate) memo: [u64; 16],
+    pub(crate) hook_state: [u64; 16],
     hook: Arc<Hook>,
 }
 
@@ -36,14 +36,16 @@ pub(crate) enum Input<'a> {
     Chore(&'a str),
 }
 
-pub(crate) fn counter(hook: impl Fn(&mut Counter, Input<'_>, &mut Io) + Send + Sync + 'static) -> Cluster {
+pub(crate) fn counter_cluster(
+    hook: impl Fn(&mut Counter, Input<'_>, &mut Io) + Send + Sync + 'static,
+) -> Cluster {
     let hook: Arc<Hook> = Arc::new(hook);
     let boot =
-        move |boot: &Boot| Counter { count: 0, peers: boot.peers(), memo: [0; 16], hook: hook.clone() };
-    Cluster::data_type("counter", boot).label(|bytes| number(bytes).to_string())
+        move |boot: &Boot| Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: hook.clone() };
+    Cluster::data_type("counter", boot).label(|bytes| decode_u64(bytes).to_string())
 }
 
-pub(crate) fn number(bytes: &[u8]) -> u64 {
+pub(crate) fn decode_u64(bytes: &[u8]) -> u64 {
     u64::from_le_bytes(bytes[..8].try_into().unwrap())
 }
 
@@ -55,7 +57,7 @@ impl Counter {
 
 impl Library for Counter {
     fn receive(&mut self, from: u64, message: &[u8], io: &mut Io) {
-        self.count = self.count.max(number(message));
+        self.count = self.count.max(decode_u64(message));
         self.hook(Input::Message(from, message), io);
     }
 
@@ -92,79 +94,83 @@ impl DataType for Counter {
 
 #[test]
 fn the_correct_counter_converges() {
-    holds(counter(|_, _, _| {}), 5);
+    assert_seeds_pass(counter_cluster(|_, _, _| {}), 5);
 }
 
 #[test]
 #[ignore = "slow"]
 fn replicas_that_tell_nobody_diverge() {
-    violates(counter(|it, _, _| it.peers.clear()), "Convergence after the heal");
+    assert_violates(counter_cluster(|it, _, _| it.peers.clear()), "Convergence after the heal");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_value_that_never_changes_does_not_pass() {
-    assert_snapshot!(headline(&failure(counter(|it, _, _| it.count = 0))), @"✗ seed 0: Edits change the value violated: n2 has the same value after 100 edits");
+    assert_snapshot!(headline(&failure_report(counter_cluster(|it, _, _| it.count = 0))), @"✗ seed 0: Edits change the value violated: n2 has the same value after 100 edits");
 }
 
 #[test]
 fn inputs_are_batched_only_with_the_setting() {
-    let cluster = counter(|it, input, _| {
-        // `memo[0]` counts the inputs since the last flush.
-        it.memo[0] = if input == Input::Flush { 0 } else { it.memo[0] + 1 };
-        assert!(it.memo[0] < 2, "two inputs before one flush");
+    let cluster = counter_cluster(|it, input, _| {
+        // `hook_state[0]` counts the inputs since the last flush.
+        it.hook_state[0] = if input == Input::Flush { 0 } else { it.hook_state[0] + 1 };
+        assert!(it.hook_state[0] < 2, "two inputs before one flush");
     });
-    holds(cluster.clone().setting("batch_inputs", [0]), 3);
-    let report = failure(cluster);
+    assert_seeds_pass(cluster.clone().setting("batch_inputs", [0]), 3);
+    let report = failure_report(cluster);
     assert!(report.contains("two inputs before one flush") && report.contains("batch_inputs=1"), "{report}");
 }
 
 #[test]
 fn tcp_links_have_gaps_only_around_a_reconnection() {
-    let cluster = counter(|it, input, _| match input {
-        // `memo[peer]` is the tick number in that peer's latest message. With 0, any number may come next.
-        Input::Reconnected(peer) => it.memo[peer as usize] = 0,
+    let cluster = counter_cluster(|it, input, _| match input {
+        // `hook_state[peer]` is the tick number in that peer's latest message. With 0, any number may come next.
+        Input::Reconnected(peer) => it.hook_state[peer as usize] = 0,
         Input::Message(from, message) => {
-            let before = it.memo[from as usize];
-            let now = number(&message[8..]);
+            let before = it.hook_state[from as usize];
+            let now = decode_u64(&message[8..]);
             assert!(before == 0 || now == before + 1, "a message is out of order");
-            it.memo[from as usize] = now;
+            it.hook_state[from as usize] = now;
         }
         _ => {}
     });
-    holds(cluster.clone().tcp(), 5);
-    assert!(failure(cluster).contains("a message is out of order"));
+    assert_seeds_pass(cluster.clone().tcp(), 5);
+    assert!(failure_report(cluster).contains("a message is out of order"));
 }
 
 #[test]
 fn a_chore_is_done_only_where_its_setting_is_on() {
-    let cluster = counter(|_, input, _| assert!(input != Input::Chore("sweep"), "the chore was done"));
+    let cluster =
+        counter_cluster(|_, input, _| assert!(input != Input::Chore("sweep"), "the chore was done"));
     let cluster = cluster.chore("dust").chore("sweep");
-    holds(cluster.clone().setting("sweep", [0]), 2);
-    assert!(failure(cluster).contains("the chore was done"));
+    assert_seeds_pass(cluster.clone().setting("sweep", [0]), 2);
+    assert!(failure_report(cluster).contains("the chore was done"));
 }
 
 #[test]
 fn seeds_draw_every_value_of_a_setting() {
     let seen = Arc::new(AtomicU64::new(0));
-    let theirs = seen.clone();
+    let seen_by_nodes = seen.clone();
     let boot = move |boot: &Boot| {
-        theirs.fetch_or(boot.setting("bit"), Relaxed);
-        Counter { count: 0, peers: boot.peers(), memo: [0; 16], hook: Arc::new(|_, _, _| {}) }
+        seen_by_nodes.fetch_or(boot.setting("bit"), Relaxed);
+        Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: Arc::new(|_, _, _| {}) }
     };
     // The second list replaces the first, so the seeds see the bits 1, 2 and 4, and never 8.
-    holds(Cluster::data_type("counter", boot).setting("bit", [8]).setting("bit", [1, 2, 4]), 8);
+    assert_seeds_pass(Cluster::data_type("counter", boot).setting("bit", [8]).setting("bit", [1, 2, 4]), 8);
     assert_eq!(seen.load(Relaxed), 7);
 }
 
 #[test]
 fn clusters_in_parallel_each_run_their_own_library() {
     thread::scope(|scope| {
-        for words in ["the first library", "the second library", "the third library"] {
+        for panic_text in ["the first library", "the second library", "the third library"] {
             let test = move || {
-                assert!(failure(counter(move |it, _, _| assert!(it.count < 9, "{words}"))).contains(words))
+                assert!(
+                    failure_report(counter_cluster(move |it, _, _| assert!(it.count < 9, "{panic_text}")))
+                        .contains(panic_text)
+                )
             };
-            thread::Builder::new().name(words.replace(' ', "_")).spawn_scoped(scope, test).unwrap();
+            thread::Builder::new().name(panic_text.replace(' ', "_")).spawn_scoped(scope, test).unwrap();
         }
     });
 }

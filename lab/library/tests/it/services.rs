@@ -1,13 +1,13 @@
-//! A service with requests and a model of its own: node 1 adds numbers up, and the others redirect to it.
+//! Tests a hosted `Service`, whose replies must be linearizable for its own `Model`: node 1 adds numbers up, and the others redirect to
+//! it.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. A redirect to `None`
-//! refuses a call without naming another node.
+//! A redirect to `None` refuses a call without naming another node.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Call, Cluster, Disk, Io, Library, Model, Service};
 
-use crate::{failure, headline, holds, violates};
+use crate::{assert_seeds_pass, assert_violates, failure_report, headline};
 
 struct Sum;
 
@@ -25,8 +25,14 @@ impl Model for Sum {
     }
 }
 
-/// The node's number, its bug, its disk, and the sum after each call.
-struct Adder(u64, &'static str, Disk, BTreeMap<Call, u64>);
+struct Adder {
+    id: u64,
+    /// Names a planted bug, or a legal way to be hard to reach.
+    behaviour: &'static str,
+    disk: Disk,
+    /// The sum after each executed call, from which a retry is answered.
+    sums: BTreeMap<Call, u64>,
+}
 
 impl Library for Adder {
     fn receive(&mut self, _: u64, _: &[u8], _: &mut Io) {}
@@ -37,17 +43,17 @@ impl Service for Adder {
     type Request = u64;
 
     fn call(&mut self, call: Call, number: u64, io: &mut Io) {
-        let Adder(id, bug, disk, sums) = self;
+        let Adder { id, behaviour, disk, sums } = self;
         if *id != 1 {
-            return io.redirect(call, (!bug.starts_with("refuses")).then_some(1));
+            return io.redirect(call, (!behaviour.starts_with("refuses")).then_some(1));
         }
         let is_new = !sums.contains_key(&call);
-        if is_new || *bug == "repeats" {
+        if is_new || *behaviour == "repeats" {
             sums.insert(call, sums.values().max().unwrap_or(&0) + number);
             disk.save(sums);
             disk.sync();
         }
-        match *bug {
+        match *behaviour {
             "refuses" => io.redirect(call, None),
             "answers a retry" | "refuses once" if is_new => io.redirect(call, None),
             "starts late" if io.elapsed().as_secs() < 55 => {}
@@ -58,25 +64,31 @@ impl Service for Adder {
 }
 
 /// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress, which "starts late" needs.
-fn cluster(bug: &'static str) -> Cluster {
-    let boot =
-        move |boot: &Boot| Adder(boot.id, bug, boot.disk.clone(), boot.disk.saved().unwrap_or_default());
+fn cluster(behaviour: &'static str) -> Cluster {
+    let boot = move |boot: &Boot| Adder {
+        id: boot.id,
+        behaviour,
+        disk: boot.disk.clone(),
+        sums: boot.disk.saved().unwrap_or_default(),
+    };
     Cluster::service("adder", boot, Sum, |draw| 1 + draw % 1000).voters(|_: &Adder| vec![1])
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_service_is_checked_against_its_model() {
-    holds(cluster("none"), 5);
-    assert_snapshot!(headline(&failure(cluster("repeats"))), @"✗ seed 0: Linearizability violated: 625 of c1 returned 15966, which the model allows in no order of the calls");
-    assert_snapshot!(headline(&failure(cluster("replies in words"))), @r#"✗ seed 0: Linearizability violated: the reply "done" is not an `Output` of the model: invalid type: string "done", expected u64 at line 1 column 6"#);
-    violates(cluster("refuses"), "Liveness");
+    assert_seeds_pass(cluster("none"), 5);
+    assert_snapshot!(headline(&failure_report(cluster("repeats"))), @"✗ seed 0: Linearizability violated: 625 of c1 returned 15966, which the model allows in no order of the calls");
+    assert_snapshot!(headline(&failure_report(cluster("replies in words"))), @r#"✗ seed 0: Linearizability violated: the reply "done" is not an `Output` of the model: invalid type: string "done", expected u64 at line 1 column 6"#);
+    assert_violates(cluster("refuses"), "Liveness");
 }
 
 #[test]
 #[ignore = "slow"]
 fn clients_reach_a_service_that_is_hard_to_reach() {
-    for (way, nodes) in [("answers a retry", 11), ("refuses once", 11), ("starts late", 2), ("none", 31)] {
-        holds(cluster(way).nodes([nodes]), 1);
+    for (behaviour, nodes) in
+        [("answers a retry", 11), ("refuses once", 11), ("starts late", 2), ("none", 31)]
+    {
+        assert_seeds_pass(cluster(behaviour).nodes([nodes]), 1);
     }
 }

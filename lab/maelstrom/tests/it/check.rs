@@ -1,8 +1,7 @@
-//! The model checker, tried on stepped programs that are functions in this file.
+//! Tests of the model checker for Maelstrom nodes, on stepped programs that are functions in this file.
 //!
-//! A stepped program maps a state and one input to a new state, messages, timers and durable records. `check(workload, nodes, budget,
-//! program)` explores it; the budget limits the requests, timers and faults on one path. Maelstrom's error codes here are 11 (temporarily
-//! unavailable), 20 (no such key) and 22 (comparison failed).
+//! A stepped program maps a state and one input to a new state, messages, timers and durable records. The budget limits the requests,
+//! timers and faults on one path. A result's `path` is the counterexample, and its `ending` has the recovery and final reads after it.
 use std::cell::Cell;
 
 use insta::assert_snapshot;
@@ -16,6 +15,8 @@ use synod_lab_maelstrom::{
     },
     workloads::{Name, Options},
 };
+
+use crate::error_code;
 
 /// One step of a program: its input, its state, and what it has printed.
 struct NodeStep {
@@ -76,7 +77,7 @@ fn check(workload: Name, nodes: usize, budget: &str, program: fn(&mut NodeStep))
 }
 
 #[track_caller]
-fn valid(checked: &Checked) {
+fn assert_valid(checked: &Checked) {
     assert_eq!(checked.problem, None, "{checked:#?}");
 }
 
@@ -149,18 +150,18 @@ fn gossip(node: &mut NodeStep) {
 #[ignore = "slow"]
 fn gossip_survives_a_loss_and_a_crash() {
     let checked = check(Name::Broadcast, 2, "requests=2,timers=2,drops=1,crashes=1", gossip);
-    valid(&checked);
+    assert_valid(&checked);
     assert_eq!((checked.counts.unique, checked.counts.generated - 1, checked.steps), (16_391, 55_194, 148));
 }
 
 #[test]
 fn a_node_without_records_loses_a_value_in_four_steps() {
-    let forgetful = |node: &mut NodeStep| {
+    let without_records = |node: &mut NodeStep| {
         gossip(node);
         node.step.records.clear();
     };
-    valid(&check(Name::Broadcast, 2, "requests=1,timers=2,drops=1", forgetful));
-    let checked = check(Name::Broadcast, 1, "requests=1,crashes=1", forgetful);
+    assert_valid(&check(Name::Broadcast, 2, "requests=1,timers=2,drops=1", without_records));
+    let checked = check(Name::Broadcast, 1, "requests=1,crashes=1", without_records);
     assert_snapshot!(reason(&checked, Verdict::Invalid), @"lost value: the final read of n0 lacks 2");
     assert_snapshot!(checked.path[0], @r#"n0 receives broadcast {"message":2} from c1."#);
     let mut rest = checked.path[1..].to_vec();
@@ -174,14 +175,14 @@ fn a_node_without_records_loses_a_value_in_four_steps() {
 
 #[test]
 fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
-    let once = |node: &mut NodeStep| {
+    let sends_once = |node: &mut NodeStep| {
         gossip(node);
         if node.kind() == "timer" {
             node.state["owed"].as_object_mut().unwrap().values_mut().for_each(|owed| *owed = json!([]));
         }
     };
-    valid(&check(Name::Broadcast, 2, "requests=1,timers=1,duplicates=1", once));
-    let checked = check(Name::Broadcast, 2, "requests=1,timers=1,drops=1", once);
+    assert_valid(&check(Name::Broadcast, 2, "requests=1,timers=1,duplicates=1", sends_once));
+    let checked = check(Name::Broadcast, 2, "requests=1,timers=1,drops=1", sends_once);
     assert_snapshot!(reason(&checked, Verdict::Invalid), @"lost value: the final read of n1 lacks 1");
     assert_snapshot!(checked.path.join("\n"), @r#"
     n0 receives broadcast {"message":1} from c1.
@@ -210,7 +211,8 @@ fn isolated_server(node: &mut NodeStep) {
         "read" => (json!({"value": last}), None),
         "write" => (json!({}), Some(node.field("value"))),
         "cas" if last == node.field("from") => (json!({}), Some(node.field("to"))),
-        "cas" => (json!({"type": "error", "code": if before == 0 { 20 } else { 22 }}), None),
+        "cas" if before == 0 => (json!({"type": "error", "code": error_code::KEY_DOES_NOT_EXIST}), None),
+        "cas" => (json!({"type": "error", "code": error_code::PRECONDITION_FAILED}), None),
         "send" => (json!({"offset": before}), Some(node.field("msg"))),
         "poll" => (json!({"msgs": {"k": log.iter().enumerate().collect::<Vec<_>>()}}), None),
         _ => {
@@ -241,7 +243,7 @@ fn each_workload_accepts_one_server_and_rejects_two_that_do_not_talk() {
         Name::TxnRwRegister,
         Name::TxnListAppend,
     ] {
-        valid(&check(workload, 1, "requests=3,crashes=1", isolated_server));
+        assert_valid(&check(workload, 1, "requests=3,crashes=1", isolated_server));
         reasons.push(reason(&check(workload, 2, "requests=2", isolated_server), Verdict::Invalid));
     }
     assert_snapshot!(reasons.join("\n"), @"
@@ -259,9 +261,9 @@ fn each_workload_accepts_one_server_and_rejects_two_that_do_not_talk() {
     T1 read 1 as [] before T0 appended 1
     These are T0, T1
     ");
-    valid(&check(Name::Echo, 2, "requests=2,crashes=1", isolated_server));
-    let deaf = |node: &mut NodeStep| node.reply(json!({"echo": "a"}));
-    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=2", deaf), Verdict::Invalid), @"wrong echo: the reply has another payload");
+    assert_valid(&check(Name::Echo, 2, "requests=2,crashes=1", isolated_server));
+    let constant_echo = |node: &mut NodeStep| node.reply(json!({"echo": "a"}));
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=2", constant_echo), Verdict::Invalid), @"wrong echo: the reply has another payload");
 }
 
 #[test]
@@ -275,40 +277,40 @@ fn two_incarnations_that_send_requests_start_at_different_times() {
         }
         _ => {}
     };
-    valid(&check(Name::UniqueIds, 1, "requests=3,crashes=2", ids_from_the_clock));
+    assert_valid(&check(Name::UniqueIds, 1, "requests=3,crashes=2", ids_from_the_clock));
 }
 
 #[test]
 fn a_step_that_fails_is_reported_with_its_path_even_during_the_recovery() {
-    let fragile = |node: &mut NodeStep| {
+    let exits_on_ack = |node: &mut NodeStep| {
         gossip(node);
         node.has_exited = node.kind() == "gossip_ok";
     };
-    let checked = check(Name::Broadcast, 2, "requests=1", fragile);
+    let checked = check(Name::Broadcast, 2, "requests=1", exits_on_ack);
     assert_snapshot!(reason(&checked, Verdict::Broken), @r#"when it handled gossip_ok {"values":[1]} from n1, n0 exited with code 1"#);
     assert_eq!((checked.path.len(), checked.ending.len()), (2, 1));
-    let noisy = |node: &mut NodeStep| node.step.lines.push("starting".into());
-    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", noisy), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 printed a line that is not JSON (stdout takes one message on each line, so log to stderr): starting"#);
-    let lost = |node: &mut NodeStep| node.send(&"n7".into(), json!({"type": "ping"}));
-    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", lost), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to `n7`, which does not exist"#);
+    let logs_to_stdout = |node: &mut NodeStep| node.step.lines.push("starting".into());
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", logs_to_stdout), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 printed a line that is not JSON (stdout takes one message on each line, so log to stderr): starting"#);
+    let sends_to_unknown_node = |node: &mut NodeStep| node.send(&"n7".into(), json!({"type": "ping"}));
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", sends_to_unknown_node), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to `n7`, which does not exist"#);
 }
 
 #[test]
 fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
-    let unknown = |program: fn(&mut NodeStep)| {
+    let unknown_reason = |program: fn(&mut NodeStep)| {
         reason(&check(Name::UniqueIds, 1, "requests=2", program), Verdict::Unknown)
     };
-    assert_snapshot!(unknown(|node| node.reply(json!({"id": node.steps_of_process}))), @"the program is not deterministic: when it handled generate from c1, n0 had other messages, timers or records in a second process. Keep all state in the node's state, take time and random numbers from the library, and sort what comes out of a hash table");
-    assert_snapshot!(unknown(|node| node.step.done["uncheckable"] = "reads the clock".into()), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 reported that it reads the clock"#);
-    assert_snapshot!(unknown(|node| node.send(&"lin-kv".into(), json!({"type": "read"}))), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to lin-kv, and the model checker has no services"#);
-    assert_snapshot!(unknown(|_| {}), @"no `generate` request was served; raise --timers or --requests");
-    assert_snapshot!(unknown(|node| node.reply(json!({"type": "error", "code": 11}))), @"no `generate` request was served; raise --timers or --requests");
-    let mute = |node: &mut NodeStep| {
+    assert_snapshot!(unknown_reason(|node| node.reply(json!({"id": node.steps_of_process}))), @"the program is not deterministic: when it handled generate from c1, n0 had other messages, timers or records in a second process. Keep all state in the node's state, take time and random numbers from the library, and sort what comes out of a hash table");
+    assert_snapshot!(unknown_reason(|node| node.step.done["uncheckable"] = "reads the clock".into()), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 reported that it reads the clock"#);
+    assert_snapshot!(unknown_reason(|node| node.send(&"lin-kv".into(), json!({"type": "read"}))), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to lin-kv, and the model checker has no services"#);
+    assert_snapshot!(unknown_reason(|_| {}), @"no `generate` request was served; raise --timers or --requests");
+    assert_snapshot!(unknown_reason(|node| node.reply(json!({"type": "error", "code": error_code::TEMPORARILY_UNAVAILABLE}))), @"no `generate` request was served; raise --timers or --requests");
+    let ignores_reads = |node: &mut NodeStep| {
         if node.kind() != "read" {
             gossip(node);
         }
     };
-    assert_snapshot!(reason(&check(Name::Broadcast, 1, "requests=1", mute), Verdict::Unknown), @"a node does not serve its last read, so the nodes may differ");
+    assert_snapshot!(reason(&check(Name::Broadcast, 1, "requests=1", ignores_reads), Verdict::Unknown), @"a node does not serve its last read, so the nodes may differ");
     let never_reads = |node: &mut NodeStep| {
         if node.kind() != "read" {
             isolated_server(node);

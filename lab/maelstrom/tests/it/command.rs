@@ -1,14 +1,18 @@
-//! The command line, with nodes that are shell scripts.
-//!
-//! The exit codes are Maelstrom's: 0 is valid, 1 invalid, 2 unknown, 254 a usage error, and 255 a node that failed. `folder(name)`
-//! returns an empty directory.
+//! Tests the command line of `synod maelstrom`, with nodes that are shell scripts.
 use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Stdio, sync::LazyLock};
 
 use insta::assert_snapshot;
 use serde_json::Value;
 use synod_tests_child::{Program, labelled, redacted};
 
-use crate::node::folder;
+use crate::node::empty_folder;
+
+// The exit codes are Maelstrom's.
+const EXIT_VALID: i32 = 0;
+const EXIT_INVALID: i32 = 1;
+const EXIT_UNKNOWN: i32 = 2;
+const EXIT_USAGE: i32 = 254;
+const EXIT_NODE_FAILED: i32 = 255;
 
 /// Each script begins with these functions, and reads `init`.
 const PRELUDE: &str = r#"
@@ -22,68 +26,71 @@ receive() {
 reply() { echo "{\"src\":\"$me\",\"dest\":\"$src\",\"body\":{\"in_reply_to\":$id,\"type\":$1}}"; }
 receive
 "#;
-const INIT: &str = r#"reply '"init_ok"';"#;
+const ANSWER_INIT: &str = r#"reply '"init_ok"';"#;
 /// Answers each request with a local counter, so ids are unique only in a cluster of one.
-const COUNTS: &str = r#"n=0; while receive; do n=$((n + 1)); reply "\"generate_ok\",\"id\":$n"; done"#;
+const SERVE_IDS: &str = r#"n=0; while receive; do n=$((n + 1)); reply "\"generate_ok\",\"id\":$n"; done"#;
 
-struct Ran {
+struct CommandResult {
     code: i32,
     /// Stdout, and then stderr.
     text: String,
     folder: PathBuf,
 }
 
-impl Ran {
+impl CommandResult {
     /// Asserts the exit code, and that the output contains each of `words`.
     #[track_caller]
-    fn says(&self, code: i32, words: &[&str]) {
+    fn assert_output(&self, code: i32, words: &[&str]) {
         let has_words = words.iter().all(|it| self.text.contains(it));
         assert!(self.code == code && has_words, "{}: {}", self.code, self.text);
     }
 
     /// Asserts the exit code, and returns the lines whose first word is `label`.
     #[track_caller]
-    fn labelled(&self, code: i32, label: &str) -> String {
+    fn lines_labelled(&self, code: i32, label: &str) -> String {
         assert_eq!(self.code, code, "{}", self.text);
         labelled(&self.text, label)
     }
 }
 
-fn synod(folder: PathBuf, words: &str) -> Ran {
+fn run_command(folder: PathBuf, words: &str) -> CommandResult {
     let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
     let output = program.current_dir(&folder).args(words.split_whitespace()).output();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    Ran { code: output.status.code().unwrap(), text, folder }
+    CommandResult { code: output.status.code().unwrap(), text, folder }
 }
 
-const TEST: &str = "test -w unique-ids --node-count 1 --time-limit 0.2 --rate 50 --out out";
+const TEST_ARGS: &str = "test -w unique-ids --node-count 1 --time-limit 0.2 --rate 50 --out out";
 
 /// Tests a node that has read `init`, and goes on with this script.
-fn node(name: &str, options: &str, script: &str) -> Ran {
-    let folder = folder(name);
+fn test_node_script(name: &str, options: &str, script: &str) -> CommandResult {
+    let folder = empty_folder(name);
     fs::write(folder.join("node.sh"), format!("{PRELUDE}{script}\n")).unwrap();
-    synod(folder, &format!("{TEST} --bin sh {options} -- node.sh"))
+    run_command(folder, &format!("{TEST_ARGS} --bin sh {options} -- node.sh"))
 }
 
 /// Returns the modes for unchanged programs that work on this machine.
-fn modes() -> Vec<&'static str> {
+fn available_modes() -> Vec<&'static str> {
     static IS_TRACED: LazyLock<bool> = LazyLock::new(|| {
-        synod(folder("modes"), &format!("{TEST} --bin true")).text.contains("mode        virtual time")
+        run_command(empty_folder("modes"), &format!("{TEST_ARGS} --bin true"))
+            .text
+            .contains("mode        virtual time")
     });
     if *IS_TRACED { vec!["--mode virtual", "--mode real"] } else { vec!["--mode real"] }
 }
 
 #[test]
 fn the_exit_codes_are_maelstroms() {
-    for mode in modes() {
-        let counts = format!("{INIT}{COUNTS}");
-        node("codes", mode, &counts).says(0, &["✓ valid", "as --mode asks", "per operation", "median"]);
-        let constant = format!(r#"{INIT} while receive; do reply '"generate_ok","id":1'; done"#);
-        node("codes", &format!("{mode} --shrink-seconds 0"), &constant)
-            .says(1, &["✗ duplicate id", "--seed 1 -- node.sh"]);
-        let refuses = format!(r#"{INIT} while receive; do reply '"error","code":11'; done"#);
+    for mode in available_modes() {
+        let counts = format!("{ANSWER_INIT}{SERVE_IDS}");
+        test_node_script("codes", mode, &counts)
+            .assert_output(EXIT_VALID, &["✓ valid", "as --mode asks", "per operation", "median"]);
+        let constant = format!(r#"{ANSWER_INIT} while receive; do reply '"generate_ok","id":1'; done"#);
+        test_node_script("codes", &format!("{mode} --shrink-seconds 0"), &constant)
+            .assert_output(EXIT_INVALID, &["✗ duplicate id", "--seed 1 -- node.sh"]);
+        let refuses = format!(r#"{ANSWER_INIT} while receive; do reply '"error","code":11'; done"#);
         insta::allow_duplicates! {
-            assert_snapshot!(node("codes", mode, &refuses).labelled(2, "?"), @"? unknown: no `generate` request succeeded");
+            assert_snapshot!(test_node_script("codes", mode, &refuses).lines_labelled(EXIT_UNKNOWN, "?"), @"? unknown: no `generate` request succeeded");
         }
     }
 }
@@ -101,9 +108,9 @@ fn bad_options_name_the_remedy() {
         "--consistency-models acid",
         "--replay missing.json",
     ] {
-        let ran = node("options", options, "");
-        assert_eq!(ran.code, 254, "{}", ran.text);
-        errors.push(ran.text.replace("\nFor more information, try '--help'.\n", ""));
+        let result = test_node_script("options", options, "");
+        assert_eq!(result.code, EXIT_USAGE, "{}", result.text);
+        errors.push(result.text.replace("\nFor more information, try '--help'.\n", ""));
     }
     assert_snapshot!(errors.join(""), @"
     error: --node-count 0: give a number from 1 to 200
@@ -120,13 +127,13 @@ fn bad_options_name_the_remedy() {
 
 #[test]
 fn a_long_dash_is_read_as_two_short_ones() {
-    let ran = node("dash", "–-nemesis partition --json", &format!("{INIT}{COUNTS}"));
-    ran.says(0, &["`–-nemesis` has a long dash"]);
-    assert!(fs::read_to_string(ran.folder.join("out/plan.json")).unwrap().contains(r#"{"cut":[0]}"#));
-    let printed: Value = ran.text.lines().next().unwrap().parse().unwrap();
+    let result = test_node_script("dash", "–-nemesis partition --json", &format!("{ANSWER_INIT}{SERVE_IDS}"));
+    result.assert_output(EXIT_VALID, &["`–-nemesis` has a long dash"]);
+    assert!(fs::read_to_string(result.folder.join("out/plan.json")).unwrap().contains(r#"{"cut":[0]}"#));
+    let printed: Value = result.text.lines().next().unwrap().parse().unwrap();
     assert_eq!(
         printed,
-        fs::read_to_string(ran.folder.join("out/results.json")).unwrap().parse::<Value>().unwrap()
+        fs::read_to_string(result.folder.join("out/results.json")).unwrap().parse::<Value>().unwrap()
     );
     assert_eq!((&printed["schema"], &printed["verdict"]), (&"synod.maelstrom/1".into(), &"valid".into()));
 }
@@ -135,29 +142,34 @@ fn a_long_dash_is_read_as_two_short_ones() {
 #[ignore = "slow"]
 fn the_printed_command_replays_a_shrunk_failure() {
     // Shrinking needs virtual time, which this machine lacks if it has only one mode.
-    if modes().len() == 1 {
+    if available_modes().len() == 1 {
         return;
     }
-    let again = |ran: &Ran, more: &str| {
-        let (_, words) = ran.text.rsplit_once("again       cargo maelstrom ").unwrap();
-        synod(ran.folder.clone(), &words.replace(" -- ", &format!(" {more} -- ")))
+    let run_printed_command = |result: &CommandResult, more: &str| {
+        let (_, words) = result.text.rsplit_once("again       cargo maelstrom ").unwrap();
+        run_command(result.folder.clone(), &words.replace(" -- ", &format!(" {more} -- ")))
     };
-    let first = node("replay", "--node-count 2 --seed 5", &format!("{INIT}{COUNTS}"));
-    first.says(1, &["because this system can trace", "byte for byte", "requests and faults to 2:"]);
-    let second = again(&first, "--shrink-seconds 0");
-    second.says(1, &["generate: 2 ok", "seed 5"]);
-    again(&second, "").says(1, &["generate: 2 ok", "seed 5"]);
+    let first = test_node_script("replay", "--node-count 2 --seed 5", &format!("{ANSWER_INIT}{SERVE_IDS}"));
+    first.assert_output(
+        EXIT_INVALID,
+        &["because this system can trace", "byte for byte", "requests and faults to 2:"],
+    );
+    let second = run_printed_command(&first, "--shrink-seconds 0");
+    second.assert_output(EXIT_INVALID, &["generate: 2 ok", "seed 5"]);
+    run_printed_command(&second, "").assert_output(EXIT_INVALID, &["generate: 2 ok", "seed 5"]);
 }
 
 #[test]
 fn a_program_that_cannot_start_gets_a_remedy() {
-    for mode in modes() {
-        let folder = folder("start");
+    for mode in available_modes() {
+        let folder = empty_folder("start");
         fs::write(folder.join("plain"), "#!/bin/sh\n").unwrap();
         fs::set_permissions(folder.join("plain"), fs::Permissions::from_mode(0o644)).unwrap();
-        let with = |program: &str| synod(folder.clone(), &format!("{TEST} {mode} --bin {program}"));
+        let with =
+            |program: &str| run_command(folder.clone(), &format!("{TEST_ARGS} {mode} --bin {program}"));
         fs::write(folder.join("main.go"), "package main\n").unwrap();
-        let errors = ["./missing", "./plain", "./main.go"].map(|program| with(program).labelled(255, "✗"));
+        let errors = ["./missing", "./plain", "./main.go"]
+            .map(|program| with(program).lines_labelled(EXIT_NODE_FAILED, "✗"));
         insta::allow_duplicates! {
             assert_snapshot!(redacted(&errors.join("\n")), @"
             ✗ n0 cannot be started: No such file or directory (os error 2); there is no ./missing, so check --bin
@@ -171,7 +183,7 @@ fn a_program_that_cannot_start_gets_a_remedy() {
 /// Returns the one sentence about the failed node. Requires its last input and the end of its stderr, and that its child has ended too.
 #[track_caller]
 fn node_failure(name: &str, options: &str, script: &str) -> String {
-    let folder = folder(name);
+    let folder = empty_folder(name);
     let pipe = "exec 3>alive; sleep 600 >/dev/null 2>&1 &";
     let prepare = "mkfifo alive; echo ready >&2; cat alive";
     fs::write(folder.join("node.sh"), format!("{pipe}{PRELUDE}{script}\n")).unwrap();
@@ -179,22 +191,26 @@ fn node_failure(name: &str, options: &str, script: &str) -> String {
     let mut reader =
         Program::shell(prepare).current_dir(&folder).limit(std::time::Duration::from_secs(120)).start();
     assert!(reader.says("ready"));
-    let ran = synod(folder, &format!("{TEST} --bin sh --shrink-seconds 0 {options} -- node.sh"));
-    ran.says(255, &["  its last input: {\"id\":", "  the end of its stderr:\n    a line of the log"]);
-    assert_eq!(ran.text.matches(" n0 ").count(), 1, "{}", ran.text);
+    let result =
+        run_command(folder, &format!("{TEST_ARGS} --bin sh --shrink-seconds 0 {options} -- node.sh"));
+    result.assert_output(
+        EXIT_NODE_FAILED,
+        &["  its last input: {\"id\":", "  the end of its stderr:\n    a line of the log"],
+    );
+    assert_eq!(result.text.matches(" n0 ").count(), 1, "{}", result.text);
     assert!(reader.ends_in_time(), "a process outlived the test");
-    ran.labelled(255, "✗")
+    result.lines_labelled(EXIT_NODE_FAILED, "✗")
 }
 
 #[test]
 fn a_line_that_is_no_message_is_quoted() {
     let input = r#"echo '{"src":"c1","dest":"n0","body":{"type":"init"}}'; wait"#;
-    for mode in modes() {
+    for mode in available_modes() {
         let scripts = [
             "echo hello; wait",
             input,
             r#"echo '{"src":"n0"}'; wait"#,
-            &format!("src=n9; {INIT} wait"),
+            &format!("src=n9; {ANSWER_INIT} wait"),
             r#"reply '"ok"'; wait"#,
         ];
         insta::allow_duplicates! {
@@ -211,7 +227,7 @@ fn a_line_that_is_no_message_is_quoted() {
 
 #[test]
 fn an_exit_is_reported_with_its_code() {
-    for mode in modes() {
+    for mode in available_modes() {
         insta::allow_duplicates! {
             assert_snapshot!(node_failure("exit", mode, "exit 3"), @"✗ n0 exited with code 3");
         }
@@ -221,7 +237,7 @@ fn an_exit_is_reported_with_its_code() {
 #[test]
 #[ignore = "slow"]
 fn a_line_without_an_end_is_a_flood() {
-    for mode in modes() {
+    for mode in available_modes() {
         insta::allow_duplicates! {
             assert_snapshot!(node_failure("flood", mode, "cat /dev/zero"), @"✗ n0 printed more than 100000 lines or 64 MiB at once");
         }
@@ -231,18 +247,18 @@ fn a_line_without_an_end_is_a_flood() {
 /// In real time, each of these would take the 20 s that a node has for `init`.
 #[test]
 fn silence_loops_and_floods_end_the_test_in_virtual_time() {
-    for mode in modes().into_iter().filter(|mode| *mode == "--mode virtual") {
+    for mode in available_modes().into_iter().filter(|mode| *mode == "--mode virtual") {
         assert_snapshot!(node_failure("silence", mode, "wait"), @"✗ n0 did not answer `init` within 20s (reply with `init_ok` and `in_reply_to`, end the line, and flush stdout)");
         assert_snapshot!(node_failure("silence", mode, "yes '{}'"), @"✗ n0 printed more than 100000 lines or 64 MiB at once");
-        let ran = node("silence", "--step-timeout 0.5", "while :; do :; done");
-        assert_snapshot!(ran.labelled(2, "?"), @"? n0 was still busy with one input after 500ms of real time; look for an endless loop, raise --step-timeout, or use --mode real");
-        ran.says(2, &["its last input"]);
+        let result = test_node_script("silence", "--step-timeout 0.5", "while :; do :; done");
+        assert_snapshot!(result.lines_labelled(EXIT_UNKNOWN, "?"), @"? n0 was still busy with one input after 500ms of real time; look for an endless loop, raise --step-timeout, or use --mode real");
+        result.assert_output(EXIT_UNKNOWN, &["its last input"]);
     }
 }
 
 #[test]
 fn real_time_kills_and_pauses_processes() {
-    let folder = folder("real");
+    let folder = empty_folder("real");
     let request = r#""action":{"request":[0,{"type":"generate"}]}"#;
     let items = format!(
         r#"{{"at":0,"action":{{"fault":[{{"pause":[0]}},100000]}}}},{{"at":1000,{request}}},{{"at":1,"action":{{"fault":[{{"kill":[1]}},2]}}}}"#
@@ -250,28 +266,31 @@ fn real_time_kills_and_pauses_processes() {
     let plan =
         format!(r#"{{"schema":"synod.plan/1","workload":"unique-ids","end":200000,"items":[{items}]}}"#);
     fs::write(folder.join("plan.json"), plan).unwrap();
-    fs::write(folder.join("node.sh"), format!("{PRELUDE}echo \"$me lives\" >&2; {INIT}{COUNTS}\n")).unwrap();
-    let ran = synod(
+    fs::write(folder.join("node.sh"), format!("{PRELUDE}echo \"$me lives\" >&2; {ANSWER_INIT}{SERVE_IDS}\n"))
+        .unwrap();
+    let result = run_command(
         folder,
-        &format!("{TEST} --node-count 2 --bin sh --mode real --replay plan.json --log-stderr -- node.sh"),
+        &format!(
+            "{TEST_ARGS} --node-count 2 --bin sh --mode real --replay plan.json --log-stderr -- node.sh"
+        ),
     );
-    ran.says(0, &["generate: 1 ok"]);
-    assert_eq!((ran.text.matches("n0 lives").count(), ran.text.matches("n1 lives").count()), (1, 2));
+    result.assert_output(EXIT_VALID, &["generate: 1 ok"]);
+    assert_eq!((result.text.matches("n0 lives").count(), result.text.matches("n1 lives").count()), (1, 2));
     let call: Value =
-        fs::read_to_string(ran.folder.join("out/replay/history.jsonl")).unwrap().parse().unwrap();
+        fs::read_to_string(result.folder.join("out/replay/history.jsonl")).unwrap().parse().unwrap();
     assert!(call["ended"].as_u64() >= Some(100_000_000), "the reply waits for the end of the pause");
 }
 
 #[test]
 fn a_closed_stdout_keeps_the_exit_code() {
-    let folder = folder("closed");
-    fs::write(folder.join("node.sh"), format!("{PRELUDE}{INIT}{COUNTS}\n")).unwrap();
+    let folder = empty_folder("closed");
+    fs::write(folder.join("node.sh"), format!("{PRELUDE}{ANSWER_INIT}{SERVE_IDS}\n")).unwrap();
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let mut program = Program::new(env!("CARGO_BIN_EXE_synod-lab-maelstrom"));
     program
         .current_dir(folder)
-        .args(format!("{TEST} --bin sh -- node.sh").split(' '))
+        .args(format!("{TEST_ARGS} --bin sh -- node.sh").split(' '))
         .stdout(Stdio::from(writer));
     assert_eq!(program.output().status.code(), Some(0));
 }

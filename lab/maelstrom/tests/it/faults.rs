@@ -1,9 +1,8 @@
-//! The event loop under faults, late replies and floods.
+//! Tests of the Maelstrom runner's event loop under faults, late replies and floods.
 //!
-//! A node is a closure, such as the correct `echo` and `forward` (broadcast); a timer reaches it as a `tick`. `test(workload, n)` has n
-//! nodes and 2n clients, and client i talks to node i modulo n. `request(ms, client, body)` and `fault(from_ms, until_ms, fault)` build a
-//! plan, whose own times are microseconds. `play` runs that plan, and `run` a random one. With one node, the first client is named `c2`,
-//! because `c1` sends `init`.
+//! A node is a closure, and a timer reaches it as a `tick`. `new_test(workload, n)` has n nodes and 2n clients, and client i talks to
+//! node i modulo n. `request_at` and `fault_between` take milliseconds, and build the items of a plan, whose own times are microseconds.
+//! With one node, the first client is named `c2`, because `c1` sends `init`.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;
@@ -14,12 +13,15 @@ use synod_lab_maelstrom::{
 use synod_tests_child::labelled;
 
 use crate::{
-    node::{MS, Node, fault, folder, investigate, play, request, run, test, valid},
-    workloads::{echo, forward},
+    node::{
+        MS, Node, assert_valid, empty_folder, fault_between, new_test, request_at, run_and_shrink, run_plan,
+        run_random_plan,
+    },
+    workloads::{echo, forward_broadcast},
 };
 
-fn hello(millis: u64, client: usize) -> Planned {
-    request(millis, client, json!({"type": "echo", "echo": "hello"}))
+fn echo_request_at(millis: u64, client: usize) -> Planned {
+    request_at(millis, client, json!({"type": "echo", "echo": "hello"}))
 }
 
 fn outcomes(result: &CheckedRun) -> Vec<Outcome> {
@@ -27,12 +29,12 @@ fn outcomes(result: &CheckedRun) -> Vec<Outcome> {
 }
 
 /// Each node sends one message to each peer during the fault. Returns the messages that arrived, like "01" for n0 to n1.
-fn heard(nodes: usize, during: Fault) -> String {
-    let mut items: Vec<Planned> = (0..nodes).map(|client| hello(10, client)).collect();
-    items.push(fault(1, 100, during));
-    let heard = Rc::new(RefCell::new(Vec::new()));
-    let log = heard.clone();
-    play(&test(Name::Echo, nodes), &Plan { items, end: 200 * MS }, move |node| {
+fn delivered_pings(nodes: usize, during: Fault) -> String {
+    let mut items: Vec<Planned> = (0..nodes).map(|client| echo_request_at(10, client)).collect();
+    items.push(fault_between(1, 100, during));
+    let received = Rc::new(RefCell::new(Vec::new()));
+    let log = received.clone();
+    run_plan(&new_test(Name::Echo, nodes), &Plan { items, end: 200 * MS }, move |node| {
         if node.kind() == "echo" {
             node.peers.clone().iter().for_each(|peer| node.send(peer, &json!({"type": "ping"})));
             echo(node);
@@ -40,54 +42,58 @@ fn heard(nodes: usize, during: Fault) -> String {
             log.borrow_mut().push(format!("{}{}", &node.src[1..], &node.id[1..]));
         }
     });
-    heard.borrow_mut().sort();
-    heard.take().join(" ")
+    received.borrow_mut().sort();
+    received.take().join(" ")
 }
 
 #[test]
 fn faults_stop_the_messages_that_they_name() {
-    assert_eq!(heard(3, Fault::Cut(vec![0])), "12 21");
-    assert_eq!(heard(3, Fault::OneWay(vec![0])), "10 12 20 21");
-    assert_eq!(heard(5, Fault::Ring(vec![0, 2, 4, 1, 3])), "02 03 13 14 20 24 30 31 41 42");
-    assert_eq!(heard(2, Fault::Loss(100)), "");
-    assert_eq!(heard(2, Fault::Duplicate(100)), "01 01 10 10");
-    assert_eq!(heard(3, Fault::Kill(vec![2])), "01 10");
-    assert_eq!(heard(2, Fault::Pause(vec![1])), "01 10");
+    assert_eq!(delivered_pings(3, Fault::Cut(vec![0])), "12 21");
+    assert_eq!(delivered_pings(3, Fault::OneWay(vec![0])), "10 12 20 21");
+    assert_eq!(delivered_pings(5, Fault::Ring(vec![0, 2, 4, 1, 3])), "02 03 13 14 20 24 30 31 41 42");
+    assert_eq!(delivered_pings(2, Fault::Loss(100)), "");
+    assert_eq!(delivered_pings(2, Fault::Duplicate(100)), "01 01 10 10");
+    assert_eq!(delivered_pings(3, Fault::Kill(vec![2])), "01 10");
+    assert_eq!(delivered_pings(2, Fault::Pause(vec![1])), "01 10");
 }
 
 #[test]
 fn a_pause_holds_requests_and_a_kill_loses_them() {
     let items = vec![
-        fault(0, 100, Fault::Pause(vec![0])),
-        hello(10, 0),
-        fault(200, 400, Fault::Pause(vec![0])),
-        hello(210, 0),
+        fault_between(0, 100, Fault::Pause(vec![0])),
+        echo_request_at(10, 0),
+        fault_between(200, 400, Fault::Pause(vec![0])),
+        echo_request_at(210, 0),
         // The node starts again while it is still paused.
-        fault(250, 300, Fault::Kill(vec![0])),
-        hello(500, 1),
+        fault_between(250, 300, Fault::Kill(vec![0])),
+        echo_request_at(500, 1),
     ];
-    let result = play(&test(Name::Echo, 1), &Plan { items, end: 600 * MS }, echo);
-    valid(&result);
+    let result = run_plan(&new_test(Name::Echo, 1), &Plan { items, end: 600 * MS }, echo);
+    assert_valid(&result);
     assert_eq!(outcomes(&result), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
     assert_eq!(result.run.calls[0].ended.as_millis(), 100);
 }
 
 #[test]
 fn a_pause_does_not_count_against_the_time_for_init() {
-    let items =
-        vec![fault(0, 60_000, Fault::Pause(vec![0])), fault(1, 2, Fault::Kill(vec![0])), hello(60_100, 0)];
-    valid(&play(&test(Name::Echo, 1), &Plan { items, end: 61_000 * MS }, echo));
+    let items = vec![
+        fault_between(0, 60_000, Fault::Pause(vec![0])),
+        fault_between(1, 2, Fault::Kill(vec![0])),
+        echo_request_at(60_100, 0),
+    ];
+    assert_valid(&run_plan(&new_test(Name::Echo, 1), &Plan { items, end: 61_000 * MS }, echo));
 }
 
 #[test]
 fn a_node_that_is_killed_during_its_setup_gets_its_topology_again() {
     // `init_ok` takes 200 µs, `topology` as long again, and so does its reply.
     for micros in [0, 100, 300, 500] {
-        let again = Planned { at: 2 * MS + micros, ..fault(0, 5, Fault::Kill(vec![0])) };
-        let broadcast = request(10, 0, json!({"type": "broadcast", "message": 1}));
-        let plan = Plan { items: vec![fault(1, 2, Fault::Kill(vec![0])), again, broadcast], end: 20 * MS };
-        let result = play(&test(Name::Broadcast, 4), &plan, forward);
-        valid(&result);
+        let again = Planned { at: 2 * MS + micros, ..fault_between(0, 5, Fault::Kill(vec![0])) };
+        let broadcast = request_at(10, 0, json!({"type": "broadcast", "message": 1}));
+        let plan =
+            Plan { items: vec![fault_between(1, 2, Fault::Kill(vec![0])), again, broadcast], end: 20 * MS };
+        let result = run_plan(&new_test(Name::Broadcast, 4), &plan, forward_broadcast);
+        assert_valid(&result);
         assert_eq!(result.run.traffic.links[0], [0, 1, 1, 0], "n0 knows its neighbours in the grid");
     }
 }
@@ -99,11 +105,14 @@ fn a_late_reply_does_not_answer_the_next_request() {
         _ if node.body["msg_id"] == 1 => node.wake_in(6000),
         _ => {}
     };
-    let mut test = test(Name::Echo, 1);
+    let mut test = new_test(Name::Echo, 1);
     test.clients = 1;
     // The second request finds the client busy, and is left out.
-    let plan = Plan { items: vec![hello(0, 0), hello(1000, 0), hello(5500, 0)], end: 6000 * MS };
-    let result = play(&test, &plan, slow);
+    let plan = Plan {
+        items: vec![echo_request_at(0, 0), echo_request_at(1000, 0), echo_request_at(5500, 0)],
+        end: 6000 * MS,
+    };
+    let result = run_plan(&test, &plan, slow);
     assert_eq!(outcomes(&result), [Outcome::Unknown; 2]);
     // After a timeout, a client continues under a new process number, as in Jepsen.
     assert_ne!(result.run.calls[0].process, result.run.calls[1].process);
@@ -112,22 +121,26 @@ fn a_late_reply_does_not_answer_the_next_request() {
 
 #[test]
 fn a_client_that_waits_at_the_end_still_makes_its_final_read() {
-    let mut test = test(Name::Broadcast, 1);
+    let mut test = new_test(Name::Broadcast, 1);
     test.clients = 1;
-    let items = [0, 1].map(|value| request(value, 0, json!({"type": "broadcast", "message": value}))).into();
-    let result = play(&test, &Plan { items, end: MS }, |node| {
+    let items =
+        [0, 1].map(|value| request_at(value, 0, json!({"type": "broadcast", "message": value}))).into();
+    let result = run_plan(&test, &Plan { items, end: MS }, |node| {
         if node.body["message"] != 1 {
-            forward(node);
+            forward_broadcast(node);
         }
     });
-    valid(&result);
+    assert_valid(&result);
     assert_eq!(outcomes(&result), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
 }
 
 #[test]
 fn a_jump_of_the_clock_brings_a_timer_forward() {
-    let plan = Plan { items: vec![hello(0, 0), fault(10, 10, Fault::Clock(0, 900))], end: 20 * MS };
-    let result = play(&test(Name::Echo, 1), &plan, |node| match &*node.kind() {
+    let plan = Plan {
+        items: vec![echo_request_at(0, 0), fault_between(10, 10, Fault::Clock(0, 900))],
+        end: 20 * MS,
+    };
+    let result = run_plan(&new_test(Name::Echo, 1), &plan, |node| match &*node.kind() {
         "tick" => node.send("c2", &json!({"type": "echo_ok", "in_reply_to": 1, "echo": "hello"})),
         _ => node.wake_in(1000),
     });
@@ -136,10 +149,10 @@ fn a_jump_of_the_clock_brings_a_timer_forward() {
 
 #[test]
 fn a_snapshot_replaces_the_records_before_it() {
-    let mut items: Vec<Planned> = (0..3).map(|at| hello(at, 0)).collect();
-    items.extend([fault(5, 6, Fault::Kill(vec![0])), hello(10, 0)]);
-    let result = play(&test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
-        let record = ["1", r#"{"synod_snapshot":2}"#, "3"][node.count("n") as usize - 1];
+    let mut items: Vec<Planned> = (0..3).map(|at| echo_request_at(at, 0)).collect();
+    items.extend([fault_between(5, 6, Fault::Kill(vec![0])), echo_request_at(10, 0)]);
+    let result = run_plan(&new_test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
+        let record = ["1", r#"{"synod_snapshot":2}"#, "3"][node.increment("n") as usize - 1];
         node.output.records.push(record.into());
         node.reply(json!({"echo": node.records.join(" ")}));
     });
@@ -150,11 +163,11 @@ fn a_snapshot_replaces_the_records_before_it() {
 fn a_seed_repeats_under_all_faults() {
     use Nemesis::{Clock, Delay, Duplicate, Kill, Loss, OneWay, Partition, Pause};
     let digest = |seed| {
-        let mut test = test(Name::Broadcast, 5);
+        let mut test = new_test(Name::Broadcast, 5);
         test.seed = seed;
         test.nemeses = vec![Partition, Kill, Pause, OneWay, Loss, Duplicate, Delay, Clock];
         test.timing = Timing::Seeded;
-        let result = run(&test, forward);
+        let result = run_random_plan(&test, forward_broadcast);
         assert!(result.run.broken.is_none());
         result.run.digest
     };
@@ -164,44 +177,47 @@ fn a_seed_repeats_under_all_faults() {
 
 #[test]
 fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
-    let mut test = test(Name::Echo, 2);
+    let mut test = new_test(Name::Echo, 2);
     test.timing = Timing::Seeded;
-    let heard = Rc::new(RefCell::new(Vec::new()));
-    let log = heard.clone();
-    play(&test, &Plan { items: vec![hello(0, 0)], end: 100 * MS }, move |node| {
+    let received = Rc::new(RefCell::new(Vec::new()));
+    let log = received.clone();
+    run_plan(&test, &Plan { items: vec![echo_request_at(0, 0)], end: 100 * MS }, move |node| {
         match node.body["n"].as_u64() {
             Some(n) => log.borrow_mut().push((n, node.now)),
             None => (0..5000).for_each(|n| node.send("n1", &json!({"type": "ping", "n": n}))),
         }
     });
-    let heard = heard.take();
-    assert!(heard.len() == 5000 && heard.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1));
-    assert!(heard[4999].1 - heard[0].1 < Duration::from_millis(15), "the gaps must not throttle a node");
+    let received = received.take();
+    assert!(received.len() == 5000 && received.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1));
+    assert!(
+        received[4999].1 - received[0].1 < Duration::from_millis(15),
+        "the gaps must not throttle a node"
+    );
 }
 
 #[test]
 fn a_run_keeps_a_bounded_amount_of_messages() {
-    let mut test = test(Name::Echo, 2);
+    let mut test = new_test(Name::Echo, 2);
     test.most_kept_bytes = 1 << 20;
     let is_flood = |test: &Test, result: CheckedRun| {
         result.verdict == Verdict::Broken && result.explain(test).contains("may take 1 MiB")
     };
-    let chatty = |node: &mut Node| {
+    let sends_large_messages = |node: &mut Node| {
         if node.kind() == "echo" {
             node.send("n1", &json!({"type": "noise", "noise": "x".repeat(20_000)}));
             echo(node);
         }
     };
-    valid(&run(&test, chatty));
+    assert_valid(&run_random_plan(&test, sends_large_messages));
     let mut plan = Plan::draw(&test);
-    plan.items.push(fault(0, 4000, Fault::Pause(vec![1])));
+    plan.items.push(fault_between(0, 4000, Fault::Pause(vec![1])));
     // Clients 1 and 3 talk to the paused n1. Without their requests, only n0's noise piles up there.
     plan.items.retain(|item| !matches!(item.action, synod_lab_maelstrom::Action::Request(1 | 3, _)));
-    assert!(is_flood(&test, play(&test, &plan, chatty)), "messages wait for a paused node");
-    let wordy = |node: &mut Node| node.reply(json!({"echo": "x".repeat(20_000)}));
-    assert!(is_flood(&test, run(&test, wordy)), "the history keeps replies");
+    assert!(is_flood(&test, run_plan(&test, &plan, sends_large_messages)), "messages wait for a paused node");
+    let sends_large_replies = |node: &mut Node| node.reply(json!({"echo": "x".repeat(20_000)}));
+    assert!(is_flood(&test, run_random_plan(&test, sends_large_replies)), "the history keeps replies");
     test.latency = Duration::from_secs(10);
-    assert!(is_flood(&test, run(&test, chatty)), "messages are on their way");
+    assert!(is_flood(&test, run_random_plan(&test, sends_large_messages)), "messages are on their way");
 }
 
 /// These bodies are JSON, and `serde_json` cannot make a `Value` of them.
@@ -209,15 +225,15 @@ fn a_run_keeps_a_bounded_amount_of_messages() {
 fn odd_messages_between_nodes_cost_neither_the_verdict_nor_the_film() {
     let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
     for odd in [nested(125), nested(500), "1e999".into(), r#""\ud800""#.into(), "\r1".into()] {
-        let folder = folder("odd");
-        let plan = Plan { items: vec![hello(0, 0)], end: 5 * MS };
-        let report = investigate(&test(Name::Echo, 2), &plan, Some(&folder), move |node| {
+        let folder = empty_folder("odd");
+        let plan = Plan { items: vec![echo_request_at(0, 0)], end: 5 * MS };
+        let report = run_and_shrink(&new_test(Name::Echo, 2), &plan, Some(&folder), move |node| {
             if node.kind() == "echo" {
                 node.print("n1", &format!(r#"{{"type":"odd","odd":{odd}}}"#));
                 echo(node);
             }
         });
-        valid(&report.first);
+        assert_valid(&report.first);
         assert!(folder.join("film.html").exists());
     }
 }

@@ -1,5 +1,6 @@
 //! The tests of `synod maelstrom`.
 mod node;
+mod error_code;
 
 mod workloads;
 mod kafka;

@@ -1,4 +1,7 @@
-//! Runs nodes that are functions of this test program.
+//! Helpers that run a Maelstrom test on in-process nodes, and assert on its verdict.
+//!
+//! A node is a handler closure over a `Node`. A `Test` has the options, a `Plan` the timed requests and faults, and a `CheckedRun` the
+//! history with its verdict. Warnings are called `doubts` there.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -53,7 +56,7 @@ impl Node {
         self.send(&self.src.clone(), &body);
     }
 
-    pub(crate) fn refuse(&mut self, code: u64) {
+    pub(crate) fn reply_error(&mut self, code: u64) {
         self.reply(json!({"type": "error", "code": code}));
     }
 
@@ -63,7 +66,7 @@ impl Node {
     }
 
     /// Adds one to a counter in the state, and returns the result.
-    pub(crate) fn count(&mut self, name: &str) -> u64 {
+    pub(crate) fn increment(&mut self, name: &str) -> u64 {
         let count = self.state[name].as_u64().unwrap_or(0) + 1;
         self.state[name] = count.into();
         count
@@ -71,7 +74,7 @@ impl Node {
 }
 
 /// Returns a part of the state as a list, which is empty at first.
-pub(crate) fn list(value: &mut Value) -> &mut Vec<Value> {
+pub(crate) fn list_mut(value: &mut Value) -> &mut Vec<Value> {
     if value.is_null() {
         *value = json!([]);
     }
@@ -80,11 +83,11 @@ pub(crate) fn list(value: &mut Value) -> &mut Vec<Value> {
 
 type Handler = Rc<dyn Fn(&mut Node)>;
 
-struct Running(Node, Handler);
+struct HandlerProgram(Node, Handler);
 
-impl Program for Running {
+impl Program for HandlerProgram {
     fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
-        let Running(node, handler) = self;
+        let HandlerProgram(node, handler) = self;
         let mut input: Value = match line {
             Some(line) => {
                 serde_json::from_str(line).unwrap_or_else(|_| json!({"body": {"type": "unreadable"}}))
@@ -118,16 +121,16 @@ impl Program for Running {
 fn starter(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, Stopped> {
     move |launch| {
         let node = Node { records: launch.records.clone(), ..Node::default() };
-        Ok(Box::new(Running(node, handler.clone())))
+        Ok(Box::new(HandlerProgram(node, handler.clone())))
     }
 }
 
 /// Returns a test of about 200 requests in 4 s.
-pub(crate) fn test(workload: Name, nodes: usize) -> Test {
-    test_with(workload, Options::default(), nodes)
+pub(crate) fn new_test(workload: Name, nodes: usize) -> Test {
+    new_test_with(workload, Options::default(), nodes)
 }
 
-pub(crate) fn test_with(workload: Name, options: Options, nodes: usize) -> Test {
+pub(crate) fn new_test_with(workload: Name, options: Options, nodes: usize) -> Test {
     let mut test = Test::new(vec!["node".into()], workload.with(options), nodes);
     test.time_limit = Duration::from_secs(4);
     test.rate = 50.0;
@@ -137,16 +140,16 @@ pub(crate) fn test_with(workload: Name, options: Options, nodes: usize) -> Test 
     test
 }
 
-pub(crate) fn run(test: &Test, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
-    play(test, &Plan::draw(test), handler)
+pub(crate) fn run_random_plan(test: &Test, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
+    run_plan(test, &Plan::draw(test), handler)
 }
 
-pub(crate) fn play(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
+pub(crate) fn run_plan(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
     test.play(plan, Some(&starter(Rc::new(handler))), None, &|_| {}).unwrap()
 }
 
 /// Plays the plan, and repeats and shrinks a failure.
-pub(crate) fn investigate(
+pub(crate) fn run_and_shrink(
     test: &Test,
     plan: &Plan,
     folder: Option<&Path>,
@@ -162,16 +165,16 @@ pub(crate) fn investigate(
     report
 }
 
-pub(crate) fn request(millis: u64, client: usize, body: Value) -> Planned {
+pub(crate) fn request_at(millis: u64, client: usize, body: Value) -> Planned {
     Planned { at: millis * MS, action: Action::Request(client, body) }
 }
 
-pub(crate) fn fault(from_millis: u64, until_millis: u64, fault: Fault) -> Planned {
+pub(crate) fn fault_between(from_millis: u64, until_millis: u64, fault: Fault) -> Planned {
     Planned { at: from_millis * MS, action: Action::Fault(fault, until_millis * MS) }
 }
 
 /// Returns an empty folder of this name.
-pub(crate) fn folder(name: &str) -> PathBuf {
+pub(crate) fn empty_folder(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("maelstrom").join(name);
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(&folder).unwrap();
@@ -180,27 +183,27 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 
 /// Requires a valid run without a warning.
 #[track_caller]
-pub(crate) fn valid(result: &CheckedRun) {
+pub(crate) fn assert_valid(result: &CheckedRun) {
     let is_clean = result.verdict == Verdict::Valid && result.findings.doubts.is_empty();
     assert!(is_clean, "{:?} {:?}", result.findings, result.run.broken);
 }
 
 #[track_caller]
-pub(crate) fn invalid(result: &CheckedRun, kind: &str) {
+pub(crate) fn assert_invalid(result: &CheckedRun, kind: &str) {
     let is_found = result.findings.violations.iter().any(|finding| finding.kind == kind);
     assert!(result.verdict == Verdict::Invalid && is_found, "{:?}", result.findings);
 }
 
 /// Requires a valid run with this warning.
 #[track_caller]
-pub(crate) fn doubted(result: &CheckedRun, kind: &str) {
+pub(crate) fn assert_warning(result: &CheckedRun, kind: &str) {
     let is_found = result.findings.doubts.iter().any(|finding| finding.kind == kind);
     assert!(result.verdict == Verdict::Valid && is_found, "{:?}", result.findings);
 }
 
 /// Requires a run without a verdict, and returns the reasons.
 #[track_caller]
-pub(crate) fn unknown(result: &CheckedRun) -> String {
+pub(crate) fn unknown_reasons(result: &CheckedRun) -> String {
     assert_eq!(result.verdict, Verdict::Unknown, "{:?}", result.findings);
     result.findings.unknown.join("\n")
 }

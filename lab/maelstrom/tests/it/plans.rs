@@ -1,9 +1,7 @@
-//! Shrinking, the files of a run, and edited plans.
+//! Tests of the Maelstrom runner's plans: shrinking, the files of a run, and plans that a user has edited.
 //!
-//! A plan is the list of a test's requests and faults, with times in microseconds; `request(ms, client, body)` builds an item.
-//! `test(workload, n)` has n nodes and 2n clients. `play` runs a plan, and `investigate` also repeats and shrinks a failure. The nodes
-//! are handlers: `ids` makes ids from a counter in memory, `echo` echoes, and `forward` broadcasts. `refuse(11)` is a definite error, and
-//! `refuse(13)` leaves the outcome unknown.
+//! A plan is the list of a test's requests and faults, with times in microseconds; `request_at(ms, client, body)` builds an item.
+//! `new_test(workload, n)` has n nodes and 2n clients. A node is a function, such as `generate_ids`, which counts in memory.
 use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;
@@ -12,19 +10,22 @@ use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Nam
 use synod_tests_child::labelled;
 
 use crate::{
-    node::{MS, folder, invalid, investigate, play, request, test, unknown},
-    workloads::{echo, forward, ids},
+    error_code,
+    node::{
+        MS, assert_invalid, empty_folder, new_test, request_at, run_and_shrink, run_plan, unknown_reasons,
+    },
+    workloads::{echo, forward_broadcast, generate_ids},
 };
 
 #[test]
 fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
-    let mut test = test(Name::UniqueIds, 3);
-    let folder = folder("shrink");
+    let mut test = new_test(Name::UniqueIds, 3);
+    let folder = empty_folder("shrink");
     test.nemeses = vec![Nemesis::Kill];
     test.time_limit = Duration::from_secs(20);
     test.rate = 10.0;
-    let report = investigate(&test, &Plan::draw(&test), Some(&folder), ids);
-    invalid(&report.first, "duplicate id");
+    let report = run_and_shrink(&test, &Plan::draw(&test), Some(&folder), generate_ids);
+    assert_invalid(&report.first, "duplicate id");
     assert_eq!(report.repeated, Some(Repeated::Exactly));
     let shrunk = report.shrunk.as_ref().unwrap();
     let actions: Vec<&Action> = shrunk.plan.items.iter().map(|item| &item.action).collect();
@@ -35,7 +36,7 @@ fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
     assert_eq!(report.json(&test)["shrunk"]["violations"][0]["calls"], json!([0, 1]));
 
     let read = |name: &str| fs::read_to_string(folder.join("shrunk").join(name)).unwrap();
-    let replayed = play(&test, &Plan::read(&read("plan.json"), &test).unwrap(), ids);
+    let replayed = run_plan(&test, &Plan::read(&read("plan.json"), &test).unwrap(), generate_ids);
     assert_eq!(replayed.run.digest, shrunk.run.digest);
     let history: Vec<Value> = read("history.jsonl").lines().map(|line| line.parse().unwrap()).collect();
     assert_eq!(
@@ -48,19 +49,19 @@ fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
 
 #[test]
 fn shrinking_says_when_its_time_is_over() {
-    let mut test = test(Name::Echo, 1);
+    let mut test = new_test(Name::Echo, 1);
     test.shrink_for = Duration::from_nanos(1);
     // The client is busy at the second request, so the plan that was played is already shorter.
-    let items = [0, 1].map(|at| request(at, 0, json!({"type": "echo", "echo": "a"}))).into();
+    let items = [0, 1].map(|at| request_at(at, 0, json!({"type": "echo", "echo": "a"}))).into();
     test.clients = 1;
-    let report = investigate(&test, &Plan { items, end: 5 * MS }, None, |_| {});
+    let report = run_and_shrink(&test, &Plan { items, end: 5 * MS }, None, |_| {});
     assert_snapshot!(labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
 }
 
 /// A test of 20 s, as in the Gossip Glomers challenges, may have only one partition, so that must be long.
 #[test]
 fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
-    let mut test = test(Name::Broadcast, 5);
+    let mut test = new_test(Name::Broadcast, 5);
     test.nemeses = vec![Nemesis::Partition];
     test.rate = 0.0;
     test.time_limit = Duration::from_secs(20);
@@ -77,10 +78,14 @@ fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
 
 #[test]
 fn a_failure_that_does_not_repeat_is_not_shrunk() {
-    let test = test(Name::Echo, 1);
+    let test = new_test(Name::Echo, 1);
     let steps = Cell::new(0);
-    let report = investigate(&test, &Plan::draw(&test), None, move |node| {
-        if steps.replace(steps.get() + 1) == 7 { node.refuse(11) } else { echo(node) }
+    let report = run_and_shrink(&test, &Plan::draw(&test), None, move |node| {
+        if steps.replace(steps.get() + 1) == 7 {
+            node.reply_error(error_code::TEMPORARILY_UNAVAILABLE)
+        } else {
+            echo(node)
+        }
     });
     assert!(report.repeated == Some(Repeated::No) && report.shrunk.is_none());
 }
@@ -90,7 +95,7 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
     let read = |at: u64, action: Value| {
         let item = json!({"at": at, "action": action});
         let file = json!({"schema": "synod.plan/1", "workload": "broadcast", "end": 100, "items": [item]});
-        Plan::read(&file.to_string(), &test(Name::Broadcast, 3))
+        Plan::read(&file.to_string(), &new_test(Name::Broadcast, 3))
     };
     read(0, json!({"request": [5, {"type": "broadcast", "message": -7}]})).unwrap();
     read(100, json!({"fault": [{"ring": [2, 0, 1]}, 200]})).unwrap();
@@ -121,17 +126,19 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
 
 #[test]
 fn a_plan_that_the_checker_cannot_judge_is_not_held_against_the_node() {
-    let twice =
-        |body: Value| Plan { items: vec![request(0, 0, body.clone()), request(5, 0, body)], end: 10 * MS };
+    let twice = |body: Value| Plan {
+        items: vec![request_at(0, 0, body.clone()), request_at(5, 0, body)],
+        end: 10 * MS,
+    };
     let plan = twice(json!({"type": "broadcast", "message": 1}));
-    assert_snapshot!(unknown(&play(&test(Name::Broadcast, 1), &plan, forward)), @"the plan adds 1 twice");
+    assert_snapshot!(unknown_reasons(&run_plan(&new_test(Name::Broadcast, 1), &plan, forward_broadcast)), @"the plan adds 1 twice");
     let plan = twice(json!({"type": "send", "key": "a", "msg": 1}));
-    assert_snapshot!(unknown(&play(&test(Name::Kafka, 1), &plan, |node| node.refuse(13))), @"
+    assert_snapshot!(unknown_reasons(&run_plan(&new_test(Name::Kafka, 1), &plan, |node| node.reply_error(error_code::CRASH))), @"
     the plan sends 1 to log a twice
     no `send` request succeeded
     no `poll` request succeeded
     ");
     let plan = twice(json!({"type": "txn", "txn": [["append", 1, 1]]}));
     let mirror = |node: &mut crate::node::Node| node.reply(json!({"txn": node.body["txn"]}));
-    assert_snapshot!(unknown(&play(&test(Name::TxnRwRegister, 1), &plan, mirror)), @r#"the plan has a transaction of another kind: {"txn":[["append",1,1]],"type":"txn"}"#);
+    assert_snapshot!(unknown_reasons(&run_plan(&new_test(Name::TxnRwRegister, 1), &plan, mirror)), @r#"the plan has a transaction of another kind: {"txn":[["append",1,1]],"type":"txn"}"#);
 }

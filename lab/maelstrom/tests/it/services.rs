@@ -1,15 +1,17 @@
-//! The stores and the timestamp oracle.
+//! Tests of the services that Maelstrom offers to nodes: the linearizable, sequentially consistent and last-write-wins stores, and the
+//! timestamp oracle.
 //!
-//! These are Maelstrom's linearizable, sequentially consistent and last-write-wins stores, and `lin-tso`. `Services::new` takes a seed
-//! and the number of nodes, and `serve` the indexes of a service and of the asking node. `seq-kv` may answer from any of its last 32
-//! states. The error codes are 10 (not supported), 12 (malformed), 20 (no such key) and 22 (comparison failed).
+//! `Services::new` takes a seed and the number of nodes, and `serve` the indexes of a service and of the asking node. `seq-kv` may answer
+//! from any of its last 32 states.
 use serde_json::{Value, json};
 use synod_lab_maelstrom::Services;
 
-const LIN: usize = 0;
-const SEQ: usize = 1;
-const LWW: usize = 2;
-const TSO: usize = 3;
+use crate::error_code;
+
+const LIN_KV: usize = 0;
+const SEQ_KV: usize = 1;
+const LWW_KV: usize = 2;
+const LIN_TSO: usize = 3;
 
 fn write(services: &mut Services, service: usize, node: usize, value: u64) {
     let reply = services.serve(service, node, &json!({"type": "write", "key": "k", "value": value}));
@@ -24,21 +26,24 @@ fn read(services: &mut Services, service: usize, node: usize) -> u64 {
 #[test]
 fn lin_kv_is_a_map_of_registers() {
     let mut services = Services::new(1, 1);
-    let dialogue: [(Value, Value); 10] = [
-        (json!({"type": "read", "key": 1}), json!(20)),
-        (json!({"type": "cas", "key": 1, "from": 1, "to": 2}), json!(20)),
+    let exchanges: [(Value, Value); 10] = [
+        (json!({"type": "read", "key": 1}), json!(error_code::KEY_DOES_NOT_EXIST)),
+        (json!({"type": "cas", "key": 1, "from": 1, "to": 2}), json!(error_code::KEY_DOES_NOT_EXIST)),
         (json!({"type": "cas", "key": 1, "to": [2], "create_if_not_exists": true}), json!("cas_ok")),
-        (json!({"type": "cas", "key": 1, "from": 1, "to": 3, "create_if_not_exists": true}), json!(22)),
-        (json!({"type": "read", "key": "1"}), json!(20)),
+        (
+            json!({"type": "cas", "key": 1, "from": 1, "to": 3, "create_if_not_exists": true}),
+            json!(error_code::PRECONDITION_FAILED),
+        ),
+        (json!({"type": "read", "key": "1"}), json!(error_code::KEY_DOES_NOT_EXIST)),
         (json!({"type": "cas", "key": 1, "from": [2], "to": {"a": 4}}), json!("cas_ok")),
         (json!({"type": "read", "key": 1}), json!({"a": 4})),
-        (json!({"type": "write", "key": 1}), json!(12)),
-        (json!({"type": "read"}), json!(12)),
-        (json!({"type": "ts"}), json!(10)),
+        (json!({"type": "write", "key": 1}), json!(error_code::MALFORMED_REQUEST)),
+        (json!({"type": "read"}), json!(error_code::MALFORMED_REQUEST)),
+        (json!({"type": "ts"}), json!(error_code::NOT_SUPPORTED)),
     ];
-    for (id, (mut request, expected)) in dialogue.into_iter().enumerate() {
+    for (id, (mut request, expected)) in exchanges.into_iter().enumerate() {
         request["msg_id"] = id.into();
-        let reply = services.serve(LIN, 0, &request);
+        let reply = services.serve(LIN_KV, 0, &request);
         assert_eq!(
             ["code", "value", "type"].iter().find_map(|field| reply.get(field)),
             Some(&expected),
@@ -53,13 +58,13 @@ fn seq_kv_is_stale_but_never_goes_back() {
     let mut stale = 0;
     for seed in 0..20 {
         let mut services = Services::new(seed, 3);
-        (1..=100).for_each(|value| write(&mut services, SEQ, 0, value));
-        assert_eq!(read(&mut services, SEQ, 0), 100, "a node reads its own writes");
-        let reads: Vec<u64> = (0..50).map(|_| read(&mut services, SEQ, 1)).collect();
+        (1..=100).for_each(|value| write(&mut services, SEQ_KV, 0, value));
+        assert_eq!(read(&mut services, SEQ_KV, 0), 100, "a node reads its own writes");
+        let reads: Vec<u64> = (0..50).map(|_| read(&mut services, SEQ_KV, 1)).collect();
         assert!(reads.is_sorted() && reads[0] > 100 - 32 && reads[49] == 100, "{reads:?}");
         stale += u64::from(reads[0] < 100);
-        services.serve(SEQ, 2, &json!({"type": "write", "key": "other", "value": seed}));
-        assert_eq!(read(&mut services, SEQ, 2), 100, "a write brings its node up to date");
+        services.serve(SEQ_KV, 2, &json!({"type": "write", "key": "other", "value": seed}));
+        assert_eq!(read(&mut services, SEQ_KV, 2), 100, "a write brings its node up to date");
     }
     assert!(stale > 10);
 }
@@ -68,8 +73,8 @@ fn seq_kv_is_stale_but_never_goes_back() {
 fn a_cas_of_seq_kv_changes_only_the_latest_state() {
     for seed in 0..20 {
         let mut services = Services::new(seed, 2);
-        (1..=2).for_each(|value| write(&mut services, SEQ, 0, value));
-        let reply = services.serve(SEQ, 1, &json!({"type": "cas", "key": "k", "from": 1, "to": 9}));
+        (1..=2).for_each(|value| write(&mut services, SEQ_KV, 0, value));
+        let reply = services.serve(SEQ_KV, 1, &json!({"type": "cas", "key": "k", "from": 1, "to": 9}));
         assert_eq!(reply["type"], "error");
     }
 }
@@ -79,8 +84,8 @@ fn lww_kv_goes_back_and_converges() {
     let mut went_back = 0;
     for seed in 0..20 {
         let mut services = Services::new(seed, 1);
-        (1..=2).for_each(|value| write(&mut services, LWW, 0, value));
-        let reads: Vec<u64> = (0..100).map(|_| read(&mut services, LWW, 0)).collect();
+        (1..=2).for_each(|value| write(&mut services, LWW_KV, 0, value));
+        let reads: Vec<u64> = (0..100).map(|_| read(&mut services, LWW_KV, 0)).collect();
         assert_eq!(reads[80..], [2; 20]);
         went_back += u64::from(!reads.is_sorted());
     }
@@ -91,7 +96,13 @@ fn lww_kv_goes_back_and_converges() {
 fn timestamps_count_up_over_all_nodes() {
     let mut services = Services::new(1, 2);
     for ts in 0..4 {
-        assert_eq!(services.serve(TSO, ts % 2, &json!({"type": "ts"})), json!({"type": "ts_ok", "ts": ts}));
+        assert_eq!(
+            services.serve(LIN_TSO, ts % 2, &json!({"type": "ts"})),
+            json!({"type": "ts_ok", "ts": ts})
+        );
     }
-    assert_eq!(services.serve(TSO, 0, &json!({"type": "read", "key": 1}))["code"], 10);
+    assert_eq!(
+        services.serve(LIN_TSO, 0, &json!({"type": "read", "key": 1}))["code"],
+        error_code::NOT_SUPPORTED
+    );
 }

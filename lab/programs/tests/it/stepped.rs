@@ -1,7 +1,7 @@
-//! The stepped driver, tried on shell scripts.
+//! Tests of the stepped driver, which runs a child process one input at a time in virtual time. The programs are shell scripts.
 //!
 //! A stepped program prints `hello`, and then ends its output for each input with `done`. It sets timers and writes durable records by
-//! messages to `synod`. `wake` is the time of its next timer. `init` runs at 5 ms, and a timer takes at least 1 ms.
+//! messages to `synod`. `wake` is the time of its next timer. `init` arrives at 5 ms, and a timer takes at least 1 ms.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -27,30 +27,30 @@ fn launch(script: &str) -> Launch {
 }
 
 /// A program that prints each input, and sends these bodies to `synod` in its first step.
-fn mirror(bodies: &[&str]) -> Launch {
+fn echoing_program(bodies: &[&str]) -> Launch {
     let first = bodies.iter().map(|body| format!("tell '{body}'; ")).collect::<String>();
     launch(&format!(
         r#"{HELLO}; {first} while read -r line; do printf '%s\n' "$line"; tell '"type":"done"'; done"#
     ))
 }
 
-fn init(launch: &Launch) -> Result<(Box<dyn Program>, Output), Stopped> {
+fn start_and_init(launch: &Launch) -> Result<(Box<dyn Program>, Output), Stopped> {
     let mut program = stepped::start(launch)?;
     let output = program.step(ms(5), Some(INIT))?;
     Ok((program, output))
 }
 
-fn inputs(output: &Output) -> Vec<Value> {
+fn echoed_inputs(output: &Output) -> Vec<Value> {
     output.lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
 fn stop_reason(launch: &Launch) -> String {
-    init(launch).err().expect("the driver stops the program").to_string()
+    start_and_init(launch).err().expect("the driver stops the program").to_string()
 }
 
 #[test]
 fn timers_expire_in_order_unless_they_are_replaced_or_cancelled() {
-    let (mut program, output) = init(&mirror(&[
+    let (mut program, output) = start_and_init(&echoing_program(&[
         r#""type":"set_timer","name":"replaced","min_ms":1"#,
         r#""type":"set_timer","name":"cancelled","min_ms":2"#,
         r#""type":"set_timer","name":"z","min_ms":10"#,
@@ -62,16 +62,17 @@ fn timers_expire_in_order_unless_they_are_replaced_or_cancelled() {
     assert_eq!(output.wake, Some(ms(15)));
     let output = program.step(ms(15), None).unwrap();
     let expiry = |name| json!({"src": "synod", "dest": "n1", "body": {"type": "timer", "name": name}, "synod": {"now": 15_000_000}});
-    assert_eq!((inputs(&output), output.wake), (vec![expiry("z"), expiry("a")], Some(ms(35))));
+    assert_eq!((echoed_inputs(&output), output.wake), (vec![expiry("z"), expiry("a")], Some(ms(35))));
     let output = program.step(ms(40), Some(r#"{"src":"c1","dest":"n1","body":{"type":"read"}}"#)).unwrap();
-    let inputs = inputs(&output);
+    let inputs = echoed_inputs(&output);
     assert_eq!((&inputs[0]["body"]["name"], &inputs[1]["src"]), (&json!("replaced"), &json!("c1")));
     assert_eq!(output.wake, None);
 }
 
 #[test]
 fn a_timer_of_no_delay_lets_the_clock_advance() {
-    let (_, output) = init(&mirror(&[r#""type":"set_timer","name":"a","min_ms":0"#])).unwrap();
+    let (_, output) =
+        start_and_init(&echoing_program(&[r#""type":"set_timer","name":"a","min_ms":0"#])).unwrap();
     assert_eq!(output.wake, Some(ms(6)));
 }
 
@@ -79,9 +80,9 @@ fn a_timer_of_no_delay_lets_the_clock_advance() {
 fn the_seed_decides_delays_and_random_numbers() {
     let draws = |seed| {
         let timer = r#""type":"set_timer","name":"a","min_ms":100,"max_ms":200"#;
-        let (_, output) = init(&Launch { seed, ..mirror(&[timer]) }).unwrap();
+        let (_, output) = start_and_init(&Launch { seed, ..echoing_program(&[timer]) }).unwrap();
         assert!((ms(105)..=ms(205)).contains(&output.wake.unwrap()));
-        (output.wake, inputs(&output)[0]["synod"]["seed"].as_u64().unwrap())
+        (output.wake, echoed_inputs(&output)[0]["synod"]["seed"].as_u64().unwrap())
     };
     let first = draws(1);
     let other = draws(2);
@@ -92,8 +93,9 @@ fn the_seed_decides_delays_and_random_numbers() {
 #[test]
 fn the_next_incarnation_gets_the_records_since_the_last_snapshot() {
     let after_restart = |bodies: &[&str]| {
-        let records = init(&mirror(bodies)).unwrap().1.records;
-        inputs(&init(&Launch { records, ..mirror(&[]) }).unwrap().1)[0]["synod"]["records"].clone()
+        let records = start_and_init(&echoing_program(bodies)).unwrap().1.records;
+        let (_, output) = start_and_init(&Launch { records, ..echoing_program(&[]) }).unwrap();
+        echoed_inputs(&output)[0]["synod"]["records"].clone()
     };
     let one = r#""type":"record","value":1"#;
     let two = r#""type":"record","value":{"a":null}"#;
@@ -115,7 +117,7 @@ fn a_line_that_breaks_the_protocol_is_quoted_with_the_reason() {
         r#""type":"record","value":{"synod_snapshot":1}"#,
         r#""type":"sleep""#,
     ] {
-        let stop_reason = stop_reason(&mirror(&[body]));
+        let stop_reason = stop_reason(&echoing_program(&[body]));
         assert!(stop_reason.contains(body), "{stop_reason}");
         reasons.push(stop_reason);
     }

@@ -1,8 +1,8 @@
 //! Tests of the ptrace driver. They assert on virtual time, except that a program that hangs meets a limit of real time.
 //!
 //! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME` does in a script.
-//! `run.until(ms)` advances the clock, which starts at 1,700,000,000 s. `to_the_end` returns each printed line as `MILLISECOND TEXT`, and
-//! then how the program ended. `FAMILY` is a script whose two processes print their real ids and then wait.
+//! `run.advance_to(ms)` advances the clock, which starts at 1,700,000,000 s. `run_to_end` returns each printed line as `MILLISECOND
+//! TEXT`, and then how the program ended. `TWO_PROCESS_SCRIPT` is a script whose two processes print their real ids and then wait.
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
 use insta::assert_snapshot;
@@ -11,8 +11,8 @@ use synod_lab_programs::{Launch, Stopped, traced};
 use synod_tests_child::Program;
 
 use crate::{
-    roles::FAMILY,
-    run::{Run, role, scratch, script, to_the_end},
+    roles::TWO_PROCESS_SCRIPT,
+    run::{TracedRun, role, run_to_end, script, unused_path},
 };
 
 macro_rules! named {
@@ -42,15 +42,15 @@ pub(crate) const ALL: &[(&str, fn())] = named![
     no_process_outlives_a_killed_tracer,
 ];
 
-const ENDS: &str = "exited with code 0";
+const CLEAN_EXIT: &str = "exited with code 0";
 
 fn answers_of_threads(seed: u64) -> Vec<(Duration, String)> {
     // Two programs take turns, as the nodes of a test do.
-    let mut runs = [Run::new(&Launch { seed, ..role("threads") }), Run::new(&role("threads"))];
+    let mut runs = [TracedRun::new(&Launch { seed, ..role("threads") }), TracedRun::new(&role("threads"))];
     for round in 1..=3 {
         for run in &mut runs {
             run.step(Some("line")).unwrap();
-            run.until(round * 300).unwrap();
+            run.advance_to(round * 300).unwrap();
         }
     }
     runs[0].printed.clone()
@@ -62,11 +62,11 @@ fn is_alive(id: &str) -> bool {
 }
 
 /// Runs a role that hangs after a second of virtual time. A loaded machine may need more than a short limit for the start.
-fn hang(name: &str) -> String {
+fn stop_reason_of_hang(name: &str) -> String {
     let hangs = [200, 2000, 20_000].into_iter().find_map(|millis| {
-        let mut run = Run::new(&Launch { step_timeout: Duration::from_millis(millis), ..role(name) });
-        run.until(500).ok()?;
-        Some(run.until(2000).unwrap_err().to_string())
+        let mut run = TracedRun::new(&Launch { step_timeout: Duration::from_millis(millis), ..role(name) });
+        run.advance_to(500).ok()?;
+        Some(run.advance_to(2000).unwrap_err().to_string())
     });
     hangs.unwrap()
 }
@@ -92,9 +92,9 @@ fn the_first_step_boots_the_program_at_its_time() {
 
 /// The program prints its clock and its number of CPUs. It then waits for stdin twice in each way, for up to 1 s, and prints the result.
 fn event_loops_wake_for_input_and_for_timeouts() {
-    let mut run = Run::new(&role("waits"));
+    let mut run = TracedRun::new(&role("waits"));
     for millis in [1500, 3000, 4500] {
-        run.until(millis).unwrap();
+        run.advance_to(millis).unwrap();
         run.step(Some("x")).unwrap();
     }
     let expected =
@@ -104,22 +104,25 @@ fn event_loops_wake_for_input_and_for_timeouts() {
 
 /// The timer's period is 100 ms, and the program pauses for 350 ms before its third read.
 fn a_timerfd_counts_its_expirations() {
-    assert_eq!(to_the_end(&role("timerfd")), ["100 1", "200 1", "550 3", "600 1", "is idle"]);
+    assert_eq!(run_to_end(&role("timerfd")), ["100 1", "200 1", "550 3", "600 1", "is idle"]);
 }
 
 fn threads_block_on_eventfds_sockets_and_pipes() {
-    assert_eq!(to_the_end(&role("channels")), ["100 event 7", "200 equal true", "300 equal true", ENDS]);
+    assert_eq!(
+        run_to_end(&role("channels")),
+        ["100 event 7", "200 equal true", "300 equal true", CLEAN_EXIT]
+    );
 }
 
 /// The program busy-waits for about 205 ms, and prints that time in units of 10 ms.
 fn a_thread_that_polls_lets_time_pass() {
-    let lines = to_the_end(&role("polls"));
-    assert!(lines[0].ends_with(" 20") && lines[1] == ENDS, "{lines:?}");
+    let lines = run_to_end(&role("polls"));
+    assert!(lines[0].ends_with(" 20") && lines[1] == CLEAN_EXIT, "{lines:?}");
 }
 
 fn lines_larger_than_a_pipe_pass_through_a_pipeline() {
     let line = "0123456789".repeat(30_000);
-    let mut run = Run::new(&script("cat | \"$ME\" --play echo | tee /dev/null"));
+    let mut run = TracedRun::new(&script("cat | \"$ME\" --play echo | tee /dev/null"));
     for line in [&line, "short", &line] {
         run.step(Some(line)).unwrap();
     }
@@ -128,30 +131,30 @@ fn lines_larger_than_a_pipe_pass_through_a_pipeline() {
 
 fn a_line_counts_when_it_is_whole() {
     assert_eq!(
-        to_the_end(&script(r"printf a; sleep 1; printf 'b\377\r\n\nc'")),
-        ["1000 ab\u{fffd}", "1000 ", ENDS]
+        run_to_end(&script(r"printf a; sleep 1; printf 'b\377\r\n\nc'")),
+        ["1000 ab\u{fffd}", "1000 ", CLEAN_EXIT]
     );
 }
 
 fn scripts_start_children_and_wait_for_them() {
     let text = "echo $(dirname /a/b); (sleep 2; echo late) & sleep 1; echo early; wait; \"$ME\" --play parent; exit 5";
     let expected = ["0 /a", "1000 early", "2000 late", "4000 child Some(3)", "exited with code 5"];
-    assert_eq!(to_the_end(&script(text)), expected);
+    assert_eq!(run_to_end(&script(text)), expected);
 }
 
 fn signals_reach_parked_processes() {
     for (signal, code) in [("TERM", 143), ("KILL", 137)] {
         let text = format!("\"$ME\" --play spin & sleep 0.5; kill -{signal} $!; wait $!; echo $?");
-        assert_eq!(to_the_end(&script(&text)), [&format!("500 {code}"), ENDS]);
+        assert_eq!(run_to_end(&script(&text)), [&format!("500 {code}"), CLEAN_EXIT]);
     }
     let handler = "trap 'echo caught; exit' USR1; (sleep 1; kill -USR1 $$; sleep 9) & read line";
-    assert_eq!(to_the_end(&script(handler))[0], "1000 caught");
+    assert_eq!(run_to_end(&script(handler))[0], "1000 caught");
 }
 
 fn an_end_is_reported_after_the_last_lines() {
-    assert_eq!(to_the_end(&script("echo bye; exit 1")), ["0 bye", "exited with code 1"]);
-    assert_eq!(to_the_end(&script("kill -KILL $$")), ["was killed by SIGKILL"]);
-    assert_eq!(to_the_end(&role("exit-in-thread")), ["exited with code 4"]);
+    assert_eq!(run_to_end(&script("echo bye; exit 1")), ["0 bye", "exited with code 1"]);
+    assert_eq!(run_to_end(&script("kill -KILL $$")), ["was killed by SIGKILL"]);
+    assert_eq!(run_to_end(&role("exit-in-thread")), ["exited with code 4"]);
 }
 
 fn a_missing_program_is_not_started() {
@@ -163,35 +166,35 @@ fn a_missing_program_is_not_started() {
 }
 
 fn a_program_that_hangs_is_stopped() {
-    assert_snapshot!(hang("spin"), @"was still busy with one input after 200ms of real time");
+    assert_snapshot!(stop_reason_of_hang("spin"), @"was still busy with one input after 200ms of real time");
     // On a loaded machine the thread may not have reached its call in time.
-    assert!((0..5).any(|_| hang("accept").starts_with("uses a blocking `accept`")));
+    assert!((0..5).any(|_| stop_reason_of_hang("accept").starts_with("uses a blocking `accept`")));
 }
 
 /// The limit may expire at any moment: in a fork, an exec, a wait or a write.
 fn a_script_that_never_idles_is_stopped() {
     for millis in 0..20 {
         let busy = script("while :; do echo $(ls /) >&2; done");
-        let lines = to_the_end(&Launch { step_timeout: Duration::from_millis(millis), ..busy });
+        let lines = run_to_end(&Launch { step_timeout: Duration::from_millis(millis), ..busy });
         assert!(lines[0].starts_with("was still busy"), "{lines:?}");
     }
 }
 
 fn real_time_is_refused() {
-    assert_snapshot!(to_the_end(&role("alarm"))[0], @"uses a timer signal, which virtual time does not support");
-    assert_snapshot!(to_the_end(&role("connect"))[0], @"uses a network connection, which virtual time does not support");
+    assert_snapshot!(run_to_end(&role("alarm"))[0], @"uses a timer signal, which virtual time does not support");
+    assert_snapshot!(run_to_end(&role("connect"))[0], @"uses a network connection, which virtual time does not support");
 }
 
 fn a_flood_of_stdout_is_stopped() {
     for name in ["flood-lines", "flood-bytes"] {
-        assert_eq!(to_the_end(&role(name)), [Stopped::Floods.to_string()]);
+        assert_eq!(run_to_end(&role(name)), [Stopped::Floods.to_string()]);
     }
 }
 
 fn a_log_is_appended_to_and_keeps_the_end_of_a_flood() {
-    let path = scratch("log");
+    let path = unused_path("log");
     for launch in [script("echo first >&2"), role("flood-stderr")] {
-        assert_eq!(to_the_end(&Launch { stderr: Some(path.clone()), ..launch }), [ENDS]);
+        assert_eq!(run_to_end(&Launch { stderr: Some(path.clone()), ..launch }), [CLEAN_EXIT]);
     }
     let log = fs::read(&path).unwrap();
     fs::remove_file(path).unwrap();
@@ -202,8 +205,8 @@ fn a_log_is_appended_to_and_keeps_the_end_of_a_flood() {
 
 fn no_process_outlives_its_driver() {
     let cores = sched_getaffinity(Pid::this());
-    let mut run = Run::new(&script(FAMILY));
-    run.until(10).unwrap();
+    let mut run = TracedRun::new(&script(TWO_PROCESS_SCRIPT));
+    run.advance_to(10).unwrap();
     assert_eq!(sched_getaffinity(Pid::this()), cores, "the tracer is pinned only during a step");
     let ids = run.printed.clone();
     assert!(ids.len() == 2 && ids.iter().all(|(_, id)| is_alive(id)), "{ids:?}");

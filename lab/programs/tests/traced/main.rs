@@ -1,4 +1,4 @@
-//! Tests of the traced driver. This executable runs the tests, and is also their launcher and the programs that they trace.
+//! Tests of the ptrace driver. This executable runs the tests, and is also their launcher and the programs that they trace.
 use synod_lab_programs::traced;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

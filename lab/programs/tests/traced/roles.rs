@@ -1,4 +1,7 @@
-//! The programs that the tests trace.
+//! The small programs that the tests of the ptrace driver run in virtual time.
+//!
+//! Each is a role of this test executable, which `--play ROLE` selects. It makes one kind of system call or misbehaves in one way, and
+//! `cases.rs` asserts on what it prints.
 use std::{
     collections::HashSet,
     fs::File,
@@ -28,35 +31,35 @@ use nix::{
 };
 use synod_tests_child::Program;
 
-use crate::run::{Run, script};
+use crate::run::{TracedRun, script};
 
 pub(crate) fn play(role: &str) {
     match role {
-        "threads" => threads(),
-        "waits" => waits(),
+        "threads" => answer_from_threads(),
+        "waits" => wait_for_stdin(),
         "timerfd" => timerfd(),
-        "channels" => channels(),
-        "polls" => polls(),
+        "channels" => block_on_channels(),
+        "polls" => busy_wait(),
         "echo" => io::stdin().lines().for_each(|line| println!("{}", line.unwrap())),
         "parent" => {
             let output = Program::shell("sleep 2; echo child; exit 3").output();
             println!("{} {:?}", String::from_utf8_lossy(&output.stdout).trim(), output.status.code());
         }
         "exit-in-thread" => {
-            thread::spawn(|| pause(5000));
+            thread::spawn(|| wait_millis(5000));
             thread::spawn(|| process::exit(4));
-            pause(5000);
+            wait_millis(5000);
         }
         "spin" => {
-            thread::spawn(|| pause(5000));
-            pause(1000);
+            thread::spawn(|| wait_millis(5000));
+            wait_millis(1000);
             loop {
                 hint::spin_loop();
             }
         }
         "accept" => {
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-            pause(1000);
+            wait_millis(1000);
             listener.accept().unwrap();
         }
         "connect" => {
@@ -75,18 +78,18 @@ pub(crate) fn play(role: &str) {
     }
 }
 
-fn pause(millis: u64) {
+fn wait_millis(millis: u64) {
     thread::park_timeout(Duration::from_millis(millis));
 }
 
 /// Answers each line from several threads, with everything that usually differs from run to run.
-fn threads() {
+fn answer_from_threads() {
     for line in io::stdin().lines() {
         let line = line.unwrap();
         let answer = |index| {
             let mut bytes = [0; 4];
             File::open("/dev/urandom").unwrap().read_exact(&mut bytes).unwrap();
-            pause(u64::from(bytes[0]));
+            wait_millis(u64::from(bytes[0]));
             let order = (0..8).collect::<HashSet<_>>();
             let now = UNIX_EPOCH.elapsed().unwrap();
             println!("{line} {index} | {bytes:?} | {order:?} | {} | {} {now:?}", process::id(), parent_id());
@@ -96,7 +99,7 @@ fn threads() {
 }
 
 /// Waits for stdin in each of the three ways: once in vain, and once with success.
-fn waits() {
+fn wait_for_stdin() {
     let stdin = io::stdin();
     let mut byte = [0; 2];
     let epoll = Epoll::new(EpollCreateFlags::empty()).unwrap();
@@ -123,7 +126,7 @@ fn timerfd() {
     let timer = TimerFd::new(ClockId::CLOCK_MONOTONIC, TimerFlags::empty()).unwrap();
     timer.set(Expiration::Interval(Duration::from_millis(100).into()), TimerSetTimeFlags::empty()).unwrap();
     for millis in [0, 0, 350, 0] {
-        pause(millis);
+        wait_millis(millis);
         let mut count = [0; 8];
         unistd::read(&timer, &mut count).unwrap();
         println!("{}", u64::from_le_bytes(count));
@@ -133,18 +136,18 @@ fn timerfd() {
 }
 
 /// One thread blocks on an eventfd, a socket and a pipe, while the other sends more than they hold.
-fn channels() {
+fn block_on_channels() {
     let event = EventFd::new().unwrap();
     let sockets = UnixStream::pair().unwrap();
     let pipe = io::pipe().unwrap();
     let bytes: Vec<u8> = (0..=250).collect::<Vec<_>>().repeat(2000);
     thread::scope(|scope| {
         scope.spawn(|| {
-            pause(100);
+            wait_millis(100);
             event.write(7).unwrap();
             let writers: [Box<dyn Write>; 2] = [Box::new(sockets.0), Box::new(pipe.1)];
             for mut writer in writers {
-                pause(100);
+                wait_millis(100);
                 let halves = [IoSlice::new(&bytes[..5000]), IoSlice::new(&bytes[5000..])];
                 assert_eq!(writer.write_vectored(&halves).unwrap(), bytes.len());
             }
@@ -161,7 +164,7 @@ fn channels() {
 }
 
 /// Waits without blocking: for the clock, and twice for a thread that sleeps.
-fn polls() {
+fn busy_wait() {
     let began = Instant::now();
     while began.elapsed() < Duration::from_millis(5) {}
     let ways: [fn(); 2] = [thread::yield_now, || _ = poll(&mut [], 0u8)];
@@ -169,7 +172,7 @@ fn polls() {
         let is_done = AtomicBool::new(false);
         thread::scope(|scope| {
             scope.spawn(|| {
-                pause(100);
+                wait_millis(100);
                 is_done.store(true, Ordering::Relaxed);
             });
             while !is_done.load(Ordering::Relaxed) {
@@ -181,13 +184,13 @@ fn polls() {
 }
 
 /// A family of processes that tries to leave its group. Two of them print their real ids.
-pub(crate) const FAMILY: &str =
+pub(crate) const TWO_PROCESS_SCRIPT: &str =
     "id='read id rest </proc/self/stat; echo $id; sleep 1000'; setsid sh -c \"$id\" & eval \"$id\"";
 
-/// Traces [`FAMILY`] until the test kills this process.
+/// Traces [`TWO_PROCESS_SCRIPT`] until the test kills this process.
 fn tracer() {
-    let mut run = Run::new(&script(FAMILY));
-    run.until(10).unwrap();
+    let mut run = TracedRun::new(&script(TWO_PROCESS_SCRIPT));
+    run.advance_to(10).unwrap();
     eprintln!("{} {} started", run.printed[0].1, run.printed[1].1);
-    pause(600_000);
+    wait_millis(600_000);
 }

@@ -23,14 +23,14 @@ pub(crate) fn role(name: &str) -> Launch {
 }
 
 /// Returns a path at which no file is.
-pub(crate) fn scratch(name: &str) -> PathBuf {
+pub(crate) fn unused_path(name: &str) -> PathBuf {
     let path =
         PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("traced-{}-{name}", std::process::id()));
     let _ = fs::remove_file(&path);
     path
 }
 
-pub(crate) struct Run {
+pub(crate) struct TracedRun {
     program: Box<dyn Program>,
     now: Duration,
     wake: Option<Duration>,
@@ -38,10 +38,10 @@ pub(crate) struct Run {
     pub(crate) printed: Vec<(Duration, String)>,
 }
 
-impl Run {
-    pub(crate) fn new(launch: &Launch) -> Run {
+impl TracedRun {
+    pub(crate) fn new(launch: &Launch) -> TracedRun {
         let program = traced::start(launch).unwrap();
-        Run { program, now: Duration::ZERO, wake: Some(Duration::ZERO), printed: Vec::new() }
+        TracedRun { program, now: Duration::ZERO, wake: Some(Duration::ZERO), printed: Vec::new() }
     }
 
     pub(crate) fn step(&mut self, line: Option<&str>) -> Result<(), Stopped> {
@@ -52,7 +52,7 @@ impl Run {
     }
 
     /// Fires the program's timers up to a time.
-    pub(crate) fn until(&mut self, millis: u64) -> Result<(), Stopped> {
+    pub(crate) fn advance_to(&mut self, millis: u64) -> Result<(), Stopped> {
         let end = Duration::from_millis(millis);
         for _ in 0..10_000 {
             let Some(wake) = self.wake.filter(|&wake| wake <= end) else {
@@ -73,8 +73,8 @@ impl Run {
 }
 
 /// Runs a program without input to its end. Returns its timeline, and the reason for the end as the last line.
-pub(crate) fn to_the_end(launch: &Launch) -> Vec<String> {
-    let mut run = Run::new(launch);
-    let end = run.until(100_000_000).map_or_else(|stopped| stopped.to_string(), |()| "is idle".into());
+pub(crate) fn run_to_end(launch: &Launch) -> Vec<String> {
+    let mut run = TracedRun::new(launch);
+    let end = run.advance_to(100_000_000).map_or_else(|stopped| stopped.to_string(), |()| "is idle".into());
     [run.timeline(), vec![end]].concat()
 }
