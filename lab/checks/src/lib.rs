@@ -1,4 +1,4 @@
-//! Tests that every algorithm's lab crate runs, and the runs that its own tests look into.
+//! The shared tests that every algorithm's lab crate runs, and helpers that simulate runs for the crate's own tests.
 mod runs;
 mod sweeps;
 mod scopes;

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use synod_lab_core::explore::{Explored, Options, checked};
+use synod_lab_core::explore::{Explored, Options, checked as model_check};
 use synod_model_check::{Engine, Limits};
 
-use crate::complaints;
+use crate::complaints as failures_in_parallel;
 
 /// The quick test of an algorithm explores at most about this many states.
 const QUICK_STATES: u64 = 3_000;
@@ -42,7 +42,7 @@ fn explore_scope<A: Explored>(
         limits: Limits { states: max_states, ..Limits::default() },
         show: None,
     };
-    let explored = checked::<A>(&options).expect("it can be checked");
+    let explored = model_check::<A>(&options).expect("it can be checked");
     if let Some(found) = explored.counterexample {
         let violates = Some(found.violation.property.into_owned());
         return ScopeCounts { nodes, violates, ..ScopeCounts::default() };
@@ -57,32 +57,33 @@ fn explore_scope<A: Explored>(
 }
 
 /// Reads the text of a file in `scopes/`.
-fn parse(algorithm: &str, text: &str) -> BTreeMap<String, ScopeCounts> {
+fn parse_pinned_counts(algorithm: &str, text: &str) -> BTreeMap<String, ScopeCounts> {
     let pinned: BTreeMap<_, _> = toml::from_str(text).unwrap_or_else(|error| panic!("{algorithm}: {error}"));
     assert!(!pinned.is_empty(), "{algorithm} pins no scope");
     pinned
 }
 
 /// Returns the scope with the fewest states, among those that violate nothing.
-fn smallest(algorithm: &str, text: &str) -> (String, ScopeCounts) {
-    let holding = parse(algorithm, text).into_iter().filter(|(_, pinned)| pinned.violates.is_none());
+fn smallest_scope(algorithm: &str, text: &str) -> (String, ScopeCounts) {
+    let holding =
+        parse_pinned_counts(algorithm, text).into_iter().filter(|(_, pinned)| pinned.violates.is_none());
     holding.min_by_key(|(_, pinned)| pinned.states).expect("some scope holds")
 }
 
 /// Explores each scope that this text of a file in `scopes/` names, and compares the counts. It belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
-    let pinned = Vec::from_iter(parse(A::NAME, pinned));
-    let wrong = complaints(pinned.len() as u64, &|index| {
+    let pinned = Vec::from_iter(parse_pinned_counts(A::NAME, pinned));
+    let mismatches = failures_in_parallel(pinned.len() as u64, &|index| {
         let (scope, pinned) = &pinned[index as usize];
         let found = explore_scope::<A>(scope, pinned.nodes, Engine::Bfs, None);
         (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
     });
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
 /// Compares the counts of the smallest scope. If even that is too large for a quick test, its first states must violate nothing.
 pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
-    let (scope, pinned) = smallest(A::NAME, pinned);
+    let (scope, pinned) = smallest_scope(A::NAME, pinned);
     if pinned.states <= QUICK_STATES {
         assert_eq!(explore_scope::<A>(&scope, pinned.nodes, Engine::Bfs, None), pinned, "scope {scope}");
     } else {
@@ -93,7 +94,7 @@ pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
 
 /// Explores the smallest scope with stateright's own checker, which must find the states and goals that Synod's search found.
 pub fn stateright_finds_the_pinned_count<A: Explored>(pinned: &str) {
-    let (scope, pinned) = smallest(A::NAME, pinned);
+    let (scope, pinned) = smallest_scope(A::NAME, pinned);
     let found = explore_scope::<A>(&scope, pinned.nodes, Engine::Dfs { symmetry: false }, None);
     assert_eq!(found.violates, None, "scope {scope}");
     assert_eq!(found.states, pinned.states, "scope {scope}");

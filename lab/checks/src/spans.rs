@@ -32,10 +32,10 @@ pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
         let without_digits = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
         for Trace { spans, .. } in spans.traces.iter().filter(|trace| trace.is_story()) {
             for row in spans {
-                let reason = row.name.split(" (").next().unwrap_or_default();
+                let short_name = row.name.split(" (").next().unwrap_or_default();
                 assert!(
-                    row.parent.is_none() || reason.chars().count() <= MAX_NAME_CHARS,
-                    "{reason:?} is too long"
+                    row.parent.is_none() || short_name.chars().count() <= MAX_NAME_CHARS,
+                    "{short_name:?} is too long"
                 );
                 let parent_row = spans.iter().find(|parent_row| Some(parent_row.id) == row.parent);
                 rows.insert((

@@ -51,14 +51,14 @@ pub fn covered<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)])
 
 /// Checks that a short sweep finds no violation.
 pub fn sweep_holds<A: Simulated>() {
-    without_violation::<A>(seeds().unwrap_or(6), 2);
+    sweep_without_violation::<A>(seeds().unwrap_or(6), 2);
 }
 
 /// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and checks each property in
 /// some seed. It belongs in a slow test.
 pub fn sweep_reaches_every_goal<A: Simulated>() {
     let name = A::NAME;
-    let (goals, coverage) = without_violation::<A>(seeds().unwrap_or(60), 20);
+    let (goals, coverage) = sweep_without_violation::<A>(seeds().unwrap_or(60), 20);
     assert_eq!(goals.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {goals:?}");
     for checked in coverage.iter() {
         assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
@@ -67,7 +67,7 @@ pub fn sweep_reaches_every_goal<A: Simulated>() {
 
 /// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered. If it tolerates the loss of a disk
 /// (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
-fn without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
+fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
     let name = A::NAME;
     let (tally, coverage) = covered::<A>(seeds, A::FAULTS, &[]);
     let mut tallies = vec![tally];

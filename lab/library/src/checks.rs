@@ -1,4 +1,4 @@
-//! The checks that watch all nodes of a run together.
+//! The invariants over all nodes of a third-party library under test: agreement, election safety, membership and convergence.
 //!
 //! `Hosted` is the simulated node that wraps a third-party library. The heal is the moment at which the simulator ends its
 //! faults.
@@ -13,7 +13,7 @@ use synod_lab_core::{
 };
 
 use crate::{
-    data::{Event, Timer, View, names},
+    data::{Event, Timer, View, node_names},
     library::LibraryKind,
     node::Hosted,
 };
@@ -21,18 +21,18 @@ use crate::{
 pub(crate) const AGREEMENT: &str = "Agreement";
 pub(crate) const ELECTION_SAFETY: &str = "Election Safety";
 pub(crate) const VALIDITY: &str = "Validity";
-pub(crate) const IN_ORDER: &str = "Entries are applied in order";
-pub(crate) const NEVER_FALLS: &str = "The decided index never falls";
-pub(crate) const EDITS_SHOW: &str = "Edits change the value";
+pub(crate) const APPLIED_IN_ORDER: &str = "Entries are applied in order";
+pub(crate) const DECIDED_NEVER_FALLS: &str = "The decided index never falls";
+pub(crate) const EDITS_CHANGE_VALUE: &str = "Edits change the value";
 pub(crate) const LIVE_MEMBERS: &str = "Members are the live nodes";
 
 /// Returns the names of what Synod checks after each step of such a library.
 pub(crate) fn properties(kind: LibraryKind) -> &'static [&'static str] {
     match kind {
-        LibraryKind::Log => &[AGREEMENT, ELECTION_SAFETY, VALIDITY, IN_ORDER, NEVER_FALLS],
+        LibraryKind::Log => &[AGREEMENT, ELECTION_SAFETY, VALIDITY, APPLIED_IN_ORDER, DECIDED_NEVER_FALLS],
         LibraryKind::Service => &[ELECTION_SAFETY],
         LibraryKind::Membership => &[LIVE_MEMBERS],
-        LibraryKind::DataType => &[EDITS_SHOW],
+        LibraryKind::DataType => &[EDITS_CHANGE_VALUE],
     }
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn properties(kind: LibraryKind) -> &'static [&'static str] {
 #[derive(Clone, Default)]
 pub(crate) struct Agreement {
     /// The first node that reached each index.
-    first: BTreeMap<u64, Witness>,
+    first_at_index: BTreeMap<u64, Witness>,
     /// The leader of each term. Its `state` is unused.
     leaders: BTreeMap<u64, Witness>,
     /// How many records each node has written.
@@ -63,7 +63,7 @@ impl Observer<Hosted> for Agreement {
         if let StepKind::Crashed { records } = step.what {
             // The crash kept only the node's first `records` records. A simulated node runs ahead of its sync, whereas a real one would
             // have crashed while blocked in it. So whatever the node reported after a lost record is forgotten.
-            for witnesses in [&mut self.first, &mut self.leaders] {
+            for witnesses in [&mut self.first_at_index, &mut self.leaders] {
                 witnesses.retain(|_, first| first.node != node || first.after_records <= records);
             }
             self.written.insert(node, records);
@@ -85,7 +85,8 @@ impl Observer<Hosted> for Agreement {
                 }
                 &Effect::Event(Event::Applied { index, state, .. } | Event::Restored { index, state }) => {
                     let after_records = self.written.get(&node).copied().unwrap_or(0);
-                    let first = self.first.entry(index).or_insert(Witness { node, state, after_records });
+                    let first =
+                        self.first_at_index.entry(index).or_insert(Witness { node, state, after_records });
                     if first.state != state {
                         let other = match first.node {
                             same if same == node => "it did before a crash".to_owned(),
@@ -127,13 +128,13 @@ impl LiveMembers {
 
     /// Returns a reason to keep the run going until the membership check is due. A node that boots at the heal waits by its `idle` time,
     /// which counts from its boot or last call. The others wait by `awaits_check`, because they may have been idle since before the heal.
-    pub(crate) fn waits(node: &Hosted) -> Option<String> {
+    pub(crate) fn reason_to_wait(node: &Hosted) -> Option<String> {
         let is_early = matches!(node.observed.view, View::Membership { .. })
             && (node.observed.idle < FINDS_MEMBERS_WITHIN || node.awaits_check.load(Relaxed));
         is_early.then(|| "has not yet had time to find the members".to_owned())
     }
 
-    /// Sets `awaits_check` on the healed nodes and clears it on the others. The run cannot end while `waits` sees the flag.
+    /// Sets `awaits_check` on the healed nodes and clears it on the others. The run cannot end while `reason_to_wait` sees the flag.
     fn mark_healed(&self, nodes: Nodes<'_, Hosted>) {
         for (id, node) in nodes.iter() {
             node.awaits_check.store(self.healed.contains_key(&id), Relaxed);
@@ -181,9 +182,11 @@ impl Observer<Hosted> for LiveMembers {
 fn membership_mismatch(nodes: Nodes<'_, Hosted>, live: &[u64]) -> Option<String> {
     nodes.iter().filter(|(id, _)| live.contains(&id.0.into())).find_map(|(id, node)| {
         match &node.observed.view {
-            View::Membership { members } if members != live => {
-                Some(format!("{id} sees {}, and the live nodes are {}", names(members), names(live)))
-            }
+            View::Membership { members } if members != live => Some(format!(
+                "{id} sees {}, and the live nodes are {}",
+                node_names(members),
+                node_names(live)
+            )),
             _ => None,
         }
     })

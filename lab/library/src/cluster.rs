@@ -26,9 +26,9 @@ use synod_lab_core::{
 use crate::{
     Boot, DataType, Log, Membership,
     checks::{self, ELECTION_SAFETY},
-    invariants::OwnInvariants,
+    invariants::UserInvariants,
     library::{AnyAdapter, LibraryKind},
-    service::Clients,
+    service::ServiceWorkload,
     settings::{BATCH_INPUTS, NODES, SEED, TCP},
     simulated::AnyLibrary,
 };
@@ -43,8 +43,8 @@ pub struct Cluster {
     /// The type that `boot` makes, and its name.
     pub(crate) adapter: (TypeId, &'static str),
     /// The request generator and the model of a service. Other kinds of library have none.
-    pub(crate) clients: Option<Arc<dyn Clients>>,
-    pub(crate) invariants: OwnInvariants,
+    pub(crate) clients: Option<Arc<dyn ServiceWorkload>>,
+    pub(crate) invariants: UserInvariants,
     /// The names of all that is checked after each step.
     pub(crate) properties: &'static [&'static str],
     /// Reads the current voters from a node's adapter, if they can differ from the set of all nodes.
@@ -74,7 +74,7 @@ type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
 
 /// The faults that every untimed run implies, because it delivers messages and crashes nodes at will. The same holds for a counterexample
 /// that was shrunk to a list of actions.
-const UNTIMED: [Fault; 6] =
+const UNTIMED_FAULTS: [Fault; 6] =
     [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
 
 /// These methods describe the library under test.
@@ -119,7 +119,7 @@ impl Cluster {
             boot,
             adapter: (TypeId::of::<L>(), type_name::<L>()),
             clients: None,
-            invariants: OwnInvariants::default(),
+            invariants: UserInvariants::default(),
             properties: checks::properties(kind),
             voters: None,
             sizes: Vec::new(),
@@ -344,15 +344,15 @@ impl Cluster {
         AnyLibrary::SERVES_WITHIN * if self.voters.is_some() { 3 } else { 1 }
     }
 
-    /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED`, the table makes no untimed runs,
-    /// and never shrinks a failure to a list of actions.
+    /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED_FAULTS`, the table makes no untimed
+    /// runs, and never shrinks a failure to a list of actions.
     fn subject(&self) -> Subject {
         const DEFAULT: Subject = Subject::of::<AnyLibrary>();
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
         let faults = self.faults;
         let serves_within = self.serves_within();
         let subject = Subject { faults, least_nodes, serves_within, ..DEFAULT };
-        if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
+        if UNTIMED_FAULTS.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }
         let subject = subject.without_untimed_runs(

@@ -103,6 +103,7 @@ pub(crate) fn digest(value: &impl std::hash::Hash) -> u64 {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Timer {
     Tick,
+    /// The library hands over the writes and messages that it has queued.
     Flush,
     /// The chore at this index among those of the cluster.
     Chore(usize),
@@ -121,7 +122,9 @@ impl fmt::Debug for Timer {
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request {
+    /// A command for the key–value store that runs on a replicated log.
     Store(Command),
+    /// Asks a membership library for the nodes that it believes to be alive.
     Members,
     /// Edits a replicated data type. The random number chooses the edit.
     Edit(u64),
@@ -181,10 +184,12 @@ pub(crate) enum Event {
         call: Option<(ClientId, u64)>,
         state: u64,
     },
+    /// The node installed a snapshot.
     Restored {
         index: u64,
         state: u64,
     },
+    /// The node became the leader, and reports no term.
     Leads,
     LeadsTerm(u64),
     Resigns,
@@ -211,6 +216,7 @@ impl protocol::Event for Event {
     }
 }
 
+/// A write to the simulated disk. `Boot` counts the node's incarnations, and `Write` has the library's bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Record {
     Boot,
@@ -219,6 +225,7 @@ pub(crate) enum Record {
     Clone,
 }
 
+/// The durable state of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Records {
     pub(crate) boots: u64,
@@ -238,6 +245,7 @@ impl Durable for Records {
     }
 }
 
+/// The part of a node's state that checks and timelines see, by the kind of library.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum View {
@@ -253,6 +261,6 @@ pub(crate) enum Role {
 }
 
 /// Spells out a list of nodes: `n1 n3`.
-pub(crate) fn names(nodes: &[u64]) -> String {
+pub(crate) fn node_names(nodes: &[u64]) -> String {
     nodes.iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(" ")
 }

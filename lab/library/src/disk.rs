@@ -18,12 +18,12 @@ use crate::data::{Bytes, Record, Records};
 ///
 /// Either way, a crash loses all that was not [synced](Disk::sync). A crash during a sync keeps a prefix of its writes, each one whole.
 #[derive(Clone)]
-pub struct Disk(Arc<Mutex<Cache>>);
+pub struct Disk(Arc<Mutex<DiskState>>);
 
-struct Cache {
+struct DiskState {
     node: u64,
     recovered: Vec<Bytes>,
-    recovered_clone: Option<Saved>,
+    recovered_clone: Option<SavedStorage>,
     unsynced: Vec<Write>,
     /// The records whose sync has begun in this step.
     syncing: Vec<Record>,
@@ -32,17 +32,17 @@ struct Cache {
     cloned: u64,
 }
 
-type Saved = Arc<dyn Any + Send + Sync>;
+type SavedStorage = Arc<dyn Any + Send + Sync>;
 
 enum Write {
     Bytes(Bytes),
-    Clone(Saved),
+    Clone(SavedStorage),
 }
 
 /// The clones that the nodes of one run have saved, by node and number. They outlive crashes, and [`Records::clones`] says which
 /// one survived.
 #[derive(Default)]
-pub(crate) struct Clones(Arc<Mutex<BTreeMap<(u64, u64), Saved>>>);
+pub(crate) struct Clones(Arc<Mutex<BTreeMap<(u64, u64), SavedStorage>>>);
 
 /// A library that writes in an endless loop would take all memory.
 const MAX_WRITES: usize = 1_000_000;
@@ -80,7 +80,7 @@ impl Disk {
     /// Makes all earlier writes durable, as a blocking `fsync` does: later messages and replies leave only when it is complete.
     /// [`Io::sync_in_background`](crate::Io::sync_in_background) is for libraries that go on meanwhile.
     pub fn sync(&self) {
-        let Cache { node, unsynced, syncing, clones, cloned, .. } = &mut *lock(&self.0);
+        let DiskState { node, unsynced, syncing, clones, cloned, .. } = &mut *lock(&self.0);
         for write in unsynced.drain(..) {
             syncing.push(match write {
                 Write::Bytes(bytes) => Record::Write(bytes),
@@ -106,7 +106,7 @@ impl Disk {
     pub(crate) fn recovered(node: u64, records: Records, clones: &Clones) -> Disk {
         let mut all = lock(&clones.0);
         all.retain(|&(owner, number), _| owner != node || number == records.clones);
-        Disk(Arc::new(Mutex::new(Cache {
+        Disk(Arc::new(Mutex::new(DiskState {
             node,
             recovered: records.writes,
             recovered_clone: all.get(&(node, records.clones)).cloned(),

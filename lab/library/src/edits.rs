@@ -12,20 +12,20 @@ use crate::{checks::Agreement, data::Response, disk::lock, node::Hosted};
 pub(crate) type Acknowledged = Arc<BTreeMap<(u64, u64), u64>>;
 
 /// Returns the counters of a version that an edit has raised, with their new counts.
-pub(crate) fn raised(before: &BTreeMap<u64, u64>, after: BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
+pub(crate) fn raised_counters(before: &BTreeMap<u64, u64>, after: BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
     after.into_iter().filter(|(counter, count)| *count > before.get(counter).copied().unwrap_or(0)).collect()
 }
 
-/// Collects the acknowledged edits, and copies them into each node, because `lost` receives only the nodes.
+/// Collects the acknowledged edits, and copies them into each node, because `find_lost_edit` receives only the nodes.
 #[derive(Clone, Default)]
-pub(crate) struct Edits {
+pub(crate) struct AcknowledgedEdits {
     acknowledged: Acknowledged,
     /// This observer is used only to forward the violations that a node detects itself.
     agreement: Agreement,
     is_a_node_gone: bool,
 }
 
-impl Observer<Hosted> for Edits {
+impl Observer<Hosted> for AcknowledgedEdits {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
         if let StepKind::Returned { answer, .. } = &step.what
             && let Answer::Done(Response::Edited { node, raised, .. }) = &**answer
@@ -54,7 +54,7 @@ impl Observer<Hosted> for Edits {
 
 /// Names a node that lacks an acknowledged edit. A node that failed permanently may have lost edits on which those of others depend, so
 /// such a run is not checked.
-pub(crate) fn lost(nodes: Nodes<'_, Hosted>) -> Option<String> {
+pub(crate) fn find_lost_edit(nodes: Nodes<'_, Hosted>) -> Option<String> {
     let up = nodes.iter().count() as u64;
     nodes.iter().filter(|(_, node)| node.observed.nodes == up).find_map(|(id, node)| {
         lock(&node.acknowledged).iter().find_map(|(&(origin, counter), &count)| {

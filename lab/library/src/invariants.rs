@@ -38,9 +38,9 @@ impl Clone for Box<dyn Check> {
 
 /// The invariants of a test, by their names. Each run has a clone.
 #[derive(Clone, Default)]
-pub(crate) struct OwnInvariants(Vec<(&'static str, Box<dyn Check>)>);
+pub(crate) struct UserInvariants(Vec<(&'static str, Box<dyn Check>)>);
 
-impl Observer<Hosted> for OwnInvariants {
+impl Observer<Hosted> for UserInvariants {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
         if self.0.is_empty() || !matches!(step.what, StepKind::Handled { .. } | StepKind::Booted { .. }) {
             return Ok(());

@@ -1,4 +1,4 @@
-//! All that a library can do to the world outside its node.
+//! `Io`, through which a library under test sends messages, syncs its disk, and reads the clock and random numbers.
 //!
 //! The simulator holds a message back until the sender's earlier records are durable. A node therefore learns that a sync is complete by
 //! sending itself `Message::Synced`. A clone is a copy of the library's whole storage that `Disk::save` made. `life` numbers the node's
@@ -65,7 +65,7 @@ impl Io {
     /// Panics if there is no such node, or this node has sent 10,000 messages or 64 MiB since its latest tick.
     #[track_caller]
     pub fn send(&mut self, to: u64, kind: &'static str, message: impl AsRef<[u8]>) {
-        let (to, message) = self.message(to, kind, message.as_ref());
+        let (to, message) = self.prepare_message(to, kind, message.as_ref());
         self.out.send(to, message);
     }
 
@@ -75,7 +75,7 @@ impl Io {
     /// Panics as [`send`](Io::send) does.
     #[track_caller]
     pub fn send_early(&mut self, to: u64, kind: &'static str, message: impl AsRef<[u8]>) {
-        let (to, message) = self.message(to, kind, message.as_ref());
+        let (to, message) = self.prepare_message(to, kind, message.as_ref());
         self.out.send_early(to, message);
     }
 
@@ -131,8 +131,8 @@ impl Io {
 
     /// Validates the receiver, checks for a flood, and queues the records that must precede the message.
     #[track_caller]
-    fn message(&mut self, to: u64, kind: &'static str, bytes: &[u8]) -> (NodeId, Message) {
-        let to = self.node(to, kind);
+    fn prepare_message(&mut self, to: u64, kind: &'static str, bytes: &[u8]) -> (NodeId, Message) {
+        let to = self.checked_node_id(to, kind);
         self.messages_since_tick += 1;
         self.bytes_since_tick += bytes.len();
         let messages = self.messages_since_tick;

@@ -19,9 +19,9 @@ use synod_lab_core::protocol::{Caller, Effects, Node, NodeId};
 
 use crate::{
     Boot, Cluster, Disk, Io,
-    checks::{EDITS_SHOW, NEVER_FALLS},
+    checks::{DECIDED_NEVER_FALLS, EDITS_CHANGE_VALUE},
     cluster::cluster_under_test,
-    data::{Event, Message, Record, Records, Request, Response, Role, Timer, View, digest, names},
+    data::{Event, Message, Record, Records, Request, Response, Role, Timer, View, digest, node_names},
     edits::{self, Acknowledged},
     library::AnyAdapter,
     settings::{BATCH_INPUTS, NODES, SEED, Settings, TCP},
@@ -67,14 +67,14 @@ pub(crate) struct Running {
     /// Whether `Timer::Flush` is armed.
     is_flush_due: bool,
     /// How many edits in a row have left the value as it was.
-    idle_edits: u32,
+    ineffective_edits: u32,
 }
 
 /// A replica that ignores this many edits would converge without being tested.
-const MAX_IDLE_EDITS: u32 = 100;
+const MAX_INEFFECTIVE_EDITS: u32 = 100;
 
 /// How long a node that batches its inputs waits for more of them.
-const FLUSH: Range<Duration> = Duration::from_millis(1)..Duration::from_millis(5);
+const FLUSH_DELAY: Range<Duration> = Duration::from_millis(1)..Duration::from_millis(5);
 
 impl Node for Hosted {
     type Config = Settings;
@@ -131,7 +131,7 @@ impl Node for Hosted {
                 cluster,
                 batches_inputs,
                 is_flush_due: false,
-                idle_edits: 0,
+                ineffective_edits: 0,
             })),
         }
     }
@@ -174,7 +174,7 @@ impl Node for Hosted {
     }
 
     fn on_request(&mut self, from: Caller, request: &Request, out: &mut Effects<Self>) {
-        self.step(out, &mut |Running { adapter, io, cluster, idle_edits, .. }, observed| {
+        self.step(out, &mut |Running { adapter, io, cluster, ineffective_edits, .. }, observed| {
             observed.idle = Duration::ZERO;
             io.note_call(from);
             match (adapter, request, &observed.view) {
@@ -183,21 +183,21 @@ impl Node for Hosted {
                 }
                 (AnyAdapter::Service(service), Request::Own(json), _) => service.call_with(json, io),
                 (_, Request::Members, View::Membership { members }) => {
-                    io.answer(from, Response::Shows(names(members)));
+                    io.answer(from, Response::Shows(node_names(members)));
                 }
                 (AnyAdapter::DataType(replica), Request::Edit(draw), View::DataType { value: before }) => {
                     replica.edit(*draw, io);
                     let value = replica.value();
-                    *idle_edits = if *value == **before { *idle_edits + 1 } else { 0 };
-                    if *idle_edits == MAX_IDLE_EDITS {
+                    *ineffective_edits = if *value == **before { *ineffective_edits + 1 } else { 0 };
+                    if *ineffective_edits == MAX_INEFFECTIVE_EDITS {
                         io.violate(
-                            EDITS_SHOW,
-                            format_args!("has the same value after {MAX_IDLE_EDITS} edits"),
+                            EDITS_CHANGE_VALUE,
+                            format_args!("has the same value after {MAX_INEFFECTIVE_EDITS} edits"),
                         );
                     }
                     // These are the version counters that the edit increased. A later check uses them to detect that the edit was lost.
-                    let raised = edits::raised(&observed.version, replica.version());
-                    let response = if *idle_edits > 0 {
+                    let raised = edits::raised_counters(&observed.version, replica.version());
+                    let response = if *ineffective_edits > 0 {
                         Response::Unchanged
                     } else if raised.is_empty() {
                         Response::Shows(value)
@@ -244,7 +244,7 @@ impl Hosted {
         if flush == Flush::Now || !*batches_inputs {
             adapter.library().flush(io);
         } else if !mem::replace(is_flush_due, true) {
-            io.out.set_timer(Timer::Flush, FLUSH);
+            io.out.set_timer(Timer::Flush, FLUSH_DELAY);
         }
         io.persist();
         if let Some(voters) = cluster.voters.as_ref().map(|of| of(adapter.as_any()))
@@ -274,7 +274,7 @@ impl Observed {
             View::Log { .. } if was_leader != self.leads() && self.led_term.is_none() => {
                 io.note(if was_leader { Event::Resigns } else { Event::Leads })
             }
-            View::Membership { members } if before != self.view => io.note(Event::Shows(names(members))),
+            View::Membership { members } if before != self.view => io.note(Event::Shows(node_names(members))),
             View::DataType { value } if before != self.view => io.note(Event::Shows(value.to_string())),
             _ => {}
         }
@@ -284,7 +284,10 @@ impl Observed {
             let before = self.decided;
             let now = log.decided().unwrap_or(self.decided);
             if now < before {
-                io.violate(NEVER_FALLS, format_args!("had decided {before} entries, and now says {now}"));
+                io.violate(
+                    DECIDED_NEVER_FALLS,
+                    format_args!("had decided {before} entries, and now says {now}"),
+                );
             }
             self.decided = now;
         }

@@ -66,7 +66,7 @@ impl<S: Service> AnyService for S {
 }
 
 /// The workload and the model of a service, without their types.
-pub(crate) trait Clients: Send + Sync {
+pub(crate) trait ServiceWorkload: Send + Sync {
     fn request(&self, draw: u64) -> String;
     fn judge(&self, calls: &[&ClientCall<Hosted>]) -> Result<Judged, String>;
 }
@@ -75,7 +75,7 @@ pub(crate) trait Clients: Send + Sync {
 const MAX_CHECKER_STEPS: u64 = 2_000_000;
 
 /// The pair holds the model, and the function that turns a random number into a request.
-impl<M, F> Clients for (M, F)
+impl<M, F> ServiceWorkload for (M, F)
 where
     M: Model<Op: Serialize + DeserializeOwned + Send + Sync, State: Send> + Send + Sync,
     M::Output: DeserializeOwned + Send + Sync,
@@ -107,13 +107,15 @@ where
         let options = lin::Options::default().steps(MAX_CHECKER_STEPS);
         Ok(match lin::check_model(&self.0, &history, &options).map_err(|why| why.to_string())? {
             Verdict::Linearizable { .. } => Judged::Kept("an order of the calls explains every reply".into()),
-            Verdict::NotLinearizable(violation) => Judged::Broken(unexplained(calls[violation.stuck])),
+            Verdict::NotLinearizable(violation) => {
+                Judged::Broken(describe_unexplained_call(calls[violation.stuck]))
+            }
             _ => Judged::Undecided("the history is too hard to check".into()),
         })
     }
 }
 
-fn unexplained(ClientCall { client, request, returned, .. }: &ClientCall<Hosted>) -> String {
+fn describe_unexplained_call(ClientCall { client, request, returned, .. }: &ClientCall<Hosted>) -> String {
     let reply = returned.as_ref().map(|(_, reply)| format!("{reply:?}")).unwrap_or_default();
     format!("{request:?} of {client} returned {reply}, which the model allows in no order of the calls")
 }
@@ -137,7 +139,7 @@ impl Cluster {
         cluster
     }
 
-    pub(crate) fn clients(&self) -> &dyn Clients {
+    pub(crate) fn clients(&self) -> &dyn ServiceWorkload {
         self.clients.as_deref().expect("a service has its clients")
     }
 }
@@ -175,7 +177,7 @@ impl Io {
     /// Panics if there is no such node.
     #[track_caller]
     pub fn redirect(&mut self, call: Call, to: Option<u64>) {
-        let to = to.map(|to| self.node(to, "a client"));
+        let to = to.map(|to| self.checked_node_id(to, "a client"));
         if let Some(caller) = self.take_waiting(call) {
             self.persist();
             self.out.redirect(caller, to);
@@ -197,7 +199,7 @@ impl Io {
 
     /// Converts an adapter's node number to an id, and panics if there is no such node. `what` names the thing being sent there.
     #[track_caller]
-    pub(crate) fn node(&self, to: u64, what: &str) -> NodeId {
+    pub(crate) fn checked_node_id(&self, to: u64, what: &str) -> NodeId {
         let nodes = self.nodes;
         assert!(
             (1..=nodes).contains(&to),

@@ -1,4 +1,5 @@
-//! The settings of one run, and the parameters with which a node boots.
+//! `Boot`, the parameters with which a node of a library under test starts, and `Settings`, the values that a seed has drawn for all
+//! nodes.
 use std::{
     collections::BTreeMap,
     fmt,

@@ -1,4 +1,5 @@
-//! Describes the hosted node to the lab: its workloads, its checks and its labels.
+//! `AnyLibrary` presents a third-party library to the lab as an algorithm, with its workloads, checks and labels. `Hosted` is the
+//! simulated node that wraps the library.
 //!
 //! The members of [`Simulated`] take no `self`, so they ask for the [`cluster_under_test`]. Its kind of library selects the
 //! workload and the checks.
@@ -20,7 +21,7 @@ use crate::{
     checks::{self, Agreement, LiveMembers},
     cluster::cluster_under_test,
     data::{Event, Message, Request, Response, Timer},
-    edits::{self, Edits},
+    edits::{self, AcknowledgedEdits},
     library::LibraryKind,
     node::Hosted,
     settings::{NODES, SEED, Settings},
@@ -149,7 +150,7 @@ impl Simulated for AnyLibrary {
         let own = cluster.invariants.clone();
         match cluster.kind {
             LibraryKind::Log | LibraryKind::Service => Box::new((Agreement::default(), own)),
-            LibraryKind::DataType => Box::new((Edits::default(), own)),
+            LibraryKind::DataType => Box::new((AcknowledgedEdits::default(), own)),
             LibraryKind::Membership => Box::new((LiveMembers::new(cluster.tick), own)),
         }
     }
@@ -176,14 +177,14 @@ impl Simulated for AnyLibrary {
             LibraryKind::Log | LibraryKind::Service => None,
             LibraryKind::Membership => Some(checks::wrong_members),
             LibraryKind::DataType => {
-                Some(|nodes| checks::different_values(nodes).or_else(|| edits::lost(nodes)))
+                Some(|nodes| checks::different_values(nodes).or_else(|| edits::find_lost_edit(nodes)))
             }
         }
     }
 
     /// Keeps a run going until its membership has been checked.
     fn unsettled(node: &Hosted) -> Option<String> {
-        LiveMembers::waits(node)
+        LiveMembers::reason_to_wait(node)
     }
 
     const HAS_LEADER: bool = true;

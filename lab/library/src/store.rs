@@ -10,7 +10,7 @@ use synod_lab_core::protocol::{Caller, ClientId, Replicated, Seen, StateMachine}
 
 use crate::{
     Call, Io, Log,
-    checks::{IN_ORDER, VALIDITY},
+    checks::{APPLIED_IN_ORDER, VALIDITY},
     data::{Event, Response, digest},
 };
 
@@ -56,7 +56,7 @@ impl Io {
     pub fn apply(&mut self, index: u64, entry: &[u8]) {
         let applied = self.store.applied;
         if index != applied + 1 {
-            self.violate(IN_ORDER, format_args!("applies entry {index} after entry {applied}"));
+            self.violate(APPLIED_IN_ORDER, format_args!("applies entry {index} after entry {applied}"));
         }
         self.store.applied = index;
         let call = self.execute(entry);
@@ -97,7 +97,7 @@ impl Io {
         let applied = std::mem::replace(&mut self.store.applied, index);
         if index < applied {
             self.violate(
-                IN_ORDER,
+                APPLIED_IN_ORDER,
                 format_args!("restores a snapshot of {index} entries after entry {applied}"),
             );
         }

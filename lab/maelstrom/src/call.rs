@@ -1,11 +1,11 @@
-//! The clients' calls and their outcomes.
+//! `Call`, one entry in the history of a Maelstrom test: a client's request, its reply and its outcome.
 use std::{fmt, sync::Arc, time::Duration};
 
 use serde_json::Value;
 
 use crate::{
     error_code::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED},
-    message::brief,
+    message::truncate_for_report,
 };
 
 /// One request of a client, with its reply. Times are strictly increasing over a run, so they also give the order of events.
@@ -45,7 +45,7 @@ pub enum Outcome {
 impl Outcome {
     /// Returns the outcome that a reply stands for.
     pub fn of(reply: &str) -> Outcome {
-        let head = crate::message::Head::of(reply);
+        let head = crate::message::ReservedFields::of(reply);
         match head.code.as_u64() {
             _ if head.kind != "error" => Outcome::Ok,
             // These are the codes that Maelstrom's protocol defines as definite errors.
@@ -82,19 +82,28 @@ impl Call {
 }
 
 /// Prints a body as its type and its other fields: `cas {"from":1,"key":0,"to":2}`.
-pub(crate) fn in_brief(body: &Value) -> String {
+pub(crate) fn summarise_body(body: &Value) -> String {
     let mut fields = body.as_object().cloned().unwrap_or_default();
     let kind = fields.remove("type").unwrap_or_default();
     fields.retain(|name, _| name != "msg_id" && name != "in_reply_to");
     let kind = kind.as_str().unwrap_or("(no type)");
-    brief(&if fields.is_empty() { kind.to_owned() } else { format!("{kind} {}", Value::from(fields)) })
+    truncate_for_report(&if fields.is_empty() {
+        kind.to_owned()
+    } else {
+        format!("{kind} {}", Value::from(fields))
+    })
 }
 
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let reply = if self.reply.is_some() { in_brief(&self.body()) } else { "timeout".into() };
+        let reply = if self.reply.is_some() { summarise_body(&self.body()) } else { "timeout".into() };
         let began = self.began.as_secs_f64();
         let ended = self.ended.as_secs_f64();
-        write!(f, "{began:7.3} to {ended:.3} s  {}: {} → {reply}", self.node_name, in_brief(&self.request))
+        write!(
+            f,
+            "{began:7.3} to {ended:.3} s  {}: {} → {reply}",
+            self.node_name,
+            summarise_body(&self.request)
+        )
     }
 }

@@ -1,4 +1,4 @@
-//! `latency.svg`: the latency of each call over the whole run, with the faults and the violation.
+//! Draws `latency.svg` for a Maelstrom test: the latency of each call over the whole run, with the faults and the violation.
 use std::{collections::BTreeSet, io, time::Duration};
 
 use crate::{Action, CheckedRun, Outcome, Test};

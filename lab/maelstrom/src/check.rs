@@ -3,9 +3,8 @@
 //! The program returns its state with each step and accepts any earlier state back, so `synod-model-check` can explore it like a node
 //! in Rust. The search is breadth first, so a counterexample is a shortest one. `docs/stepped-mode.md` is the guide.
 //!
-//! A stepped program is an external process that handles one input at a time and reports when it is done. The search reaches
-//! the cache of its steps through the thread-local `CHECK`. The last reads ask each node for its state after a fault-free recovery. Doubts
-//! are errors that Maelstrom would let pass.
+//! A stepped program is an external process that handles one input at a time and reports when it is done. The search reaches the cache of
+//! its steps through the thread-local `SEARCH_CONTEXT`. The last reads ask each node for its state after a fault-free recovery.
 mod steps;
 mod clients;
 mod model;
@@ -21,7 +20,7 @@ use synod_model_check::{Cluster, Engine, Limits, Promise, Scope};
 pub use self::steps::Exchange;
 use self::{
     clients::Clients,
-    model::{CHECK, Check, Judge, NO_LAST_READ, NodeState, STEP_FAILS},
+    model::{Invariants, NO_LAST_READ, NodeState, SEARCH_CONTEXT, STEP_FAILS, SearchContext},
     steps::StepCache,
 };
 use crate::{Test, Verdict};
@@ -127,16 +126,16 @@ impl Test {
         let mut scope =
             Scope::new("maelstrom", "", self.nodes.len() as u32, (), Budget { retries: 0, ..budget });
         for script in &clients.scripts {
-            scope.scripts.push(script.iter().map(|request| steps.id(request.clone())).collect());
+            scope.scripts.push(script.iter().map(|request| steps.intern(request.clone())).collect());
         }
         let scripts = scope.scripts.clone();
 
-        CHECK.set(Some(Check { steps, clients, verdicts: HashMap::new() }));
+        SEARCH_CONTEXT.set(Some(SearchContext { steps, clients, verdicts: HashMap::new() }));
         // This checks the clients' history alone: with an empty list of nodes, `judge` adds no last reads.
         let promise =
             Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
         let limits = Limits { states: Some(most_states), ..Limits::default() };
-        let found = Cluster::<NodeState, Judge>::new(scope, Some(promise)).check(
+        let found = Cluster::<NodeState, Invariants>::new(scope, Some(promise)).check(
             Engine::Bfs,
             1,
             &limits,
@@ -145,7 +144,8 @@ impl Test {
                 true
             },
         );
-        let Check { mut steps, clients, .. } = CHECK.take().expect("the search leaves its context in place");
+        let SearchContext { mut steps, clients, .. } =
+            SEARCH_CONTEXT.take().expect("the search leaves its context in place");
         let found = found.map_err(|error| (Verdict::Unknown, error.to_string()))?;
 
         let mut checked = Checked { counts: found.counts, steps: steps.executed.len(), ..Checked::default() };
@@ -157,7 +157,7 @@ impl Test {
                 Some((Verdict::Unknown, format!("the program is not deterministic: {difference}. {remedy}")));
             return Ok(CheckReport { checked, violated: None });
         }
-        checked.warnings = clients.doubts.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
+        checked.warnings = clients.warnings.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &found.counterexample {
             checked.path = display::describe_actions(&steps, &scripts, &counterexample.actions);
             checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
@@ -180,7 +180,7 @@ impl Test {
             }
             // A complete search without a violation may still prove too little, for example if no request was served.
             (None, None) => clients
-                .unknown()
+                .inconclusive_reason()
                 .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),
         };
         let violation =

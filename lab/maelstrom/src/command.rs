@@ -43,12 +43,12 @@ enum Error {
 }
 
 /// The exit codes that differ from the other subcommands' are Maelstrom's, so that scripts written for it keep working.
-const USAGE: u8 = 254;
-const FAILED: u8 = 255;
+const EXIT_USAGE: u8 = 254;
+const EXIT_FAILED: u8 = 255;
 
 /// Runs the command with the arguments that follow `program`, such as `synod maelstrom`, and returns the exit code.
 pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
-    if let Some(note) = mend_dashes(&mut words) {
+    if let Some(note) = replace_long_dashes(&mut words) {
         eprintln!("note: {note}");
     }
     let command = MaelstromArgs::command().bin_name(program).no_binary_name(true);
@@ -56,27 +56,29 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .try_get_matches_from(&words)
         .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
     let result = match parsed {
-        Ok((Command::Test(args), given)) => test(&args.with_models(&given), &|it| again(program, &words, it)),
+        Ok((Command::Test(args), given)) => {
+            test(&args.with_models(&given), &|it| rerun_command(program, &words, it))
+        }
         Ok((Command::Check(args), _)) => check::run(args),
         Err(error) => {
             let _ = error.print();
-            return if error.use_stderr() { USAGE } else { 0 };
+            return if error.use_stderr() { EXIT_USAGE } else { 0 };
         }
     };
     let (why, code) = match result {
         Ok(Verdict::Valid) => return 0,
         Ok(Verdict::Invalid) => return 1,
         Ok(Verdict::Unknown) => return 2,
-        Ok(Verdict::Broken) => return FAILED,
-        Err(Error::Usage(why)) => (why, USAGE),
-        Err(Error::Environment(why)) => (why, FAILED),
+        Ok(Verdict::Broken) => return EXIT_FAILED,
+        Err(Error::Usage(why)) => (why, EXIT_USAGE),
+        Err(Error::Environment(why)) => (why, EXIT_FAILED),
     };
     eprintln!("error: {why}");
     code
 }
 
 /// Returns the command line for one test, with these options in place of its own.
-fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
+fn rerun_command(program: &str, words: &[OsString], more: &[&str]) -> String {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
     let (options, arguments) =
         words.split_at(words.iter().position(|word| word == "--").unwrap_or(words.len()));
@@ -95,22 +97,23 @@ fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
 }
 
 /// Replaces the long dashes that web pages put into options. Returns a note if there were any.
-fn mend_dashes(words: &mut [OsString]) -> Option<String> {
+fn replace_long_dashes(words: &mut [OsString]) -> Option<String> {
     let mut note = None;
     for word in words.iter_mut().take_while(|word| *word != "--") {
-        if let Some(typed) = word.to_str().filter(|it| it.trim_start_matches('-').starts_with(['–', '—']))
+        if let Some(given_option) =
+            word.to_str().filter(|it| it.trim_start_matches('-').starts_with(['–', '—']))
         {
-            let meant = format!("--{}", typed.trim_start_matches(['-', '–', '—']));
+            let intended = format!("--{}", given_option.trim_start_matches(['-', '–', '—']));
             note = Some(format!(
-                "`{typed}` has a long dash, and was read as `{meant}`; Maelstrom would ignore it"
+                "`{given_option}` has a long dash, and was read as `{intended}`; Maelstrom would ignore it"
             ));
-            *word = meant.into();
+            *word = intended.into();
         }
     }
     note
 }
 
-fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
+fn test(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
     let mut test = args.test().map_err(Error::Usage)?;
     // A progress line would garble the log of sent or received messages, which also goes to stderr.
     let shows_progress = stderr().is_terminal() && test.logs_network == (false, false);
@@ -128,7 +131,7 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
             Some(path) => read_plan(path, args.timing, &mut test)?,
             None => Plan::draw(&test),
         };
-        let folder = folder(args, &test);
+        let folder = output_folder(args, &test);
         let report = test.investigate(&plan, Some(&folder), &progress);
         progress("");
         let report = report.map_err(|error| Error::Environment(error.to_string()))?;
@@ -141,7 +144,9 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
         // A closed pipe, as after `| head`, must not change the exit code.
         let _ = match args.json {
             true => writeln!(stdout(), "{json}"),
-            false => write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, again)),
+            false => {
+                write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, rerun_command))
+            }
         };
         if report.first.verdict == Verdict::Invalid && test.timing == Timing::Fixed && args.timing.is_none() {
             eprintln!("note: a synod.plan/1 runs in lockstep, as no real network does; try --timing seeded");
@@ -167,7 +172,7 @@ fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Pla
 }
 
 /// A replay gets a folder of its own, so that it does not remove the plan that it was given.
-fn folder(args: &TestArgs, test: &Test) -> PathBuf {
+fn output_folder(args: &TestArgs, test: &Test) -> PathBuf {
     let name = format!("maelstrom-{}-seed-{}", test.workload.name(), test.seed);
     let folder = match &args.out {
         Some(out) if args.test_count == 1 => out.clone(),

@@ -47,19 +47,19 @@ pub struct Run {
     /// The items of the plan that were carried out, with the clients that made the requests.
     pub played: Vec<Planned>,
     /// For each played request, its index in `played` and the index of its first call.
-    pub(crate) first_calls: Vec<(usize, usize)>,
+    pub(crate) first_call_of_request: Vec<(usize, usize)>,
     /// The faults and their ends, as text.
     pub faults: Vec<(Duration, String)>,
     /// The first reply that no client was waiting for, and how many there were.
-    pub(crate) strays: Option<(String, u64)>,
+    pub(crate) stray_replies: Option<(String, u64)>,
     /// The first reply that breaks the protocol, and that Maelstrom's clients would only ignore.
-    pub(crate) ignored: Option<String>,
+    pub(crate) ignored_reply: Option<String>,
     /// Why Maelstrom would refuse a message that belongs to no call of the workload, or the envelope of a reply.
-    pub(crate) refused: Option<String>,
+    pub(crate) schema_violation: Option<String>,
     /// The time at which the plan began.
     pub(crate) origin: Duration,
     /// Whether the program asked for the stepped mode.
-    pub(crate) said_hello: bool,
+    pub(crate) asked_for_stepped_mode: bool,
     pub(crate) trace: Trace,
 }
 
@@ -122,7 +122,7 @@ struct Process {
     /// Whether the node has answered `init` and the workload's setup in this life.
     is_ready: bool,
     /// The senders whose messages wait, because the node is still handling `init`.
-    waiting: Senders,
+    held_senders: Senders,
     /// The messages that arrived during a pause, or during `init`.
     held: Vec<Packet>,
     /// The node's clock is ahead of the test's by this much.
@@ -171,9 +171,9 @@ pub(crate) struct Engine<'a> {
     /// The departure time of the latest message of each node, service and client.
     last_departure: Vec<Duration>,
     /// The time of the latest request or reply.
-    latest_stamp: Duration,
+    latest_timestamp: Duration,
     /// The messages and timers of the current second, which reveal floods and busy waits.
-    load: routing::Load,
+    activity: routing::ActivityInSecond,
     /// The size of the messages that are in flight, or wait for a paused node, or are replies in the history.
     stored_message_bytes: u64,
     digest: Digest,
@@ -223,8 +223,8 @@ impl Test {
             will_retry: false,
             timing,
             last_departure: vec![Duration::ZERO; Services::NAMES.len() + 2 * nodes + self.clients],
-            latest_stamp: Duration::ZERO,
-            load: routing::Load::default(),
+            latest_timestamp: Duration::ZERO,
+            activity: routing::ActivityInSecond::default(),
             stored_message_bytes: 0,
             digest: Digest::new(0),
             run: Run { trace, ..Run::default() },
@@ -249,7 +249,7 @@ impl<'a> Engine<'a> {
         (0..self.test.nodes.len()).try_for_each(|node| self.boot(node))?;
         while let Some(&(due, _)) = self.queue.keys().next() {
             let is_done = self.has_plan_ended && !self.will_retry && self.clients.iter().all(Client::is_free);
-            if is_done || self.run.said_hello && self.stops_at_hello {
+            if is_done || self.run.asked_for_stepped_mode && self.stops_at_hello {
                 break;
             }
             // In virtual time this jumps to `due`. In real time it returns earlier if a node prints a line, which then belongs to no

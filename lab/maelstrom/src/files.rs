@@ -1,4 +1,4 @@
-//! The files of a run.
+//! Writes the output folder of a Maelstrom test: the history, the plan, the trace, the timeline, the latency chart and the spans.
 //!
 //! The film is the HTML timeline, and `SpanBuilder` converts steps to OpenTelemetry spans. The plan lists the requests and faults for a
 //! replay, and `lin.jsonl` is the history for `synod lin`. `trace.excerpt(max, step, lead)` selects the first `max` steps, or, if these
@@ -20,7 +20,7 @@ use synod_telemetry::{
 
 use crate::{
     CheckedRun, Outcome, Test, Verdict, chart,
-    message::brief,
+    message::truncate_for_report,
     trace::{CallLabels, SpanNames, Trace},
 };
 
@@ -42,8 +42,8 @@ const FILES: [&str; 9] = [
 ];
 
 /// The timeline of a long run takes seconds to build, and few people read that of a valid run.
-const STEPS_IF_VALID: usize = 10_000;
-const STEPS: usize = 50_000;
+const MAX_STEPS_IF_VALID: usize = 10_000;
+const MAX_STEPS: usize = 50_000;
 /// An excerpt has this number of steps before the first fault, or after the violation.
 const MARGIN: usize = 2000;
 /// Spans take about a kilobyte a step, so they cover only the start of a long run.
@@ -127,19 +127,19 @@ pub(crate) fn write(
         trace.names.len() as u32,
         config,
     );
-    let max = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { STEPS };
+    let max = if *verdict == Verdict::Valid { MAX_STEPS_IF_VALID } else { MAX_STEPS };
     let violation = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
     let window = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
         Some(step) => trace.excerpt(max, step, max - MARGIN),
         None => trace.excerpt(max, first_fault.unwrap_or(0), MARGIN),
     };
-    let whole = lines(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
+    let whole = trace_file_bytes(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&whole))?;
 
     // The timeline treats its last step as the violation, so its trace ends there. A length of 0 omits the marker for the steps that
     // follow.
-    let cut = violation.map(|step| lines(&header, trace, window.start..step + 1, 0));
+    let cut = violation.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
@@ -161,7 +161,7 @@ pub(crate) fn write(
 
 /// Returns the trace file of some steps of a run of this length. Of the steps before them, it has those that say which nodes are up and
 /// which faults last.
-fn lines(
+fn trace_file_bytes(
     header: &Header,
     trace: &Trace,
     window: Range<usize>,
@@ -198,6 +198,6 @@ pub(crate) fn last_lines(log: &Path) -> Vec<String> {
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     lines[lines.len().saturating_sub(12)..]
         .iter()
-        .map(|line| brief(line).replace(char::is_control, " "))
+        .map(|line| truncate_for_report(line).replace(char::is_control, " "))
         .collect()
 }

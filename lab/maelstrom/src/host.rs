@@ -1,4 +1,4 @@
-//! Gives the event loop one interface to programs in real time and in virtual time.
+//! `Host` starts, steps and kills the node programs of a Maelstrom test. It gives the event loop one interface to real and virtual time.
 use std::{
     sync::mpsc::{self, Receiver, SyncSender},
     time::{Duration, Instant},
@@ -37,7 +37,7 @@ impl Mode {
 }
 
 /// A line that a node printed by itself, or the reason why the node ended.
-type Line = (usize, Result<String, Stopped>);
+type NodeOutput = (usize, Result<String, Stopped>);
 
 pub(crate) trait Host {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped>;
@@ -46,7 +46,7 @@ pub(crate) trait Host {
     /// Gives the node a line of input, or with `None` only the time. In real time, the output comes later, from `wait`.
     fn step(&mut self, node: usize, clock: Duration, line: Option<&str>) -> Result<Output, Stopped>;
     /// Waits until this time. Returns earlier, with the time and the node, if a program prints a line or ends by itself.
-    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>);
+    fn wait(&mut self, until: Duration) -> (Duration, Option<NodeOutput>);
 }
 
 pub(crate) fn host<'a>(nodes: usize, start: Option<Start<'a>>) -> Box<dyn Host + 'a> {
@@ -80,7 +80,7 @@ impl Host for Virtual<'_> {
         self.programs[node].as_mut().map_or_else(|| Ok(Output::default()), |it| it.step(clock, line))
     }
 
-    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>) {
+    fn wait(&mut self, until: Duration) -> (Duration, Option<NodeOutput>) {
         (until, None)
     }
 }
@@ -120,7 +120,7 @@ impl Host for Real {
         Ok(Output::default())
     }
 
-    fn wait(&mut self, until: Duration) -> (Duration, Option<Line>) {
+    fn wait(&mut self, until: Duration) -> (Duration, Option<NodeOutput>) {
         // Events that are due come before output, so that a flood cannot keep the test from ending.
         while let Some(left) = until.checked_sub(self.began.elapsed()) {
             let Ok((node, incarnation, printed)) = self.printed.recv_timeout(left) else { continue };

@@ -83,8 +83,9 @@ impl CheckedRun {
         let finding = self.findings.violations.iter().find(|finding| finding.kind == failure);
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
-        // `first_calls` pairs the index of each played request with the index of the first call that it caused.
-        let named: Vec<usize> = self.run.first_calls.iter().filter(is_named).map(|(item, _)| *item).collect();
+        // `first_call_of_request` pairs the index of each played request with the index of the first call that it caused.
+        let named: Vec<usize> =
+            self.run.first_call_of_request.iter().filter(is_named).map(|(item, _)| *item).collect();
         let is_kept = |(index, item): &(usize, &Planned)| {
             named.contains(index) || matches!(item.action, Action::Fault(..))
         };
@@ -128,7 +129,7 @@ impl Test {
             let first = test.play(plan, mode.driver(), folder, progress)?;
             let unsupported = first.run.broken.as_ref().map(|broken| &broken.why);
             (mode, why) = match unsupported.filter(|why| matches!(why, Stopped::Unsupported(_))) {
-                _ if test.mode.is_none() && first.run.said_hello => {
+                _ if test.mode.is_none() && first.run.asked_for_stepped_mode => {
                     (Mode::Stepped, "because the program asks for it".into())
                 }
                 Some(what) if test.mode.is_none() => (Mode::Real, format!("because the program {what}")),

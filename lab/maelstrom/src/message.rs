@@ -1,4 +1,4 @@
-//! Reads the lines that nodes print.
+//! Parses and formats the messages of Maelstrom's protocol: JSON lines with `src`, `dest` and `body`.
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use serde::Deserialize;
@@ -25,15 +25,15 @@ struct Envelope<'a> {
 /// The fields of a body that the protocol reserves.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Head {
+pub(crate) struct ReservedFields {
     #[serde(rename = "type")]
     pub(crate) kind: Value,
     pub(crate) in_reply_to: Value,
     pub(crate) code: Value,
 }
 
-impl Head {
-    pub(crate) fn of(body: &str) -> Head {
+impl ReservedFields {
+    pub(crate) fn of(body: &str) -> ReservedFields {
         serde_json::from_str(body).unwrap_or_default()
     }
 }
@@ -73,6 +73,6 @@ impl Message {
 }
 
 /// Cuts a text for a report.
-pub(crate) fn brief(text: &str) -> String {
+pub(crate) fn truncate_for_report(text: &str) -> String {
     synod_film::text::truncated(text, 200)
 }

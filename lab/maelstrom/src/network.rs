@@ -1,4 +1,4 @@
-//! Decides how long each message takes, and which ones are lost or repeated.
+//! The simulated network of a Maelstrom test, which decides how long each message takes, and which ones are lost or duplicated.
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -22,28 +22,28 @@ pub(crate) struct Network<'a> {
     /// The faults that have begun and not ended.
     pub(crate) faults: Vec<&'a Fault>,
     /// How many messages each link has carried.
-    carried: Vec<u64>,
-    ends: usize,
+    messages_per_link: Vec<u64>,
+    endpoints: usize,
 }
 
 impl<'a> Network<'a> {
     pub(crate) fn new(test: &'a Test) -> Network<'a> {
-        let ends = test.nodes.len() + crate::Services::NAMES.len();
-        Network { test, faults: Vec::new(), carried: vec![0; ends * ends], ends }
+        let endpoints = test.nodes.len() + crate::Services::NAMES.len();
+        Network { test, faults: Vec::new(), messages_per_link: vec![0; endpoints * endpoints], endpoints }
     }
 
     /// Returns the delay of each copy of the next message on a link: none if it is lost, and two if it is duplicated.
     pub(crate) fn delays(&mut self, from: usize, to: usize) -> Vec<Duration> {
-        let nth = &mut self.carried[from * self.ends + to];
+        let nth = &mut self.messages_per_link[from * self.endpoints + to];
         *nth += 1;
         let mut random = Random::new(self.test.seed, &[purpose::LINKS, from as u64, to as u64, *nth]);
         let mut copies = 1;
-        let mut late = Duration::ZERO;
+        let mut max_extra_delay = Duration::ZERO;
         for fault in self.faults.iter().filter(|_| self.is_between_nodes(from, to)) {
             match **fault {
                 Fault::Loss(percent) if random.below(100) < percent => return Vec::new(),
                 Fault::Duplicate(percent) if random.below(100) < percent => copies = 2,
-                Fault::Delay(max) => late = Duration::from_millis(max as u64),
+                Fault::Delay(max) => max_extra_delay = Duration::from_millis(max as u64),
                 _ => {}
             }
         }
@@ -57,7 +57,7 @@ impl<'a> Network<'a> {
                     Duration::from_micros((mean.as_micros() as f64 * -(1.0 - random.fraction()).ln()) as u64)
                 }
             };
-            latency + random.around(late / 2)
+            latency + random.around(max_extra_delay / 2)
         };
         (0..copies).map(delay).collect()
     }

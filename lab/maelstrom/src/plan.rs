@@ -7,10 +7,10 @@ use serde_json::Value;
 use crate::{Fault, Random, Test, Timing, random::purpose};
 
 /// The two versions have the same fields, and differ in the timing with which they are played.
-const FIXED: &str = "synod.plan/1";
-const SEEDED: &str = "synod.plan/2";
+const FIXED_TIMING_SCHEMA: &str = "synod.plan/1";
+const SEEDED_TIMING_SCHEMA: &str = "synod.plan/2";
 /// No time in a plan is later than a day.
-const LATEST: u64 = 86_400_000_000;
+const MAX_TIME_MICROS: u64 = 86_400_000_000;
 
 /// All that happens to the nodes from outside. Times are microseconds since all nodes were initialised.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -45,7 +45,7 @@ pub(crate) fn micros(time: Duration) -> u64 {
 }
 
 /// Says whether two requests have the same type, and the same fields with the same kinds of values.
-fn is_alike(request: &Value, sample: &Value) -> bool {
+fn has_same_shape(request: &Value, sample: &Value) -> bool {
     let (Some(fields), Some(wanted)) = (request.as_object(), sample.as_object()) else { return false };
     let is_same_kind = |a: &Value, b: &Value| discriminant(a) == discriminant(b) && a.is_i64() == b.is_i64();
     request["type"] == sample["type"]
@@ -92,7 +92,7 @@ impl Plan {
 
     /// Returns the text of a plan file, with a line for each item.
     pub(crate) fn to_json(&self, test: &Test) -> String {
-        let schema = if test.timing == Timing::Fixed { FIXED } else { SEEDED };
+        let schema = if test.timing == Timing::Fixed { FIXED_TIMING_SCHEMA } else { SEEDED_TIMING_SCHEMA };
         let items: Vec<String> =
             self.items.iter().map(|item| serde_json::to_string(item).unwrap_or_default()).collect();
         let workload = test.workload.name();
@@ -107,7 +107,7 @@ impl Plan {
     /// Returns the timing of the run that wrote a plan file. A replay needs it as its [`Test::timing`].
     pub fn timing(text: &str) -> Timing {
         let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
-        if file["schema"] == FIXED { Timing::Fixed } else { Timing::Seeded }
+        if file["schema"] == FIXED_TIMING_SCHEMA { Timing::Fixed } else { Timing::Seeded }
     }
 
     /// Returns [`Test::waits_for_init`] of the run that wrote a plan file. A replay needs it too.
@@ -123,14 +123,16 @@ impl Plan {
     pub fn read(text: &str, test: &Test) -> Result<Plan, String> {
         let text = text.trim_start_matches('\u{feff}');
         let file: Value = serde_json::from_str(text).map_err(|error| format!("this is not JSON: {error}"))?;
-        if file["schema"] != FIXED && file["schema"] != SEEDED {
-            return Err(format!("this is not a {FIXED} or {SEEDED} file; name the plan.json of a test"));
+        if file["schema"] != FIXED_TIMING_SCHEMA && file["schema"] != SEEDED_TIMING_SCHEMA {
+            return Err(format!(
+                "this is not a {FIXED_TIMING_SCHEMA} or {SEEDED_TIMING_SCHEMA} file; name the plan.json of a test"
+            ));
         }
         if file["workload"] != test.workload.name() {
             return Err(format!("this plan is for the workload {}; pass that to -w", file["workload"]));
         }
         let plan: Plan = serde_json::from_str(text).map_err(|error| error.to_string())?;
-        if plan.end > LATEST {
+        if plan.end > MAX_TIME_MICROS {
             return Err("the plan is longer than a day".into());
         }
         // A checker must not pass over a request that it does not understand. Workloads have no schema of their requests, so each request
@@ -140,7 +142,7 @@ impl Plan {
         let samples: Vec<Value> = (0..200).map(|_| requests(&mut random)).collect();
         for (number, Planned { at, action }) in plan.items.iter().enumerate() {
             let fits = match action {
-                Action::Request(_, body) if !samples.iter().any(|sample| is_alike(body, sample)) => {
+                Action::Request(_, body) if !samples.iter().any(|sample| has_same_shape(body, sample)) => {
                     let like = samples.iter().find(|it| it["type"] == body["type"]).unwrap_or(&samples[0]);
                     return Err(format!(
                         "item {} is not a request of this workload, such as {like}",
@@ -148,7 +150,9 @@ impl Plan {
                     ));
                 }
                 Action::Request(client, _) => *client < test.clients,
-                Action::Fault(Fault::Delay(max) | Fault::Clock(_, max), _) if *max as u64 > LATEST / 1000 => {
+                Action::Fault(Fault::Delay(max) | Fault::Clock(_, max), _)
+                    if *max as u64 > MAX_TIME_MICROS / 1000 =>
+                {
                     false
                 }
                 Action::Fault(Fault::Ring(ring), _)

@@ -60,22 +60,27 @@ impl CheckedRun {
     /// Returns the verdict on each property of the test.
     pub fn verdicts(&self, test: &Test) -> Verdicts {
         let Findings { violations, unknown, .. } = &self.findings;
-        let of_all = match (&self.run.broken, self.run.calls.is_empty()) {
+        let why_all_unchecked = match (&self.run.broken, self.run.calls.is_empty()) {
             (Some(_), _) => Some("a node stopped the test"),
             (None, true) => Some("no request was made"),
             (None, false) => None,
         };
         let is_malformed = violations.iter().any(|finding| finding.kind == finding_kind::MALFORMED_REPLY);
-        let of_workload = of_all.or(is_malformed.then_some("a reply is malformed")).map(str::to_owned);
-        let of_workload = of_workload.or_else(|| (!unknown.is_empty()).then(|| unknown.join("; ")));
-        let mut verdicts = test.all_properties(&Verdict::unless(of_workload));
+        let why_workload_unchecked =
+            why_all_unchecked.or(is_malformed.then_some("a reply is malformed")).map(str::to_owned);
+        let why_workload_unchecked =
+            why_workload_unchecked.or_else(|| (!unknown.is_empty()).then(|| unknown.join("; ")));
+        let mut verdicts = test.all_properties(&Verdict::unless(why_workload_unchecked));
         let has_replies = self.run.calls.iter().any(|call| call.reply.is_some());
-        verdicts.set(WELL_FORMED, Verdict::unless(of_all.or((!has_replies).then_some("no reply came"))));
+        verdicts.set(
+            WELL_FORMED,
+            Verdict::unless(why_all_unchecked.or((!has_replies).then_some("no reply came"))),
+        );
         if test.workload.needs_every_reply() {
-            verdicts.set(EVERY_REPLY, Verdict::unless(of_all));
+            verdicts.set(EVERY_REPLY, Verdict::unless(why_all_unchecked));
         }
         if test.availability.is_some() {
-            verdicts.set(AVAILABILITY, Verdict::unless(of_all));
+            verdicts.set(AVAILABILITY, Verdict::unless(why_all_unchecked));
         }
         for finding in violations.iter().rev() {
             let message = format!("{}: {}", finding.kind, finding.text.lines().next().unwrap_or_default());

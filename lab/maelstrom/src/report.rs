@@ -10,7 +10,7 @@ use synod_protocol::fault::FaultEvent;
 
 use crate::{
     Broken, CheckedRun, Finding, Mode, Repeated, Report, Test, Verdict, files,
-    message::brief,
+    message::truncate_for_report,
     verdict::{OutcomeCounts, outcomes, quantiles},
 };
 
@@ -53,7 +53,7 @@ impl CheckedRun {
                 describe_failure(broken, test)
             );
             if let Some(input) = &broken.input {
-                text += &format!("  its last input: {}\n", brief(input));
+                text += &format!("  its last input: {}\n", truncate_for_report(input));
             }
             if !self.stderr.is_empty() {
                 text += &format!("  the end of its stderr:\n    {}\n", self.stderr.join("\n    "));
@@ -162,14 +162,15 @@ fn format_quantiles(quantiles: &Value) -> String {
 }
 
 impl Report {
-    /// Returns the report for a person. `again` returns the test's command line with more options.
-    pub fn text(&self, test: &Test, again: &dyn Fn(&[&str]) -> String) -> String {
+    /// Returns the report for a person. `rerun_command` returns the test's command line with more options.
+    pub fn text(&self, test: &Test, rerun_command: &dyn Fn(&[&str]) -> String) -> String {
         let first = &self.first;
         let mut text = String::new();
         let mut line = |name: &str, value: &str| text += &format!("{name:<11} {value}\n");
-        let some = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-        let nodes = some(test.nodes.len(), "node");
-        let clients = some(test.clients, "client");
+        let pluralised =
+            |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+        let nodes = pluralised(test.nodes.len(), "node");
+        let clients = pluralised(test.clients, "client");
         line("test", &format!("{}, {nodes}, {clients}, seed {}", test.workload.name(), test.seed));
         let mode = match self.mode {
             Mode::Virtual => "virtual time",
@@ -211,8 +212,8 @@ impl Report {
             line("holds", &verdicts.holding().join(", "));
         }
         if let Some(folder) = &self.folder {
-            let some = format!("film.html, latency.svg, history.jsonl, {}/ and others", files::LOGS);
-            line("files", &format!("{}: {some}", folder.display()));
+            let names = format!("film.html, latency.svg, history.jsonl, {}/ and others", files::LOGS);
+            line("files", &format!("{}: {names}", folder.display()));
         }
         text += &format!("\n{}", first.explain(test));
         text += match self.repeated {
@@ -240,12 +241,16 @@ impl Report {
             }
             text += &shrunk.explain(test);
             if let Some(folder) = self.folder.as_ref().map(|folder| folder.join(files::SHRUNK)) {
-                let again =
-                    again(&["--seed", &seed, "--replay", &folder.join("plan.json").to_string_lossy()]);
-                text += &format!("\nfiles       {}\nagain       {again}\n", folder.display());
+                let rerun_command = rerun_command(&[
+                    "--seed",
+                    &seed,
+                    "--replay",
+                    &folder.join("plan.json").to_string_lossy(),
+                ]);
+                text += &format!("\nfiles       {}\nagain       {rerun_command}\n", folder.display());
             }
         } else if first.verdict == Verdict::Invalid {
-            text += &format!("again       {}\n", again(&["--seed", &seed]));
+            text += &format!("again       {}\n", rerun_command(&["--seed", &seed]));
         }
         text
     }

@@ -52,7 +52,7 @@ impl Services {
     fn answer(&mut self, service: usize, node: usize, request: &Value) -> Value {
         let name = Services::NAMES[service];
         let changes = &mut self.changes[service];
-        let needs: &[&str] = match (name, request["type"].as_str().unwrap_or_default()) {
+        let required_fields: &[&str] = match (name, request["type"].as_str().unwrap_or_default()) {
             ("lin-tso", "ts") => {
                 *changes += 1;
                 return json!({"type": "ts_ok", "ts": *changes - 1});
@@ -64,7 +64,8 @@ impl Services {
             _ => return error(NOT_SUPPORTED, &format!("{name} supports only read, write and cas")),
         };
         // Libraries for Go leave out a `from` that is nil, as one is with `create_if_not_exists`.
-        if let Some(missing) = needs.iter().find(|it| **it != "from" && request.get(**it).is_none()) {
+        if let Some(missing) = required_fields.iter().find(|it| **it != "from" && request.get(**it).is_none())
+        {
             return error(MALFORMED_REQUEST, &format!("the request has no `{missing}`"));
         }
         let replicas = if name == "lww-kv" { 2 } else { 1 };

@@ -1,4 +1,4 @@
-//! Removes requests and faults from a plan for as long as it still fails (delta debugging).
+//! Shrinks a failing `Plan`, the timed requests and faults of a Maelstrom test, by removing items while it still fails (delta debugging).
 use crate::{Action, Plan};
 
 /// The idle times to try before the first item and after the last, in microseconds. The long one lets the nodes elect a leader.

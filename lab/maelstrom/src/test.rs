@@ -1,4 +1,4 @@
-//! The settings of a test.
+//! `Test`, the settings of one run of `synod maelstrom`.
 use std::{ffi::OsString, rc::Rc, time::Duration};
 
 use crate::{Latency, Mode, Nemesis, Timing, Topology, Workload};

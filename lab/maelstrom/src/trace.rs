@@ -1,4 +1,6 @@
-//! Records a run as the steps that timelines and spans are made from.
+//! Records a Maelstrom test as a `Trace` of Synod's `Step`s, from which timelines and spans are made.
+//!
+//! A `Step` is generic over a `Node`, so `Foreign` stands in for the external programs.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -18,8 +20,8 @@ use synod_telemetry::Narrator;
 
 use crate::{
     Outcome,
-    call::in_brief,
-    message::{Head, brief},
+    call::summarise_body,
+    message::{ReservedFields, truncate_for_report},
 };
 
 /// A trace keeps this many steps, and this many bytes of messages, from the start of the run. The verdict decides which are written.
@@ -69,7 +71,7 @@ impl Serialize for Body {
         // A body that `serde_json` cannot read back (deep nesting, huge numbers, half surrogates) is replaced by a summary. The brackets
         // imitate the levels of nesting that the enclosing step adds.
         if serde_json::from_str::<Value>(&format!("[[[[[[[[[[{}]]]]]]]]]]", self.0)).is_err() {
-            return json!({"type": "unreadable", "text": brief(&self.0)}).serialize(serializer);
+            return json!({"type": "unreadable", "text": truncate_for_report(&self.0)}).serialize(serializer);
         }
         RawValue::from_string(self.0.to_string()).map_err(S::Error::custom)?.serialize(serializer)
     }
@@ -86,7 +88,7 @@ impl synod_protocol::Message for Body {
     fn kind(&self) -> &'static str {
         static KINDS: Mutex<Vec<&'static str>> = Mutex::new(Vec::new());
         let mut kinds = KINDS.lock().unwrap_or_else(PoisonError::into_inner);
-        match Head::of(&self.0).kind {
+        match ReservedFields::of(&self.0).kind {
             Value::String(kind) => match kinds.iter().find(|known| **known == kind) {
                 Some(known) => known,
                 None if kinds.len() < MAX_KINDS && kind.len() < 100 => {
@@ -123,7 +125,7 @@ impl Trace {
     /// Returns the number of the step.
     pub(crate) fn push(&mut self, at: Duration, place: Place, what: StepKind<'static, Foreign>) -> u64 {
         if self.is_kept && self.steps.len() < MAX_STEPS && self.bytes < MAX_BYTES {
-            self.bytes += bytes(&what);
+            self.bytes += message_bytes(&what);
             self.steps.push(Step { number: self.length, at: Time::ZERO.after(at), place, what });
         }
         self.length += 1;
@@ -138,12 +140,12 @@ impl Trace {
 
     /// Chooses up to a given number of steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
     pub(crate) fn excerpt(&self, max: usize, moment: usize, lead: usize) -> Range<usize> {
-        let first = fitting(&mut self.steps.iter().take(max));
+        let first = count_steps_that_fit(&mut self.steps.iter().take(max));
         if moment < first || moment >= self.steps.len() {
             return 0..first;
         }
-        let before = fitting(&mut self.steps[..moment].iter().rev().take(lead));
-        moment - before..moment + fitting(&mut self.steps[moment..].iter().take(max - lead))
+        let before = count_steps_that_fit(&mut self.steps[..moment].iter().rev().take(lead));
+        moment - before..moment + count_steps_that_fit(&mut self.steps[moment..].iter().take(max - lead))
     }
 
     pub(crate) fn booted(&mut self, at: Duration, node: NodeId) {
@@ -182,7 +184,7 @@ impl Trace {
     }
 }
 
-fn bytes(what: &StepKind<'static, Foreign>) -> usize {
+fn message_bytes(what: &StepKind<'static, Foreign>) -> usize {
     let size = |effect: &Effect<Foreign>| match effect {
         Effect::Send(_, body) | Effect::Reply(_, Answer::Done(body)) => body.0.len(),
         _ => 0,
@@ -191,9 +193,9 @@ fn bytes(what: &StepKind<'static, Foreign>) -> usize {
 }
 
 /// Counts the steps that fit into a file.
-fn fitting(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
+fn count_steps_that_fit(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
     let mut sum = 0;
-    steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += bytes(&step.what)).is_some()).count()
+    steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += message_bytes(&step.what)).is_some()).count()
 }
 
 /// Labels the calls in a timeline.
@@ -206,7 +208,7 @@ impl Interpreter for CallLabels {
     }
 
     fn request(&mut self, json: &str) -> Option<String> {
-        Some(in_brief(&serde_json::from_str(json).ok()?))
+        Some(summarise_body(&serde_json::from_str(json).ok()?))
     }
 
     fn response(&mut self, json: &str) -> Option<String> {
@@ -231,6 +233,6 @@ impl Narrator<Foreign> for SpanNames<'_> {
     }
 
     fn request_title(&self, request: &Body) -> String {
-        in_brief(&serde_json::from_str(&request.0).unwrap_or_default())
+        summarise_body(&serde_json::from_str(&request.0).unwrap_or_default())
     }
 }

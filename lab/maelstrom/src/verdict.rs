@@ -1,4 +1,5 @@
-//! The findings of checkers, and the checks that all workloads share.
+//! The verdict on a Maelstrom test, the findings behind it, and the checks that all workloads share: the form of replies, availability
+//! and timeouts.
 use std::time::Duration;
 
 use serde_json::{Map, Value};
@@ -73,7 +74,7 @@ impl Findings {
     }
 
     /// Adds the doubt that Maelstrom's schema does not allow something in a reply.
-    pub(crate) fn refused(&mut self, call: usize, what: &str) {
+    pub(crate) fn warn_of_schema(&mut self, call: usize, what: &str) {
         self.doubt(finding_kind::REFUSED_REPLY, &[call], &|| {
             format!("Maelstrom would refuse {what} in this reply")
         });
@@ -84,7 +85,7 @@ impl Test {
     /// Checks a run.
     pub fn judge(&self, run: &Run) -> (Verdict, Findings) {
         let mut findings = Findings::default();
-        if let Some((first, count)) = &run.strays {
+        if let Some((first, count)) = &run.stray_replies {
             findings.notes.push(format!("clients ignored {count} of the replies; {first}"));
         }
         match run.broken.as_ref().map(|broken| &broken.why) {
@@ -93,11 +94,13 @@ impl Test {
             Some(_) => return (Verdict::Broken, findings),
             None => {}
         }
-        if let Some(what) = &run.refused {
+        if let Some(what) = &run.schema_violation {
             findings.doubt(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
         }
-        // `ignored` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
-        run.ignored.iter().for_each(|what| findings.doubt(finding_kind::ODD_REPLY, &[], &|| what.clone()));
+        // `ignored_reply` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
+        run.ignored_reply
+            .iter()
+            .for_each(|what| findings.doubt(finding_kind::ODD_REPLY, &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
         if self.workload.needs_every_reply() {

@@ -1,4 +1,4 @@
-//! The workloads: what clients ask, and what their answers must satisfy.
+//! Maelstrom's workloads. A `Workload` generates the clients' requests, and checks their history (`Call`s), adding errors to `Findings`.
 mod echo;
 mod unique_ids;
 mod set;
@@ -142,11 +142,11 @@ impl Default for Options {
 impl Name {
     /// Returns the workload.
     pub fn with(self, options: Options) -> Rc<dyn Workload> {
-        let models = options.models.iter().map(models::Bounds::exactly).collect();
+        let models = options.models.iter().map(models::ModelBounds::exactly).collect();
         self.with_models(options, models)
     }
 
-    pub(crate) fn with_models(self, options: Options, models: Vec<models::Bounds>) -> Rc<dyn Workload> {
+    pub(crate) fn with_models(self, options: Options, models: Vec<models::ModelBounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),
             Name::UniqueIds => Rc::new(unique_ids::UniqueIds),

@@ -96,7 +96,7 @@ pub(crate) fn cluster(bug: &'static str) -> Cluster {
 
 impl Raft {
     /// Persists the term, the vote, and the entries after the first `kept`.
-    fn store(&self, kept: usize) {
+    fn persist(&self, kept: usize) {
         self.disk.write(serde_json::to_vec(&(self.term, self.vote, kept, &self.log[kept..])).unwrap());
         if self.bug != "acknowledged-before-sync" || self.leads() || kept == self.log.len() {
             self.disk.sync();
@@ -116,7 +116,7 @@ impl Raft {
     }
 
     /// Returns the greatest value that a quorum has reached.
-    fn agreed<T: Ord>(&self, value: impl Fn(&Progress) -> T) -> T {
+    fn quorum_value<T: Ord>(&self, value: impl Fn(&Progress) -> T) -> T {
         let mut values: Vec<T> = self.progress.values().map(value).collect();
         values.sort();
         values.swap_remove(values.len() - self.quorum())
@@ -150,7 +150,7 @@ impl Raft {
         let same = self.log[from..].iter().zip(&entries).take_while(|(own, new)| own.0 == new.0).count();
         if same < entries.len() || self.bug == "cut-without-conflict" && !entries.is_empty() {
             self.log.splice(from + same.., entries.into_iter().skip(same));
-            self.store(from + same);
+            self.persist(from + same);
         }
         let checked = |bug| if self.bug == bug { self.log.len() } else { end };
         self.commit = self.commit.max(commit.min(checked("commits-its-own-tail")));
@@ -165,7 +165,7 @@ impl Library for Raft {
             self.term = term;
             self.vote = 0;
             (self.votes, self.progress, self.reads) = Default::default();
-            self.store(self.log.len());
+            self.persist(self.log.len());
         }
         let bug = self.bug;
         let is_current = term == self.term;
@@ -180,7 +180,7 @@ impl Library for Raft {
                 if is_up_to_date || bug == "log-not-compared" {
                     self.vote = peer;
                     self.ticks_left = 3 + io.random() % 4;
-                    self.store(self.log.len());
+                    self.persist(self.log.len());
                     self.send(peer, "Voted", Message::Voted, io);
                 }
             }
@@ -228,7 +228,7 @@ impl Library for Raft {
             self.vote = self.id;
             self.votes = vec![self.id];
             self.ticks_left = 3 + io.random() % 4;
-            self.store(self.log.len());
+            self.persist(self.log.len());
             for peer in &self.peers {
                 self.send(*peer, "Vote", Message::Vote(self.position(self.log.len())), io);
             }
@@ -244,8 +244,8 @@ impl Library for Raft {
         }
         if self.leads() {
             self.progress.insert(self.id, Progress { sent: 0, matched: self.log.len(), round: self.round });
-            let index = self.agreed(|it| it.matched);
-            let round = self.agreed(|it| it.round);
+            let index = self.quorum_value(|it| it.matched);
+            let round = self.quorum_value(|it| it.round);
             if self.position(index).0 == self.term || self.bug == "old-term-committed" {
                 self.commit = self.commit.max(index);
             }
@@ -265,7 +265,7 @@ impl Log for Raft {
             return io.redirect(io.call(), Some(self.vote).filter(|vote| ![0, self.id].contains(vote)));
         }
         self.log.push((self.term, String::from_utf8(entry).unwrap()));
-        self.store(self.log.len() - 1);
+        self.persist(self.log.len() - 1);
         self.replicate(&self.peers.clone(), io);
     }
 

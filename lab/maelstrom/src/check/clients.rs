@@ -16,14 +16,14 @@ pub(super) struct Clients {
     pub(super) scripts: Vec<Vec<Value>>,
     /// The request that each node gets after the nodes have recovered.
     pub(super) last_read: Option<Value>,
-    /// The first doubt of each kind, in any history.
-    pub(super) doubts: Vec<(String, String)>,
+    /// The first warning of each kind, in any history.
+    pub(super) warnings: Vec<(String, String)>,
     /// The message of each violation that was found, with its property.
     pub(super) violations: Vec<(String, String)>,
     /// The types of the requests in all histories, and whether one of each type was served.
-    kinds: Vec<(String, bool)>,
+    request_types: Vec<(String, bool)>,
     /// The reason why the latest history proves too little, until one proves enough.
-    unknown: Option<String>,
+    inconclusive: Option<String>,
 }
 
 impl Clients {
@@ -68,10 +68,10 @@ impl Clients {
             setup: test.workload.setup(test),
             scripts,
             last_read,
-            doubts: Vec::new(),
+            warnings: Vec::new(),
             violations: Vec::new(),
-            kinds: Vec::new(),
-            unknown: Some("no request got a reply".into()),
+            request_types: Vec::new(),
+            inconclusive: Some("no request got a reply".into()),
         })
     }
 
@@ -86,36 +86,36 @@ impl Clients {
             return Err(message);
         }
         for doubt in findings.doubts {
-            if self.doubts.iter().all(|(kind, _)| *kind != doubt.kind) {
-                self.doubts.push((doubt.kind, doubt.text));
+            if self.warnings.iter().all(|(kind, _)| *kind != doubt.kind) {
+                self.warnings.push((doubt.kind, doubt.text));
             }
         }
         for call in calls.iter().filter(|call| !call.is_final) {
-            self.note(call.kind(), call.is_served());
+            self.note_request(call.kind(), call.is_served());
         }
         // One conclusive history suffices for the whole search. It needs a served request, the last reads (`is_final`) if the workload
         // has them, and a verdict from the checker.
-        if self.unknown.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
+        if self.inconclusive.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
             let has_needed_reads = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
             let unread =
                 (!has_needed_reads).then(|| "the network never became quiet for the last reads".into());
-            self.unknown = unread.or(findings.unknown.pop());
+            self.inconclusive = unread.or(findings.unknown.pop());
         }
         Ok(())
     }
 
     /// Notes that a request of this type was made, and whether it was served.
-    pub(super) fn note(&mut self, kind: &str, is_served: bool) {
-        match self.kinds.iter_mut().find(|(known, _)| known == kind) {
+    pub(super) fn note_request(&mut self, kind: &str, is_served: bool) {
+        match self.request_types.iter_mut().find(|(known, _)| known == kind) {
             Some((_, was_served)) => *was_served |= is_served,
-            None => self.kinds.push((kind.into(), is_served)),
+            None => self.request_types.push((kind.into(), is_served)),
         }
     }
 
     /// Says why all histories together prove too little. A node that refuses every request breaks no safety property.
-    pub(super) fn unknown(&self) -> Option<String> {
-        let unserved = self.kinds.iter().find(|(_, is_served)| !is_served);
-        unserved.map(|(kind, _)| format!("no `{kind}` request was served")).or(self.unknown.clone())
+    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+        let unserved = self.request_types.iter().find(|(_, is_served)| !is_served);
+        unserved.map(|(kind, _)| format!("no `{kind}` request was served")).or(self.inconclusive.clone())
     }
 }
 

@@ -8,7 +8,7 @@ use super::{
     model::NodeState,
     steps::{StepCache, TextId},
 };
-use crate::call::in_brief;
+use crate::call::summarise_body;
 
 /// Returns a sentence for each action. `steps` has the names of the nodes, and the JSON text that each `TextId` stands for.
 pub(super) fn describe_actions(
@@ -24,8 +24,8 @@ pub(super) fn describe_actions(
     };
     let parts = |packet: &Packet<NodeState>| {
         let body = match &packet.content {
-            Content::Input(Input::Message(_, message)) => in_brief(&steps.value(message.0)["body"]),
-            Content::Answer(_, Answer::Done(body)) => steps.brief(*body),
+            Content::Input(Input::Message(_, message)) => summarise_body(&steps.value(message.0)["body"]),
+            Content::Answer(_, Answer::Done(body)) => steps.summarise(*body),
             _ => packet.kind().into(),
         };
         (name(packet.from), name(packet.to), body)
@@ -40,7 +40,7 @@ pub(super) fn describe_actions(
             });
             let request = scripts[usize::from(*script)][clients[client].1];
             clients[client].1 += 1;
-            format!("{} receives {} from c{}.", node(*via), steps.brief(request), client + 1)
+            format!("{} receives {} from c{}.", node(*via), steps.summarise(request), client + 1)
         }
         Action::Deliver { packet, again } => {
             let (from, to, body) = parts(packet);

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use synod_protocol::Violation;
 
 use super::{
-    model::{Check, NO_LAST_READ, NodeState, Operation, request},
+    model::{NO_LAST_READ, NodeState, Operation, SearchContext, request_message},
     steps::{Sent, StepCache, TextId},
 };
 use crate::Outcome;
@@ -22,11 +22,11 @@ const READER: u32 = 99;
 
 /// Checks a history, after adding the last reads of these nodes.
 pub(super) fn judge(
-    check: &mut Check,
+    check: &mut SearchContext,
     mut history: Vec<Operation>,
     nodes: Vec<NodeState>,
 ) -> Result<(), Violation> {
-    let Check { steps, clients, .. } = check;
+    let SearchContext { steps, clients, .. } = check;
     let mut explanation = String::new();
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
         let mut recovery = Recovery {
@@ -44,15 +44,17 @@ pub(super) fn judge(
             let call = node as u64 + 1;
             // Times are positions among all calls and returns, so this is after every earlier one.
             let called = 2 * history.len() as u64;
-            let message = request(recovery.steps, READER, call, read.clone());
+            let message = request_message(recovery.steps, READER, call, read.clone());
             let reply = recovery.call(node, call, message);
             are_all_read &= reply.is_some_and(|body| Outcome::of(recovery.steps.text(body)) == Outcome::Ok);
             let name = &recovery.steps.names[node];
             explanation += &match reply {
-                Some(body) => format!("{name} answers the last read with {}.\n", recovery.steps.brief(body)),
+                Some(body) => {
+                    format!("{name} answers the last read with {}.\n", recovery.steps.summarise(body))
+                }
                 None => format!("{name} does not answer the last read.\n"),
             };
-            let request = recovery.steps.id(read.clone());
+            let request = recovery.steps.intern(read.clone());
             let returned = reply.map(|body| (called + 1, body));
             history.push(Operation {
                 client: READER + node as u32,
@@ -134,8 +136,8 @@ impl Recovery<'_> {
     }
 
     fn handle(&mut self, node: usize, message: TextId) {
-        // `take` runs one step of the program. `None` says that this step is not a boot.
-        let Some(outcome) = self.nodes[node].take(self.steps, message, None) else {
+        // `None` says that this step is not a boot.
+        let Some(outcome) = self.nodes[node].take_step(self.steps, message, None) else {
             self.has_failed_step = true;
             return;
         };

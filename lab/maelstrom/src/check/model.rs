@@ -1,6 +1,6 @@
 //! A stepped program as a [`Node`] of the model checker.
 //!
-//! A `Node` is plain data and cannot hold a process. The search therefore runs on one thread, and finds the process in [`CHECK`].
+//! A `Node` is plain data and cannot hold a process. The search therefore runs on one thread, and finds the process in [`SEARCH_CONTEXT`].
 //!
 //! A stepped program is an external process that takes a state and one input, and returns the new state and its effects. In a
 //! quiet state no message is in flight; from there the nodes recover without faults, and each answers a last read.
@@ -14,7 +14,7 @@ use synod_protocol::{Caller, ClientId, Durable, Effects, Message, Never, Node, N
 
 use super::{
     clients::Clients,
-    steps::{Input, Outcome, Sent, StepCache, TextId},
+    steps::{Input, Sent, StepCache, StepOutcome, TextId},
 };
 
 /// The property that a step breaks if the program fails in it, or cannot be checked.
@@ -27,19 +27,19 @@ pub(super) const NO_LAST_READ: &str = "Every node answers its last read";
 const SENT_A_REQUEST: TextId = TextId::MAX;
 
 thread_local! {
-    pub(super) static CHECK: RefCell<Option<Check>> = const { RefCell::new(None) };
+    pub(super) static SEARCH_CONTEXT: RefCell<Option<SearchContext>> = const { RefCell::new(None) };
 }
 
 /// Everything that a search needs besides its states.
-pub(super) struct Check {
+pub(super) struct SearchContext {
     pub(super) steps: StepCache,
     pub(super) clients: Clients,
     /// The verdicts so far. The nodes are part of the key if the verdict is about the last reads.
     pub(super) verdicts: HashMap<(Vec<Operation>, Vec<NodeState>), Result<(), Violation>>,
 }
 
-pub(super) fn with_check<T>(work: impl FnOnce(&mut Check) -> T) -> T {
-    CHECK.with_borrow_mut(|check| work(check.as_mut().expect("a search is running on this thread")))
+pub(super) fn with_context<T>(work: impl FnOnce(&mut SearchContext) -> T) -> T {
+    SEARCH_CONTEXT.with_borrow_mut(|check| work(check.as_mut().expect("a search is running on this thread")))
 }
 
 /// One call of a client. Its times are positions in the order of all calls and returns.
@@ -65,14 +65,14 @@ pub(super) struct NodeState {
 
 impl NodeState {
     /// Handles a message. A step without an outcome changes nothing, except that the first failure marks its node.
-    pub(super) fn take(
+    pub(super) fn take_step(
         &mut self,
         steps: &mut StepCache,
         message: TextId,
         boot: Option<(u64, TextId)>,
-    ) -> Option<Rc<Outcome>> {
+    ) -> Option<Rc<StepOutcome>> {
         let input = Input { node: self.index, state: self.state, message, boot };
-        let outcome = steps.take(input);
+        let outcome = steps.take_step(input);
         self.has_failed |= steps.failure.as_ref().is_some_and(|failure| failure.input == input);
         let outcome = outcome?;
         self.state = outcome.state;
@@ -105,7 +105,7 @@ impl NodeState {
         boot: Option<(u64, TextId)>,
         out: &mut Effects<NodeState>,
     ) {
-        let Some(outcome) = self.take(steps, message, boot) else { return };
+        let Some(outcome) = self.take_step(steps, message, boot) else { return };
         // The records come first and as one, because the stepped mode makes them durable together, before any message leaves.
         for record in outcome.records.into_iter().chain(outcome.sends_request.then_some(SENT_A_REQUEST)) {
             out.persist(record);
@@ -133,7 +133,7 @@ impl NodeState {
 }
 
 /// Returns the message that carries a client's request. Client 0 sets the nodes up.
-pub(super) fn request(steps: &mut StepCache, client: u32, call: u64, mut body: Value) -> TextId {
+pub(super) fn request_message(steps: &mut StepCache, client: u32, call: u64, mut body: Value) -> TextId {
     body["msg_id"] = call.into();
     steps.message(&format!("c{client}"), &body)
 }
@@ -170,7 +170,7 @@ impl Node for NodeState {
     type View = ();
 
     fn boot(id: NodeId, (): &(), disk: Disk, out: &mut Effects<NodeState>) -> NodeState {
-        with_check(|Check { steps, clients, .. }| {
+        with_context(|SearchContext { steps, clients, .. }| {
             let mut now = 0;
             let mut records = Vec::new();
             for id in disk.0 {
@@ -179,13 +179,13 @@ impl Node for NodeState {
                     _ => records.extend(steps.text(id).lines().map(str::to_owned)),
                 }
             }
-            let mut boot = Some((now, steps.id_of_text(&live_records(&records))));
+            let mut boot = Some((now, steps.intern_text(&live_records(&records))));
             let index = id.0 as usize - 1;
             let mut node =
-                NodeState { index, state: steps.id(Value::Null), timers: Vec::new(), has_failed: false };
+                NodeState { index, state: steps.intern(Value::Null), timers: Vec::new(), has_failed: false };
             let init = json!({"type": "init", "node_id": steps.names[index], "node_ids": steps.names});
             for (body, call) in [init].into_iter().chain(clients.setup.clone()).zip(1..) {
-                let message = request(steps, 0, call, body);
+                let message = request_message(steps, 0, call, body);
                 node.handle(steps, message, boot.take(), out);
             }
             node
@@ -193,23 +193,23 @@ impl Node for NodeState {
     }
 
     fn on_message(&mut self, _: NodeId, message: &Envelope, out: &mut Effects<NodeState>) {
-        with_check(|check| self.handle(&mut check.steps, message.0, None, out));
+        with_context(|check| self.handle(&mut check.steps, message.0, None, out));
     }
 
     fn on_timer(&mut self, timer: TextId, out: &mut Effects<NodeState>) {
-        with_check(|Check { steps, .. }| {
+        with_context(|SearchContext { steps, .. }| {
             let message = self.expire(steps, timer);
             self.handle(steps, message, None, out);
         });
     }
 
     fn on_request(&mut self, from: Caller, body: &TextId, out: &mut Effects<NodeState>) {
-        with_check(|Check { steps, clients, .. }| {
+        with_context(|SearchContext { steps, clients, .. }| {
             let body = steps.value(*body);
             // The request's type is noted as not yet served, because the search prunes a request that the node ignores, and no history
             // would show it.
-            clients.note(body["type"].as_str().unwrap_or_default(), false);
-            let message = request(steps, from.client.0, from.number, body);
+            clients.note_request(body["type"].as_str().unwrap_or_default(), false);
+            let message = request_message(steps, from.client.0, from.number, body);
             self.handle(steps, message, None, out);
         });
     }
@@ -219,9 +219,9 @@ impl Node for NodeState {
 
 /// Reports a step that failed, and checks the last reads in every quiet state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Judge;
+pub(super) struct Invariants;
 
-impl Watch<NodeState> for Judge {
+impl Watch<NodeState> for Invariants {
     const ALWAYS: &'static [&'static str] = &[STEP_FAILS];
     const SOMETIMES: &'static [&'static str] = &[];
     const JUDGES_QUIET_STATES: bool = true;
@@ -236,7 +236,7 @@ impl Watch<NodeState> for Judge {
         calls: &[Call<'_, NodeState>],
     ) -> Result<(), Violation> {
         // Histories are otherwise checked only when a call returns, which would miss a type of request that never gets a reply.
-        let has_last_read = with_check(|check| check.clients.last_read.is_some());
+        let has_last_read = with_context(|check| check.clients.last_read.is_some());
         judge(calls, nodes.filter(|_| has_last_read).cloned().collect())
     }
 }
@@ -251,7 +251,7 @@ pub(super) fn judge(calls: &[Call<'_, NodeState>], nodes: Vec<NodeState>) -> Res
         last_read_of: None,
     };
     let key = (calls.iter().map(operation).collect::<Vec<_>>(), nodes);
-    with_check(|check| {
+    with_context(|check| {
         if let Some(verdict) = check.verdicts.get(&key) {
             return verdict.clone();
         }

@@ -9,7 +9,7 @@ use std::{collections::HashMap, rc::Rc};
 use serde_json::{Value, json};
 use synod_lab_programs::{Stopped, stepped::Step};
 
-use crate::{Services, Verdict, call::in_brief, message::Message};
+use crate::{Services, Verdict, call::summarise_body, message::Message};
 
 /// The number of a text. Equal JSON values have equal numbers.
 pub(super) type TextId = u32;
@@ -41,7 +41,7 @@ pub(super) enum Sent {
 
 /// The outcome of a step.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Outcome {
+pub(super) struct StepOutcome {
     pub(super) state: TextId,
     pub(super) sent: Vec<Sent>,
     /// The names of timers, and whether each is set or cancelled.
@@ -67,7 +67,7 @@ pub(super) struct StepCache {
     pub(super) names: Vec<String>,
     texts: Vec<Rc<str>>,
     ids: HashMap<Rc<str>, TextId>,
-    outcomes: HashMap<Input, Rc<Outcome>>,
+    outcomes: HashMap<Input, Rc<StepOutcome>>,
     /// The inputs that the program has handled, in order.
     pub(super) executed: Vec<Input>,
     /// The program takes no step after its first failure.
@@ -87,7 +87,7 @@ impl StepCache {
         }
     }
 
-    pub(super) fn id_of_text(&mut self, text: &str) -> TextId {
+    pub(super) fn intern_text(&mut self, text: &str) -> TextId {
         if let Some(id) = self.ids.get(text) {
             return *id;
         }
@@ -98,9 +98,9 @@ impl StepCache {
         id
     }
 
-    pub(super) fn id(&mut self, mut value: Value) -> TextId {
+    pub(super) fn intern(&mut self, mut value: Value) -> TextId {
         value.sort_all_objects();
-        self.id_of_text(&value.to_string())
+        self.intern_text(&value.to_string())
     }
 
     pub(super) fn text(&self, id: TextId) -> &str {
@@ -112,16 +112,16 @@ impl StepCache {
     }
 
     pub(super) fn message(&mut self, src: &str, body: &Value) -> TextId {
-        self.id(json!({"src": src, "body": body}))
+        self.intern(json!({"src": src, "body": body}))
     }
 
     /// Prints a body for people.
-    pub(super) fn brief(&self, body: TextId) -> String {
-        in_brief(&self.value(body))
+    pub(super) fn summarise(&self, body: TextId) -> String {
+        summarise_body(&self.value(body))
     }
 
     /// Returns `None` if this step fails, or if it is new and an earlier step has failed.
-    pub(super) fn take(&mut self, input: Input) -> Option<Rc<Outcome>> {
+    pub(super) fn take_step(&mut self, input: Input) -> Option<Rc<StepOutcome>> {
         if let Some(outcome) = self.outcomes.get(&input) {
             return Some(outcome.clone());
         }
@@ -167,13 +167,13 @@ impl StepCache {
     fn describe_step(&self, input: Input, predicate: &str) -> String {
         let node = &self.names[input.node];
         let message = self.value(input.message);
-        let body = in_brief(&message["body"]);
+        let body = summarise_body(&message["body"]);
         let src = message["src"].as_str().unwrap_or_default();
         format!("when it handled {body} from {src}, {node} {predicate}")
     }
 
     /// An error has the verdict of a [`Failure`], and the predicate of its sentence.
-    fn execute(&mut self, input: Input) -> Result<Outcome, (Verdict, String)> {
+    fn execute(&mut self, input: Input) -> Result<StepOutcome, (Verdict, String)> {
         let name = self.names[input.node].clone();
         let mut message = self.value(input.message);
         message["dest"] = name.as_str().into();
@@ -191,8 +191,9 @@ impl StepCache {
             return Err((Verdict::Unknown, format!("reported that it {reason:.200}")));
         }
         let state = step.done.get_mut("state").map(Value::take);
-        let state = self.id(state.ok_or((Verdict::Unknown, "returned no `state` with its `done`".into()))?);
-        let mut outcome = Outcome { state, ..Outcome::default() };
+        let state =
+            self.intern(state.ok_or((Verdict::Unknown, "returned no `state` with its `done`".into()))?);
+        let mut outcome = StepOutcome { state, ..StepOutcome::default() };
         let mut sent = Vec::new();
         for line in step.lines.iter().filter(|line| !line.trim().is_empty()) {
             let bad = |why| (Verdict::Broken, Stopped::BadLine { line: line.clone(), why }.to_string());
@@ -207,8 +208,8 @@ impl StepCache {
             self.route(&name, &dest, body, &mut outcome)?;
         }
         outcome.timers =
-            step.timers.iter().map(|timer| (self.id_of_text(&timer.name), timer.delay.is_some())).collect();
-        outcome.records = (!step.records.is_empty()).then(|| self.id_of_text(&step.records.join("\n")));
+            step.timers.iter().map(|timer| (self.intern_text(&timer.name), timer.delay.is_some())).collect();
+        outcome.records = (!step.records.is_empty()).then(|| self.intern_text(&step.records.join("\n")));
         Ok(outcome)
     }
 
@@ -218,7 +219,7 @@ impl StepCache {
         src: &str,
         dest: &str,
         mut body: Value,
-        outcome: &mut Outcome,
+        outcome: &mut StepOutcome,
     ) -> Result<(), (Verdict, String)> {
         if let Some(to) = self.names.iter().position(|name| name == dest) {
             outcome.sends_request |= !body["msg_id"].is_null();
@@ -229,7 +230,7 @@ impl StepCache {
             if let Some(fields) = body.as_object_mut() {
                 fields.retain(|field, _| field != "msg_id" && field != "in_reply_to");
             }
-            outcome.sent.push(Sent::Reply { client, call, body: self.id(body) });
+            outcome.sent.push(Sent::Reply { client, call, body: self.intern(body) });
         } else if Services::NAMES.contains(&dest) {
             return Err((
                 Verdict::Unknown,

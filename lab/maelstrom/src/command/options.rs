@@ -12,7 +12,7 @@ use synod_linearizability::transactions::Model;
 
 use crate::{
     Latency, Mode, Nemesis, Services, Test, Timing, Topology,
-    workloads::{Name, Options, models::Bounds},
+    workloads::{Name, Options, models::ModelBounds},
 };
 
 const MAX_NODES: usize = 200;
@@ -86,14 +86,14 @@ pub struct ProgramArgs {
 /// The options of `synod maelstrom test`.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP, args_override_self = true, allow_negative_numbers = true)]
-#[command(mut_arg("consistency_models", |arg| arg.value_parser(|name: &str| Bounds::named(name).map(|it| it.stronger))))]
+#[command(mut_arg("consistency_models", |arg| arg.value_parser(|name: &str| ModelBounds::named(name).map(|it| it.stronger))))]
 pub(super) struct TestArgs {
     #[command(flatten)]
     program: ProgramArgs,
 
     /// The models of `--consistency-models`, with those that the checker does not have.
     #[arg(skip)]
-    models: Vec<Bounds>,
+    models: Vec<ModelBounds>,
 
     /// A file with the name of a node on each line
     #[arg(long, value_name = "FILE")]
@@ -184,7 +184,7 @@ pub(super) struct TestArgs {
     username: Option<String>,
 }
 
-fn within(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, String> {
+fn check_range(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, String> {
     let min = *range.start();
     let max = *range.end();
     range
@@ -194,13 +194,13 @@ fn within(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, S
 }
 
 fn seconds(option: &str, value: f64, min: f64) -> Result<Duration, String> {
-    within(option, value, min..=86_400.0).map(Duration::from_secs_f64)
+    check_range(option, value, min..=86_400.0).map(Duration::from_secs_f64)
 }
 
-/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold another. `Bounds` brackets any
+/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold another. `ModelBounds` brackets any
 /// other model of Elle between a weaker and a stronger one.
 fn model(name: &str) -> Result<Model, String> {
-    let Bounds { weaker, stronger, .. } = Bounds::named(name)?;
+    let ModelBounds { weaker, stronger, .. } = ModelBounds::named(name)?;
     weaker.filter(|it| *it == stronger).ok_or_else(|| format!("only `test` takes this model; try {stronger}"))
 }
 
@@ -217,18 +217,18 @@ impl ProgramArgs {
     /// # Errors
     /// Fails if an option is out of its range.
     pub fn test(&self) -> Result<Test, String> {
-        self.test_with("", self.consistency_models.iter().map(Bounds::exactly).collect())
+        self.test_with("", self.consistency_models.iter().map(ModelBounds::exactly).collect())
     }
 
     /// Builds the test. `nodes_file` is the content of `--nodes-file`, which is empty without that option.
-    fn test_with(&self, nodes_file: &str, models: Vec<Bounds>) -> Result<Test, String> {
+    fn test_with(&self, nodes_file: &str, models: Vec<ModelBounds>) -> Result<Test, String> {
         let names = nodes_file.split_whitespace().chain(self.nodes.iter().map(|name| name.trim()));
         let names: Vec<String> = names.filter(|_| self.node_count.is_none()).map(str::to_owned).collect();
         let count = self.node_count.unwrap_or(if names.is_empty() { 5 } else { names.len() });
-        within("node-count", count as f64, 1.0..=MAX_NODES as f64)?;
-        within("key-count", self.key_count.unwrap_or(1) as f64, 1.0..=1e5)?;
-        within("max-txn-length", self.max_txn_length as f64, 1.0..=100.0)?;
-        within("max-writes-per-key", self.max_writes_per_key as f64, 1.0..=1e5)?;
+        check_range("node-count", count as f64, 1.0..=MAX_NODES as f64)?;
+        check_range("key-count", self.key_count.unwrap_or(1) as f64, 1.0..=1e5)?;
+        check_range("max-txn-length", self.max_txn_length as f64, 1.0..=100.0)?;
+        check_range("max-writes-per-key", self.max_writes_per_key as f64, 1.0..=1e5)?;
         let options = Options {
             key_count: self.key_count,
             max_writes_per_key: self.max_writes_per_key,
@@ -275,7 +275,7 @@ impl TestArgs {
     /// model.
     pub(super) fn with_models(self, matches: &ArgMatches) -> TestArgs {
         let names = matches.subcommand().and_then(|(_, test)| test.get_raw("consistency_models"));
-        let models = names.into_iter().flatten().filter_map(|name| Bounds::named(name.to_str()?).ok());
+        let models = names.into_iter().flatten().filter_map(|name| ModelBounds::named(name.to_str()?).ok());
         TestArgs { models: models.collect(), ..self }
     }
 
@@ -304,7 +304,7 @@ impl TestArgs {
             )
         })?;
         test.time_limit = seconds("time-limit", self.time_limit, 0.001)?;
-        test.rate = if self.rate == 0.0 { 0.0 } else { within("rate", self.rate, 0.001..=20_000.0)? };
+        test.rate = if self.rate == 0.0 { 0.0 } else { check_range("rate", self.rate, 0.001..=20_000.0)? };
         let is_set = matches!(self.program.workload, Name::Broadcast | Name::GSet);
         let max = if is_set { MAX_REQUESTS_OF_SETS } else { MAX_REQUESTS };
         if self.rate * self.time_limit > max {
@@ -312,10 +312,11 @@ impl TestArgs {
                 "a test of this workload makes at most {max} requests; lower --rate or --time-limit"
             ));
         }
-        test.latency = Duration::from_secs_f64(within("latency", self.latency, 0.0..=60_000.0)? / 1000.0);
+        test.latency =
+            Duration::from_secs_f64(check_range("latency", self.latency, 0.0..=60_000.0)? / 1000.0);
         test.nemesis_interval = seconds("nemesis-interval", self.nemesis_interval, 0.1)?;
         test.shrink_for = seconds("shrink-seconds", self.shrink_seconds, 0.0)?;
-        within("test-count", self.test_count as f64, 1.0..=1e6)?;
+        check_range("test-count", self.test_count as f64, 1.0..=1e6)?;
         for class in &self.nemesis {
             if !test.nemeses.contains(class) {
                 test.nemeses.push(*class);

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Action, Call, Outcome, Planned, Test, Timing,
-    message::{Head, Message, brief},
+    message::{Message, ReservedFields, truncate_for_report},
     trace::Body,
     verdict::schema_violation,
     workloads::Session,
@@ -34,13 +34,13 @@ pub(super) struct Client {
     pub(super) sent: u64,
     /// The requests to which a node has sent a reply.
     pub(super) answered: BTreeSet<u64>,
-    waits: Option<Waiting>,
+    pending: Option<Pending>,
     process: u64,
     /// The workload's state for this client, which turns planned operations into requests and may add follow-up requests.
     session: Box<dyn Session>,
 }
 
-enum Waiting {
+enum Pending {
     /// The client waits for the reply to a request of this type until this time.
     Setup(String, Duration),
     /// The client waits for the reply to the call with this index.
@@ -54,11 +54,11 @@ impl Client {
         let process = index.saturating_sub(nodes) as u64;
         let answered = BTreeSet::new();
         let session = test.workload.session();
-        Client { name, node: index % nodes, sent: 0, answered, waits: None, process, session }
+        Client { name, node: index % nodes, sent: 0, answered, pending: None, process, session }
     }
 
     pub(super) fn is_free(&self) -> bool {
-        self.waits.is_none()
+        self.pending.is_none()
     }
 }
 
@@ -70,17 +70,18 @@ impl Engine<'_> {
     /// Delivers `init` to a node at once, because no other message may come first.
     pub(super) fn initialise(&mut self, node: usize) -> Result<(), Broken> {
         let names = &self.test.nodes;
-        let packet = self.set_up(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
+        let packet =
+            self.setup_packet(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
         self.run.traffic.clients += 1;
         self.log_send(&packet);
         self.deliver_or_hold(node, packet)
     }
 
     /// Builds the packet of a setup request (`init`, or the workload's, such as `topology`), and starts its timeout.
-    fn set_up(&mut self, node: usize, request: &Value) -> Packet {
+    fn setup_packet(&mut self, node: usize, request: &Value) -> Packet {
         let kind = request["type"].as_str().unwrap_or_default().to_owned();
-        self.clients[node].waits = Some(Waiting::Setup(kind, Duration::ZERO));
-        let packet = self.packet(node, request);
+        self.clients[node].pending = Some(Pending::Setup(kind, Duration::ZERO));
+        let packet = self.request_packet(node, request);
         self.restart_setup_timeout(node);
         packet
     }
@@ -88,7 +89,7 @@ impl Engine<'_> {
     /// Restarts the timeout of a node's setup, because a pause does not count.
     pub(super) fn restart_setup_timeout(&mut self, node: usize) {
         let client = &mut self.clients[node];
-        if let Some(Waiting::Setup(_, until)) = &mut client.waits {
+        if let Some(Pending::Setup(_, until)) = &mut client.pending {
             *until = self.now + SETUP_TIMEOUT;
             let timeout = Event::Timeout(node, client.sent);
             self.schedule(self.now + SETUP_TIMEOUT, timeout);
@@ -96,8 +97,8 @@ impl Engine<'_> {
     }
 
     pub(super) fn abandon_setup(&mut self, node: usize) {
-        if self.clients[node].waits.take().is_some() {
-            self.gave_up(node);
+        if self.clients[node].pending.take().is_some() {
+            self.trace_gave_up(node);
         }
     }
 
@@ -108,7 +109,7 @@ impl Engine<'_> {
         let mut all = (0..clients).map(|step| (preferred + step) % clients);
         let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
         // This maps the index of the plan's item to that of its first call, so that shrinking can find the items behind a violation.
-        self.run.first_calls.push((self.run.played.len(), self.run.calls.len()));
+        self.run.first_call_of_request.push((self.run.played.len(), self.run.calls.len()));
         self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
         let request = self.clients[nodes + client].session.request(operation);
         self.call(nodes + client, request);
@@ -148,10 +149,10 @@ impl Engine<'_> {
     }
 
     pub(super) fn call(&mut self, index: usize, request: Value) {
-        let packet = self.packet(index, &request);
-        let began = self.stamp();
+        let packet = self.request_packet(index, &request);
+        let began = self.next_timestamp();
         let client = &mut self.clients[index];
-        client.waits = Some(Waiting::Call(self.run.calls.len()));
+        client.pending = Some(Pending::Call(self.run.calls.len()));
         self.run.calls.push(Call {
             process: client.process,
             node: client.node,
@@ -169,7 +170,7 @@ impl Engine<'_> {
     }
 
     /// Gives a request the client's next `msg_id`, records it in the trace, and returns the packet without sending it.
-    fn packet(&mut self, index: usize, request: &Value) -> Packet {
+    fn request_packet(&mut self, index: usize, request: &Value) -> Packet {
         let id = self.next_packet();
         let client = &mut self.clients[index];
         client.sent += 1;
@@ -190,7 +191,7 @@ impl Engine<'_> {
         self.log_receive(packet);
         let caller = self.caller(index);
         let body = &packet.message.body;
-        let Some(waited) = self.clients[index].waits.take_if(|_| packet.caller == Some(caller)) else {
+        let Some(waited) = self.clients[index].pending.take_if(|_| packet.caller == Some(caller)) else {
             self.drop_packet(packet, Loss::Down);
             self.note_stray_reply(&packet.message, "came after the timeout, or after another reply");
             return Ok(());
@@ -199,10 +200,10 @@ impl Engine<'_> {
         let returned = StepKind::Returned { packet: packet.id, caller, answer };
         self.trace(Place::Client(caller.client), returned);
         match waited {
-            Waiting::Call(call) => {
+            Pending::Call(call) => {
                 // The history keeps the reply, so it counts towards the run's memory limit.
                 self.stored_message_bytes += packet.size();
-                let stamp = self.stamp();
+                let stamp = self.next_timestamp();
                 let call = &mut self.run.calls[call];
                 call.reply = Some(body.clone());
                 call.outcome = Outcome::of(body);
@@ -215,30 +216,32 @@ impl Engine<'_> {
                     self.call(index, next);
                 }
             }
-            Waiting::Setup(kind, _) if Head::of(body).kind != format!("{kind}_ok") => {
+            Pending::Setup(kind, _) if ReservedFields::of(body).kind != format!("{kind}_ok") => {
                 let why = format!("answers `{kind}` with something other than `{kind}_ok`");
                 return Err(self.broken(index, Stopped::BadLine { line: body.to_string(), why }));
             }
-            Waiting::Setup(kind, _) => match self.test.workload.setup(self.test).filter(|_| kind == "init") {
-                Some(setup) => {
-                    let packet = self.set_up(index, &setup);
-                    self.post(packet);
-                }
-                None => {
-                    self.processes[index].is_ready = true;
-                    // Maelstrom's schema for the reply to `topology` allows no fields besides the standard ones, hence the empty list. A
-                    // breach becomes a warning. The reply to `init` has no schema.
-                    if kind != "init"
-                        && let Some((_, why)) =
-                            schema_violation(&serde_json::from_str(body).unwrap_or_default(), &[])
-                    {
-                        self.run.refused.get_or_insert(format!("{why} in a reply to `{kind}`"));
+            Pending::Setup(kind, _) => {
+                match self.test.workload.setup(self.test).filter(|_| kind == "init") {
+                    Some(setup) => {
+                        let packet = self.setup_packet(index, &setup);
+                        self.post(packet);
+                    }
+                    None => {
+                        self.processes[index].is_ready = true;
+                        // Maelstrom's schema for the reply to `topology` allows no fields besides the standard ones, hence the empty
+                        // list. A breach becomes a warning. The reply to `init` has no schema.
+                        if kind != "init"
+                            && let Some((_, why)) =
+                                schema_violation(&serde_json::from_str(body).unwrap_or_default(), &[])
+                        {
+                            self.run.schema_violation.get_or_insert(format!("{why} in a reply to `{kind}`"));
+                        }
                     }
                 }
-            },
+            }
         }
         // If this reply ends a node's `init`, the messages that were held back meanwhile can now be delivered.
-        if self.processes.get(index).is_some_and(|process| process.waiting != Senders::None) {
+        if self.processes.get(index).is_some_and(|process| process.held_senders != Senders::None) {
             self.release_held_messages(index)?;
         }
         if !self.has_plan_begun && self.processes.iter().all(|process| process.is_ready) {
@@ -251,14 +254,14 @@ impl Engine<'_> {
     /// ends the run.
     pub(super) fn on_timeout(&mut self, index: usize, id: u64) -> Result<(), Broken> {
         let client = &mut self.clients[index];
-        match client.waits.as_ref().filter(|_| client.sent == id) {
-            Some(&Waiting::Call(call)) => {
-                client.waits = None;
+        match client.pending.as_ref().filter(|_| client.sent == id) {
+            Some(&Pending::Call(call)) => {
+                client.pending = None;
                 client.process += self.test.clients as u64;
-                self.run.calls[call].ended = self.stamp();
-                self.gave_up(index);
+                self.run.calls[call].ended = self.next_timestamp();
+                self.trace_gave_up(index);
             }
-            Some(Waiting::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
+            Some(Pending::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
                 let held = if self.processes[index].held.is_empty() {
                     ""
                 } else {
@@ -274,7 +277,7 @@ impl Engine<'_> {
         Ok(())
     }
 
-    fn gave_up(&mut self, index: usize) {
+    fn trace_gave_up(&mut self, index: usize) {
         let caller = self.caller(index);
         self.trace(Place::Client(caller.client), StepKind::GaveUp { caller });
     }
@@ -282,8 +285,8 @@ impl Engine<'_> {
     /// Counts a reply that no client waits for, and keeps a description of the first.
     pub(super) fn note_stray_reply(&mut self, message: &Message, why: &str) {
         let Message { src, dest, body } = message;
-        let first = || (format!("a reply of {src} to {dest} {why}: {}", brief(body)), 0);
-        self.run.strays.get_or_insert_with(first).1 += 1;
+        let first = || (format!("a reply of {src} to {dest} {why}: {}", truncate_for_report(body)), 0);
+        self.run.stray_replies.get_or_insert_with(first).1 += 1;
     }
 
     fn caller(&self, index: usize) -> Caller {
@@ -292,8 +295,8 @@ impl Engine<'_> {
     }
 
     /// Returns the time, or a nanosecond after the previous stamp. Checkers would take equal times for concurrent events.
-    fn stamp(&mut self) -> Duration {
-        self.latest_stamp = self.now.max(self.latest_stamp + Duration::from_nanos(1));
-        self.latest_stamp
+    fn next_timestamp(&mut self) -> Duration {
+        self.latest_timestamp = self.now.max(self.latest_timestamp + Duration::from_nanos(1));
+        self.latest_timestamp
     }
 }

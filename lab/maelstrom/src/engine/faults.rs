@@ -1,7 +1,7 @@
 //! Starts nodes, and begins and ends faults.
 //!
 //! Faults may overlap, so `kills` and `pauses` count those that affect a node, which resumes when the count reaches zero. `held` has the
-//! messages that wait during a pause or during `init`, and `waiting` says whose messages wait for `init`.
+//! messages that wait during a pause or during `init`, and `held_senders` says whose messages wait for `init`.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
@@ -15,7 +15,7 @@ impl<'a> Engine<'a> {
         let process = &mut self.processes[node];
         process.boot_count += 1;
         if self.test.waits_for_init {
-            process.waiting = Senders::PeersAndServices;
+            process.held_senders = Senders::PeersAndServices;
         }
         let launch = Launch {
             command: self.test.command.clone(),
@@ -118,7 +118,7 @@ impl<'a> Engine<'a> {
 
     /// Delivers the messages that have waited for a node's `init`.
     pub(super) fn release_held_messages(&mut self, node: usize) -> Result<(), Broken> {
-        self.processes[node].waiting = Senders::None;
+        self.processes[node].held_senders = Senders::None;
         self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
     }
 

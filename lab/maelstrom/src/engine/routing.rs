@@ -17,7 +17,7 @@ use synod_protocol::{Answer, Caller, Effect, Input, Loss, NodeId, PacketId, Plac
 use super::{Broken, Engine, Event, Senders, clients::client_id, node_id};
 use crate::{
     Services,
-    message::{Head, Message, brief},
+    message::{Message, ReservedFields, truncate_for_report},
     trace::{Body, Foreign},
 };
 
@@ -54,7 +54,7 @@ impl Packet {
 
 /// The nodes' messages and timers in the current second.
 #[derive(Default)]
-pub(super) struct Load {
+pub(super) struct ActivityInSecond {
     second: u64,
     messages: u64,
     bytes: usize,
@@ -95,7 +95,7 @@ impl Engine<'_> {
 
     /// Delivers a packet to a node, or holds it while the node is paused or still handling `init`.
     pub(super) fn deliver_or_hold(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
-        let waits = match (packet.from, self.processes[node].waiting) {
+        let waits = match (packet.from, self.processes[node].held_senders) {
             (Endpoint::Client(_), _) | (_, Senders::None) => false,
             (Endpoint::Server(from), Senders::Peers) => from < self.processes.len(),
             (Endpoint::Server(_), Senders::PeersAndServices) => true,
@@ -119,8 +119,8 @@ impl Engine<'_> {
         }
         process.wake = None;
         self.run.traffic.wakes += 1;
-        self.load().wakes += 1;
-        if self.load.wakes > MAX_WAKES {
+        self.activity().wakes += 1;
+        if self.activity.wakes > MAX_WAKES {
             let what = format!("a busy wait (more than {MAX_WAKES} timers in one second)");
             return Err(self.broken(node, Stopped::Unsupported(what)));
         }
@@ -183,9 +183,9 @@ impl Engine<'_> {
     /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line or a hello.
     fn read(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
-        let load = self.load();
-        (load.messages, load.bytes) = (load.messages + 1, load.bytes + line.len());
-        if load.messages > MAX_MESSAGES || load.bytes > MAX_BYTES {
+        let activity = self.activity();
+        (activity.messages, activity.bytes) = (activity.messages + 1, activity.bytes + line.len());
+        if activity.messages > MAX_MESSAGES || activity.bytes > MAX_BYTES {
             let limit = format!("{MAX_MESSAGES} messages or {} MiB", MAX_BYTES >> 20);
             return Err(bad(format!("is part of a flood (all nodes together may send {limit} a second)")));
         }
@@ -196,14 +196,14 @@ impl Engine<'_> {
             )));
         }
         let is_hello = is_hello(line);
-        self.run.said_hello |= is_hello;
+        self.run.asked_for_stepped_mode |= is_hello;
         if is_hello || line.trim().is_empty() {
             return Ok(None);
         }
         let message = Message::read(line).map_err(bad)?;
         // A node may pass a request on in its client's name, but passing it to itself would never end.
         let name = &self.test.nodes[node];
-        if message.dest == *name && message.src != *name && Head::of(&message.body).kind == "init" {
+        if message.dest == *name && message.src != *name && ReservedFields::of(&message.body).kind == "init" {
             return Err(bad("repeats its own input (stdout takes only messages, so log to stderr)".into()));
         }
         let unknown =
@@ -211,11 +211,13 @@ impl Engine<'_> {
         self.endpoint(&message.src).ok_or_else(|| unknown("src"))?;
         let to = self.endpoint(&message.dest).ok_or_else(|| unknown("dest"))?;
         if matches!(to, Endpoint::Client(_))
-            && self.run.refused.is_none()
+            && self.run.schema_violation.is_none()
             && !Message::has_plain_envelope(line)
         {
-            self.run.refused =
-                Some(format!("more than `src`, `dest`, `body` and an integer `id`: {}", brief(line)));
+            self.run.schema_violation = Some(format!(
+                "more than `src`, `dest`, `body` and an integer `id`: {}",
+                truncate_for_report(line)
+            ));
         }
         Ok(Some((to, message)))
     }
@@ -258,7 +260,7 @@ impl Engine<'_> {
         for (to, message) in messages {
             let body = Body(message.body.clone());
             let (place, caller) = if let Endpoint::Client(client) = to {
-                let id = Head::of(&message.body).in_reply_to;
+                let id = ReservedFields::of(&message.body).in_reply_to;
                 let why = match id.as_u64() {
                     // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
                     Some(id) => (!self.clients[client].answered.insert(id) && self.run.faults.is_empty())
@@ -266,7 +268,9 @@ impl Engine<'_> {
                     None => (!id.is_null()).then_some("`in_reply_to` must be an integer"),
                 };
                 if let Some(why) = why {
-                    self.run.ignored.get_or_insert_with(|| format!("{why}: {}", brief(&message.body)));
+                    self.run
+                        .ignored_reply
+                        .get_or_insert_with(|| format!("{why}: {}", truncate_for_report(&message.body)));
                 }
                 // The trace has no call to attach a stray reply to.
                 let Some(number) = id.as_u64().filter(|it| (1..=self.clients[client].sent).contains(it))
@@ -323,14 +327,14 @@ impl Engine<'_> {
     /// Stops holding messages of a kind that a node has asked for during `init`, because it may need the reply for its `init_ok`.
     fn let_replies_in(&mut self, node: usize, asked: usize) {
         let is_peer = asked < self.processes.len();
-        let Some(process) = self.processes.get_mut(node).filter(|it| it.waiting != Senders::None) else {
+        let Some(process) = self.processes.get_mut(node).filter(|it| it.held_senders != Senders::None) else {
             return;
         };
         if is_peer {
             let event = Event::Listens { node, incarnation: process.boot_count };
             self.schedule(self.now, event);
         } else {
-            process.waiting = Senders::Peers;
+            process.held_senders = Senders::Peers;
         }
     }
 
@@ -363,11 +367,11 @@ impl Engine<'_> {
         (packet.id, input)
     }
 
-    fn load(&mut self) -> &mut Load {
-        if self.load.second != self.now.as_secs() {
-            self.load = Load { second: self.now.as_secs(), ..Load::default() };
+    fn activity(&mut self) -> &mut ActivityInSecond {
+        if self.activity.second != self.now.as_secs() {
+            self.activity = ActivityInSecond { second: self.now.as_secs(), ..ActivityInSecond::default() };
         }
-        &mut self.load
+        &mut self.activity
     }
 
     pub(super) fn log_send(&self, packet: &Packet) {

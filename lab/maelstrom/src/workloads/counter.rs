@@ -1,7 +1,8 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
 //! Other reads may be stale, so they only have to lie within the sums that the adds so far can give.
 //!
-//! Final reads come after all faults are healed. `violate` fails the test; `doubt` and `refused` only warn, unless the test is strict.
+//! Final reads come after all faults are healed. `violate` fails the test; `doubt` and `warn_of_schema` only warn, unless the test is
+//! strict.
 use std::time::Duration;
 
 use serde_json::json;
@@ -40,20 +41,20 @@ impl Workload for Counter {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // `lowest` is the smallest possible final sum. `unsure[size]` counts the adds with an unknown outcome that may raise it by
+        // `lowest` is the smallest possible final sum. `unknown_adds[size]` counts the adds with an unknown outcome that may raise it by
         // `size`.
         let mut lowest = 0;
-        let mut unsure = Vec::new();
+        let mut unknown_adds = Vec::new();
         // From each of these times on, the adds that have begun can give a sum from the first number to the second.
-        let mut reach = vec![(Duration::ZERO, 0, 0)];
+        let mut sum_ranges = vec![(Duration::ZERO, 0, 0)];
         for call in calls.iter().filter(|call| call.kind() == "add") {
             let Some(delta) = integer(&call.request["delta"]).filter(|delta| (-1000..=1000).contains(delta))
             else {
                 return findings.unknown.push("the plan has a delta that is not from -1000 to 1000".into());
             };
             if !matches!(call.outcome, Outcome::Failed(_)) {
-                let (_, min, max) = reach[reach.len() - 1];
-                reach.push((call.began, min + delta.min(0), max + delta.max(0)));
+                let (_, min, max) = sum_ranges[sum_ranges.len() - 1];
+                sum_ranges.push((call.began, min + delta.min(0), max + delta.max(0)));
             }
             match call.outcome {
                 Outcome::Ok => lowest += delta,
@@ -61,13 +62,13 @@ impl Workload for Counter {
                 Outcome::Unknown => {
                     let size = delta.unsigned_abs() as usize;
                     lowest += delta.min(0);
-                    unsure.resize(unsure.len().max(size + 1), 0);
-                    unsure[size] += 1;
+                    unknown_adds.resize(unknown_adds.len().max(size + 1), 0);
+                    unknown_adds[size] += 1;
                 }
             }
         }
         // The counter may be `lowest + i` wherever `possible[i]` is true.
-        let possible = subset_sums(&unsure);
+        let possible = subset_sums(&unknown_adds);
         let mut first_final = None;
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
             let printed = call.body()["value"].take();
@@ -75,10 +76,11 @@ impl Workload for Counter {
                 return findings.malformed(index, "an integer `value`");
             };
             if printed.is_f64() {
-                findings.refused(index, "a value with a decimal point");
+                findings.warn_of_schema(index, "a value with a decimal point");
             }
             if !call.is_final {
-                let (_, min, max) = reach[reach.partition_point(|(began, ..)| *began <= call.ended) - 1];
+                let (_, min, max) =
+                    sum_ranges[sum_ranges.partition_point(|(began, ..)| *began <= call.ended) - 1];
                 if !(min..=max).contains(&value) {
                     let text = || format!("a read returns {value}, and the adds so far give {min} to {max}");
                     findings.doubt(finding_kind::IMPOSSIBLE_READ, &[index], &text);

@@ -34,11 +34,11 @@ impl Workload for Kafka {
             let choice = random.below(8);
             let mut chosen_keys = Vec::new();
             if choice < 4 {
-                let (key, message) = keys.take(random);
+                let (key, message) = keys.draw_and_count(random);
                 return json!({"type": "send", "key": key.to_string(), "msg": message});
             }
             for _ in 0..=random.below(4) {
-                let key = keys.any(random).to_string();
+                let key = keys.draw(random).to_string();
                 if !chosen_keys.contains(&key) {
                     chosen_keys.push(key);
                 }

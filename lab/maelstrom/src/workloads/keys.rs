@@ -23,12 +23,12 @@ impl Keys {
     }
 
     /// Draws a key, and leaves its count alone.
-    pub(super) fn any(&self, random: &mut Random) -> u64 {
+    pub(super) fn draw(&self, random: &mut Random) -> u64 {
         self.active[self.draw_index(random)].key
     }
 
     /// Draws a key, and returns it with the number of this use, from 1.
-    pub(super) fn take(&mut self, random: &mut Random) -> (u64, u64) {
+    pub(super) fn draw_and_count(&mut self, random: &mut Random) -> (u64, u64) {
         let index = self.draw_index(random);
         let slot = &mut self.active[index];
         if slot.uses >= self.max_uses {

@@ -27,7 +27,7 @@ impl Workload for LinKv {
         let count = self.0.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
         let mut keys = Keys::new(count, CALLS_PER_KEY);
         Box::new(move |random| {
-            let (key, _) = keys.take(random);
+            let (key, _) = keys.draw_and_count(random);
             let from = random.below(5);
             let to = random.below(5);
             match random.below(6) {
@@ -82,15 +82,15 @@ impl Workload for LinKv {
 /// Returns the operation, unless the call says nothing about its key.
 fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
     let request = &call.request;
-    let cas = || Op::Cas { from: datum(&request["from"]), to: datum(&request["to"]) };
+    let cas = || Op::Cas { from: checker_value(&request["from"]), to: checker_value(&request["to"]) };
     let (op, output) = match (call.kind(), call.outcome) {
         ("read", Outcome::Ok) => match &call.body()["value"] {
             Value::Null => (Op::Get, Some(Output::Null)),
-            value => (Op::Get, Some(Output::Value(datum(value)))),
+            value => (Op::Get, Some(Output::Value(checker_value(value)))),
         },
         ("read", Outcome::Failed(KEY_DOES_NOT_EXIST)) => (Op::Get, Some(Output::Null)),
-        ("write", Outcome::Ok) => (Op::Put(datum(&request["value"])), Some(Output::Null)),
-        ("write", Outcome::Unknown) => (Op::Put(datum(&request["value"])), None),
+        ("write", Outcome::Ok) => (Op::Put(checker_value(&request["value"])), Some(Output::Null)),
+        ("write", Outcome::Unknown) => (Op::Put(checker_value(&request["value"])), None),
         ("cas", Outcome::Ok) => (cas(), Some(Output::Bool(true))),
         ("cas", Outcome::Failed(KEY_DOES_NOT_EXIST)) if with_failed_cas => (Op::Get, Some(Output::Null)),
         ("cas", Outcome::Failed(PRECONDITION_FAILED)) if with_failed_cas => {
@@ -100,7 +100,7 @@ fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
         _ => return None,
     };
     let operation =
-        Operation::called(call.process, call.began.as_nanos() as u64, op).on(datum(&request["key"]));
+        Operation::called(call.process, call.began.as_nanos() as u64, op).on(checker_value(&request["key"]));
     Some(match output {
         Some(output) => operation.returned(call.ended.as_nanos() as u64, output),
         None => operation,
@@ -108,6 +108,6 @@ fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
 }
 
 /// Any other JSON than an integer becomes its text, so the string "3" differs from the number 3.
-pub(super) fn datum(value: &Value) -> synod_linearizability::Value {
+pub(super) fn checker_value(value: &Value) -> synod_linearizability::Value {
     integer(value).map_or_else(|| value.to_string().as_str().into(), Into::into)
 }

@@ -24,18 +24,18 @@ const OF_OTHER_KINDS: &str = "1SR session-serializable linearizable sequential c
 
 /// A model that is violated if `weaker` is, and holds if `stronger` does. Otherwise it is not checked.
 #[derive(Clone, Debug)]
-pub(crate) struct Bounds {
+pub(crate) struct ModelBounds {
     pub(crate) name: String,
     pub(crate) weaker: Option<Model>,
     pub(crate) stronger: Model,
 }
 
-impl Bounds {
-    pub(crate) fn exactly(model: &Model) -> Bounds {
-        Bounds { name: model.name(), weaker: Some(*model), stronger: *model }
+impl ModelBounds {
+    pub(crate) fn exactly(model: &Model) -> ModelBounds {
+        ModelBounds { name: model.name(), weaker: Some(*model), stronger: *model }
     }
 
-    pub(crate) fn named(name: &str) -> Result<Bounds, String> {
+    pub(crate) fn named(name: &str) -> Result<ModelBounds, String> {
         let name = name.trim();
         // Elle also has names such as `strong-session-PL-2`.
         let (order, level) = name.split_at(name.find("PL-").unwrap_or(0));
@@ -45,6 +45,6 @@ impl Bounds {
         let all = || Model::all().map(Model::name).collect::<Vec<_>>().join(", ");
         let stronger = stronger.ok_or_else(|| format!("choose from {}, or another model of Elle", all()))?;
         let name = if weaker == Some(stronger) { stronger.name() } else { name.into() };
-        Ok(Bounds { name, weaker, stronger })
+        Ok(ModelBounds { name, weaker, stronger })
     }
 }

@@ -12,14 +12,15 @@ use crate::{Call, Findings, Outcome, Test, finding_kind, verdict::quantiles};
 /// The two workloads differ in the names of their messages and fields.
 pub(super) struct Set {
     name: &'static str,
-    add: &'static str,
+    add_type: &'static str,
     element: &'static str,
     elements: &'static [&'static str],
 }
 
 pub(super) const BROADCAST: Set =
-    Set { name: "broadcast", add: "broadcast", element: "message", elements: &["messages"] };
-pub(super) const G_SET: Set = Set { name: "g-set", add: "add", element: "element", elements: &["value"] };
+    Set { name: "broadcast", add_type: "broadcast", element: "message", elements: &["messages"] };
+pub(super) const G_SET: Set =
+    Set { name: "g-set", add_type: "add", element: "element", elements: &["value"] };
 
 #[derive(Default)]
 struct Element {
@@ -48,7 +49,7 @@ impl Workload for Set {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        let add = self.add;
+        let add_type = self.add_type;
         let element = self.element;
         let mut added = 0;
         Box::new(move |random| {
@@ -56,7 +57,7 @@ impl Workload for Set {
                 return json!({"type": "read"});
             }
             added += 1;
-            json!({"type": add, element: added - 1})
+            json!({"type": add_type, element: added - 1})
         })
     }
 

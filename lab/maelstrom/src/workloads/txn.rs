@@ -1,14 +1,16 @@
 //! `txn-list-append` and `txn-rw-register`: transactions satisfy the given consistency models.
 //!
-//! An operation is `[kind, key, value]`. The checker represents a register's write as an append, and its value as a list of one. `Bounds`
-//! brackets a model: it is violated if `weaker` is, and holds if `stronger` does. `doubt` and `refused` add warnings, and `unknown` says
-//! why there is no verdict.
+//! An operation is `[kind, key, value]`. The checker represents a register's write as an append, and its value as a list of one.
+//! `ModelBounds` brackets a model: it is violated if `weaker` is, and holds if `stronger` does. `doubt` and `warn_of_schema` add
+//! warnings, and `unknown` says why there is no verdict.
 use serde_json::{Value, json};
 use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,
 };
 
-use super::{Options, Requests, Workload, keys::Keys, lin_kv::datum, models::Bounds, search_limits};
+use super::{
+    Options, Requests, Workload, keys::Keys, lin_kv::checker_value, models::ModelBounds, search_limits,
+};
 use crate::{Call, Findings, Outcome, Test, finding_kind};
 
 /// A report shows at most this many transactions of a cycle.
@@ -17,7 +19,7 @@ const MAX_LISTED: usize = 12;
 pub(super) struct Txn {
     pub(super) has_lists: bool,
     pub(super) options: Options,
-    pub(super) models: Vec<Bounds>,
+    pub(super) models: Vec<ModelBounds>,
 }
 
 impl Workload for Txn {
@@ -37,9 +39,9 @@ impl Workload for Txn {
             let mut operations = Vec::new();
             for _ in 0..=random.below(max_txn_length) {
                 operations.push(if random.below(2) == 0 {
-                    json!(["r", keys.any(random), null])
+                    json!(["r", keys.draw(random), null])
                 } else {
-                    let (key, value) = keys.take(random);
+                    let (key, value) = keys.draw_and_count(random);
                     json!([write, key, value])
                 });
             }
@@ -66,7 +68,7 @@ impl Workload for Txn {
             };
             transactions.push(transaction);
             if call.body()["txn"].as_array().into_iter().flatten().any(|it| it.get(3).is_some()) {
-                findings.refused(index, "an operation of more than three parts");
+                findings.warn_of_schema(index, "an operation of more than three parts");
             }
         }
         if !self.has_lists {
@@ -85,7 +87,7 @@ impl Workload for Txn {
         };
         findings.for_lin = Some(history.to_jsonl());
         let report = check_within(&history, &search_limits());
-        for Bounds { name: model, weaker, stronger } in &self.models {
+        for ModelBounds { name: model, weaker, stronger } in &self.models {
             let of_weaker = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
             let is_violated = of_weaker.is_some();
             match of_weaker.unwrap_or_else(|| report.verdict(*stronger)) {
@@ -126,21 +128,22 @@ impl Txn {
         let done = if is_ok { body["txn"].as_array().filter(|it| it.len() == asked.len())? } else { asked };
         let mut operations = Vec::new();
         for (asked, done) in asked.iter().zip(done) {
-            let key = datum(&done[1]);
+            let key = checker_value(&done[1]);
             let value = done.get(2)?;
-            if done[0] != asked[0] || key != datum(&asked[1]) {
+            if done[0] != asked[0] || key != checker_value(&asked[1]) {
                 return None;
             }
             operations.push(match value {
-                _ if asked[0] != "r" => {
-                    Operation::Append { key, value: Some(datum(value)).filter(|it| *it == datum(&asked[2]))? }
-                }
+                _ if asked[0] != "r" => Operation::Append {
+                    key,
+                    value: Some(checker_value(value)).filter(|it| *it == checker_value(&asked[2]))?,
+                },
                 _ if !is_ok => Operation::Read { key, list: None },
                 Value::Null => Operation::Read { key, list: Some(Vec::new()) },
                 _ if self.has_lists => {
-                    Operation::Read { key, list: Some(value.as_array()?.iter().map(datum).collect()) }
+                    Operation::Read { key, list: Some(value.as_array()?.iter().map(checker_value).collect()) }
                 }
-                _ => Operation::Read { key, list: Some(vec![datum(value)]) },
+                _ => Operation::Read { key, list: Some(vec![checker_value(value)]) },
             });
         }
         let transaction = Transaction::called(call.process, call.began.as_nanos() as u64, operations);
@@ -154,7 +157,7 @@ impl Txn {
 
 /// A map in Go returns 0 for a missing key, and Maelstrom lets that pass. Drawn plans write no 0, so it can stand for null.
 fn forgive_zeros(transactions: &mut [Transaction], findings: &mut Findings) {
-    let zero = datum(&json!(0));
+    let zero = checker_value(&json!(0));
     let writes_zero =
         |operation: &Operation| matches!(operation, Operation::Append { value, .. } if *value == zero);
     if transactions.iter().flat_map(|transaction| &transaction.operations).any(writes_zero) {

@@ -1,4 +1,5 @@
-//! The lines of the stepped protocol: one input goes in, and everything up to `done` comes out.
+//! `Session` exchanges lines with a stepped program: a child process that handles one JSON input at a time, and ends its output with
+//! `done`. The program sets timers and writes durable records by messages to the address `synod`.
 use std::{
     sync::mpsc::{self, Receiver, RecvTimeoutError},
     time::{Duration, Instant},

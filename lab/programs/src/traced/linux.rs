@@ -33,7 +33,7 @@ mod signals;
 
 pub(super) use launcher::launch_if_asked;
 
-struct Traced {
+struct TracedProgram {
     /// The process group of the program, with the watchdog that limits the real time of a step.
     group: group::Group,
     streams: streams::Streams,
@@ -41,7 +41,7 @@ struct Traced {
     /// Nothing may depend on the order of this map, because the ids differ from run to run.
     threads: BTreeMap<Pid, processes::Thread>,
     /// New threads whose first stop arrived before the news of their creation.
-    newborn: Vec<Pid>,
+    unclaimed_threads: Vec<Pid>,
     /// The id that `getpid` gives to the next process.
     next_virtual_pid: i32,
     /// Each live thread is running, in `ready` or in `parked`.
@@ -56,7 +56,7 @@ struct Traced {
     /// Keeps the tracer on one core during a step, which makes switches to the traced thread faster.
     pin: Option<pin::Pin>,
     /// How the first process ended, which ends the program.
-    ending: Option<String>,
+    exit_reason: Option<String>,
 }
 
 /// The reason why the driver could not finish what it was doing for a thread.
@@ -89,9 +89,9 @@ impl From<TraceError> for Stopped {
     }
 }
 
-type Tracing<T> = Result<T, TraceError>;
+type TraceResult<T> = Result<T, TraceError>;
 
-fn unsupported<T>(what: &str) -> Tracing<T> {
+fn unsupported<T>(what: &str) -> TraceResult<T> {
     Err(TraceError::Stop(Stopped::Unsupported(what.into())))
 }
 
@@ -118,12 +118,12 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
     let group = launcher::spawn(launch, ends).map_err(Stopped::NotStarted)?;
     let first = group.leader;
     let mut random = Random(launch.seed);
-    let mut traced = Traced {
+    let mut traced = TracedProgram {
         group,
         streams,
         processes: Vec::new(),
         threads: BTreeMap::new(),
-        newborn: Vec::new(),
+        unclaimed_threads: Vec::new(),
         next_virtual_pid: processes::first_virtual_pid(&mut random),
         ready: VecDeque::new(),
         parked: Vec::new(),
@@ -132,7 +132,7 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
         now: time::EPOCH,
         random,
         pin: None,
-        ending: None,
+        exit_reason: None,
     };
     // This replaces the process's clock and initial random bytes with virtual ones.
     let memory = exec::prepare(first, &mut traced.random)?;
@@ -142,9 +142,9 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
     Ok(Box::new(traced))
 }
 
-impl Program for Traced {
+impl Program for TracedProgram {
     fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
-        if let Some(how) = &self.ending {
+        if let Some(how) = &self.exit_reason {
             return Err(Stopped::Exited(how.clone()));
         }
         self.now = self.now.max(time::from_test(now));
@@ -157,16 +157,16 @@ impl Program for Traced {
         self.pin = None;
         // If the watchdog killed the program, that reason takes precedence over the tracing error that followed.
         let result = self.group.end_step().and(result.map_err(Stopped::from));
-        if result.is_err() || self.ending.is_some() {
+        if result.is_err() || self.exit_reason.is_some() {
             self.group.kill();
             self.streams.finish_log();
         }
         if let Err(stopped) = result {
-            self.ending = Some(stopped.to_string());
+            self.exit_reason = Some(stopped.to_string());
             return Err(stopped);
         }
         let lines = self.streams.take_lines();
-        let wake = match &self.ending {
+        let wake = match &self.exit_reason {
             Some(how) if lines.is_empty() => return Err(Stopped::Exited(how.clone())),
             // The last lines still count. The next step follows at once, and reports the end.
             Some(_) => Some(now),

@@ -3,7 +3,7 @@
 //! The first pass learns what stands at each offset from all sends and polls. The second one checks each poll against that.
 //!
 //! The logs are those of Maelstrom's `kafka` workload. Calls are named by their index, and only a `send` has a `key`. Final polls come
-//! after all faults are healed. `violate` fails the test, `doubt` and `refused` warn, and `unknown` says why there is no verdict.
+//! after all faults are healed. `violate` fails the test, `doubt` and `warn_of_schema` warn, and `unknown` says why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,
@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 use crate::{Call, Findings, Outcome, finding_kind, workloads::integer};
 
 /// A commit has this long to reach the other nodes, because the workload has no rule of recency.
-const SPREADS_IN: Duration = Duration::from_secs(1);
+const COMMIT_PROPAGATION_TIME: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct Log {
@@ -48,7 +48,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     let mut polls = Vec::new();
     for (index, call) in calls.iter().enumerate() {
         if let Some(key) = call.request["key"].as_str() {
-            let message = text(&call.request["msg"]);
+            let message = message_text(&call.request["msg"]);
             if logs.entry(key.into()).or_default().sends.insert(message.clone(), (index, None)).is_some() {
                 return findings.unknown.push(format!("the plan sends {message} to log {key} twice"));
             }
@@ -66,7 +66,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.outcome == Outcome::Ok) {
         let body = call.body();
         if let Some(what) = schema_violation(&body) {
-            findings.refused(index, what);
+            findings.warn_of_schema(index, what);
         }
         if let Some(key) = call.request["key"].as_str() {
             let Some(offset) = integer(&body["offset"]) else {
@@ -87,7 +87,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
                 findings.violate("send goes back", &[earlier, index], &text);
             }
         } else if call.kind() == "poll" {
-            let Some(parts) = polled(&body["msgs"]) else {
+            let Some(parts) = parse_polled_logs(&body["msgs"]) else {
                 return findings.malformed(index, "a map from keys to lists of [offset, message] in `msgs`");
             };
             for (key, _) in
@@ -145,7 +145,7 @@ fn schema_violation(body: &Value) -> Option<&'static str> {
     }
 }
 
-fn text(message: &Value) -> String {
+fn message_text(message: &Value) -> String {
     integer(message).map_or_else(|| message.to_string(), |number| number.to_string())
 }
 
@@ -153,7 +153,7 @@ fn text(message: &Value) -> String {
 type Pairs<'a> = Vec<(i64, &'a Value)>;
 
 /// Reads the `msgs` of a reply. Go prints an empty map or slice as null.
-fn polled(messages: &Value) -> Option<Vec<(&str, Pairs<'_>)>> {
+fn parse_polled_logs(messages: &Value) -> Option<Vec<(&str, Pairs<'_>)>> {
     let mut parts = Vec::new();
     if messages.is_null() {
         return Some(parts);
@@ -176,7 +176,7 @@ impl Log {
         calls: &[Call],
         findings: &mut Findings,
     ) {
-        let message = text(message);
+        let message = message_text(message);
         let new = || Entry { message: message.clone(), reported_by: call, is_polled: false };
         let entry = self.entries.entry(offset).or_insert_with(new);
         entry.is_polled |= calls[call].kind() == "poll";
@@ -246,8 +246,9 @@ fn check_committed(
     for key in list.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
         let begun = &commits[..commits.partition_point(|(it, _)| calls[*it].began < list.ended)];
-        // A commit must be visible at its own node as soon as it has ended, and at the others `SPREADS_IN` later.
-        let is_expected = |it: &Call| it.ended + SPREADS_IN * u32::from(it.node != list.node) < list.began;
+        // A commit must be visible at its own node as soon as it has ended, and at the others `COMMIT_PROPAGATION_TIME` later.
+        let is_expected =
+            |it: &Call| it.ended + COMMIT_PROPAGATION_TIME * u32::from(it.node != list.node) < list.began;
         let expected =
             begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_expected(&calls[*it]));
         let Some(&(expected, _)) = expected else { continue };

@@ -11,9 +11,9 @@ use nix::{
     unistd::Pid,
 };
 
-use super::{Traced, Tracing, memory::Memory, scheduler::Wait};
+use super::{TraceResult, TracedProgram, memory::Memory, scheduler::Wait};
 
-pub(super) struct Call {
+pub(super) struct Syscall {
     pub(super) thread: Pid,
     pub(super) process: Pid,
     pub(super) memory: Rc<Memory>,
@@ -40,7 +40,7 @@ pub(super) struct Progress {
 }
 
 /// The decision about a call.
-pub(super) enum Next {
+pub(super) enum Decision {
     /// The kernel carries out the call, which cannot block.
     Pass,
     /// Like `Pass`, for a non-blocking check. A thread that keeps polling is delayed, so that virtual time advances.
@@ -61,7 +61,7 @@ pub(super) fn error(errno: Errno) -> i64 {
 const NO_CALL: u64 = u64::MAX;
 const LENGTH_OF_SYSCALL_INSTRUCTION: u64 = 2;
 
-impl Call {
+impl Syscall {
     /// Makes the call return `result`. The kernel skips the call unless it has already executed it.
     pub(super) fn answer(&self, result: i64) -> nix::Result<()> {
         // After a real call the number stays, because the kernel needs it to restart a call that a signal has interrupted.
@@ -70,16 +70,16 @@ impl Call {
     }
 
     /// Returns the call's arguments with one of them replaced.
-    pub(super) fn with(&self, index: usize, value: u64) -> [u64; 6] {
+    pub(super) fn arguments_with(&self, index: usize, value: u64) -> [u64; 6] {
         let mut arguments = self.arguments;
         arguments[index] = value;
         arguments
     }
 }
 
-impl Traced {
+impl TracedProgram {
     /// Reads the call at which a thread is stopped.
-    pub(super) fn call(&mut self, thread: Pid) -> Tracing<Call> {
+    pub(super) fn call(&mut self, thread: Pid) -> TraceResult<Syscall> {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
@@ -92,11 +92,16 @@ impl Traced {
         let memory = self.process(process)?.memory.clone();
         let number = orig_rax as i64;
         let arguments = [rdi, rsi, rdx, r10, r8, r9];
-        Ok(Call { thread, process, memory, number, arguments, progress, is_executed: false, registers })
+        Ok(Syscall { thread, process, memory, number, arguments, progress, is_executed: false, registers })
     }
 
     /// Has the kernel carry out another call in place of this one, and returns its result. That works once for each stop.
-    pub(super) fn execute(&mut self, call: &mut Call, number: i64, arguments: [u64; 6]) -> Tracing<i64> {
+    pub(super) fn execute(
+        &mut self,
+        call: &mut Syscall,
+        number: i64,
+        arguments: [u64; 6],
+    ) -> TraceResult<i64> {
         let [rdi, rsi, rdx, r10, r8, r9] = arguments;
         let registers =
             user_regs_struct { orig_rax: number as u64, rdi, rsi, rdx, r10, r8, r9, ..call.registers };
@@ -112,11 +117,11 @@ impl Traced {
     /// Does the same for a call that needs `bytes` in the process's memory, at [`Memory::scratch`].
     pub(super) fn execute_with(
         &mut self,
-        call: &mut Call,
+        call: &mut Syscall,
         number: i64,
         arguments: [u64; 6],
         bytes: &[u8],
-    ) -> Tracing<i64> {
+    ) -> TraceResult<i64> {
         let scratch = call.memory.scratch();
         let borrowed = call.memory.bytes(scratch, bytes.len())?;
         call.memory.write(scratch, bytes)?;
@@ -126,7 +131,7 @@ impl Traced {
     }
 
     /// Arranges that the driver decides about this call again when its thread next runs.
-    pub(super) fn repeat(&mut self, call: &Call) -> Tracing<()> {
+    pub(super) fn repeat(&mut self, call: &Syscall) -> TraceResult<()> {
         let state = self.thread(call.thread)?;
         state.attempts.push(call.progress);
         // A thread whose call was not executed is still stopped at it. Otherwise it is moved back to its `syscall` instruction.

@@ -7,16 +7,16 @@ use std::{fs, ops::Range};
 
 use nix::{errno::Errno, libc, sys::ptrace, unistd::Pid};
 
-use super::{Tracing, memory::Memory, unsupported};
+use super::{TraceResult, memory::Memory, unsupported};
 use crate::program::Random;
 
 /// Each reading advances the clock by this many nanoseconds, so that a loop that waits for the clock ends.
-const READING: u8 = 100;
+const CLOCK_READ_NS: u8 = 100;
 /// Each replaced function gets this many bytes at the end of the vDSO, where no code is.
 const SLOT: u64 = 64;
 const CODE_SEGMENT_OF_64_BITS: u64 = 0x33;
 
-pub(super) fn prepare(process: Pid, random: &mut Random) -> Tracing<Memory> {
+pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> {
     let registers = ptrace::getregs(process)?;
     if registers.cs != CODE_SEGMENT_OF_64_BITS {
         return unsupported("32-bit code");
@@ -32,7 +32,7 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> Tracing<Memory> {
     for entry in (at + 8..).step_by(16) {
         match memory.u64(entry, 0)? {
             libc::AT_NULL => break,
-            libc::AT_RANDOM => _ = memory.fill(memory.u64(entry, 8)?, 16, random)?,
+            libc::AT_RANDOM => _ = memory.fill_random(memory.u64(entry, 8)?, 16, random)?,
             libc::AT_SYSINFO_EHDR => {
                 // A process without a vDSO reads the clock by system calls, which is slower but just as exact.
                 let is_patched = mapping(&maps, "[vdso]").is_some_and(|vdso| patch(&memory, vdso).is_ok());
@@ -96,12 +96,12 @@ fn replacement(name: &[u8], clock: u64) -> Option<Vec<u8>> {
         b"__vdso_clock_gettime" => [
             &b"\x48\xb9"[..], // mov rcx, clock
             &clock.to_le_bytes(),
-            &[0x48, 0x83, 0x01, READING],    // add qword [rcx], READING
-            b"\x48\x8b\x01\x31\xd2",         // mov rax, [rcx]; xor edx, edx
-            b"\xb9\x00\xca\x9a\x3b",         // mov ecx, 1000000000
-            b"\x48\xf7\xf1",                 // div rcx
-            b"\x48\x89\x06\x48\x89\x56\x08", // mov [rsi], rax; mov [rsi + 8], rdx
-            b"\x31\xc0\xc3",                 // xor eax, eax; ret
+            &[0x48, 0x83, 0x01, CLOCK_READ_NS], // add qword [rcx], CLOCK_READ_NS
+            b"\x48\x8b\x01\x31\xd2",            // mov rax, [rcx]; xor edx, edx
+            b"\xb9\x00\xca\x9a\x3b",            // mov ecx, 1000000000
+            b"\x48\xf7\xf1",                    // div rcx
+            b"\x48\x89\x06\x48\x89\x56\x08",    // mov [rsi], rax; mov [rsi + 8], rdx
+            b"\x31\xc0\xc3",                    // xor eax, eax; ret
         ]
         .concat(),
         b"__vdso_gettimeofday" => system_call(libc::SYS_gettimeofday),

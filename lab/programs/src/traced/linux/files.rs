@@ -14,8 +14,8 @@ use std::{
 use nix::{errno::Errno, libc};
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next, error},
+    TraceResult, TracedProgram,
+    call::{Decision, Syscall, error},
     scheduler::Wait,
     streams::Stream,
     unsupported,
@@ -24,7 +24,7 @@ use crate::MOST_BYTES;
 
 /// The thing behind a file descriptor. The number says little: a script can redirect any of them.
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum FileKind {
     Standard(Stream),
     /// `/dev/random` or `/dev/urandom`.
     Random,
@@ -40,70 +40,72 @@ enum Kind {
 const ROOM_IN_PIPE: u64 = 4096;
 const ROOM_IN_SOCKET: u64 = 65536;
 
-impl Traced {
+impl TracedProgram {
     /// Returns the path of the call's file descriptor in a folder of `/proc`.
-    pub(super) fn path_in_proc(&self, call: &Call, folder: &str) -> String {
+    pub(super) fn path_in_proc(&self, call: &Syscall, folder: &str) -> String {
         // The kernel has the paths of the process in its cache, but they lead nowhere once the first thread has ended.
         let owner = if self.threads.contains_key(&call.process) { call.process } else { call.thread };
         format!("/proc/{owner}/{folder}/{}", call.arguments[0] as i32)
     }
 
-    fn kind(&self, call: &Call) -> Kind {
+    fn kind(&self, call: &Syscall) -> FileKind {
         const RANDOM_DEVICES: [u64; 2] = [libc::makedev(1, 8), libc::makedev(1, 9)];
-        let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else { return Kind::NeverBlocks };
+        let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else { return FileKind::NeverBlocks };
         match file.file_type() {
-            kind if kind.is_fifo() => self.streams.identify(&file).map_or(Kind::Pipe, Kind::Standard),
-            kind if kind.is_socket() => Kind::Socket,
-            kind if kind.is_char_device() && RANDOM_DEVICES.contains(&file.rdev()) => Kind::Random,
-            _ if file.mode() & libc::S_IFMT == 0 => Kind::Event,
-            _ => Kind::NeverBlocks,
+            kind if kind.is_fifo() => self.streams.identify(&file).map_or(FileKind::Pipe, FileKind::Standard),
+            kind if kind.is_socket() => FileKind::Socket,
+            kind if kind.is_char_device() && RANDOM_DEVICES.contains(&file.rdev()) => FileKind::Random,
+            _ if file.mode() & libc::S_IFMT == 0 => FileKind::Event,
+            _ => FileKind::NeverBlocks,
         }
     }
 
-    pub(super) fn read(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn read(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let kind = self.kind(call);
         match kind {
-            Kind::Standard(Stream::Input) if self.streams.has_input() => Ok(Next::Pass),
-            Kind::Standard(Stream::Input) => {
-                Ok(if self.blocks(call)? { Next::Park(Wait::Input) } else { Next::Poll })
+            FileKind::Standard(Stream::Input) if self.streams.has_input() => Ok(Decision::Pass),
+            FileKind::Standard(Stream::Input) => {
+                Ok(if self.blocks(call)? { Decision::Park(Wait::Input) } else { Decision::Poll })
             }
-            Kind::Random => {
+            FileKind::Random => {
                 let mut total = 0;
                 for (address, length) in buffers(call)? {
-                    total += call.memory.fill(address, length, &mut self.random)?;
+                    total += call.memory.fill_random(address, length, &mut self.random)?;
                 }
-                Ok(Next::Answer(total as i64))
+                Ok(Decision::Answer(total as i64))
             }
-            Kind::Pipe | Kind::Socket | Kind::Event => {
+            FileKind::Pipe | FileKind::Socket | FileKind::Event => {
                 let blocks = self.blocks(call)?;
                 if blocks && !call.progress.is_ready {
                     return self.await_ready(call, libc::POLLIN);
                 }
                 // A read makes room for a writer.
-                if kind != Kind::Event {
+                if kind != FileKind::Event {
                     self.wake_file_waiters();
                 }
-                Ok(if blocks { Next::Pass } else { Next::Poll })
+                Ok(if blocks { Decision::Pass } else { Decision::Poll })
             }
-            Kind::Standard(_) | Kind::NeverBlocks => Ok(Next::Pass),
+            FileKind::Standard(_) | FileKind::NeverBlocks => Ok(Decision::Pass),
         }
     }
 
-    pub(super) fn write(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn write(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         match self.kind(call) {
-            Kind::Standard(Stream::Input) | Kind::Random | Kind::NeverBlocks => Ok(Next::Pass),
-            Kind::Standard(stream) => self.print(call, stream),
-            Kind::Pipe if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
-            Kind::Socket if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
-            Kind::Pipe | Kind::Socket | Kind::Event => {
+            FileKind::Standard(Stream::Input) | FileKind::Random | FileKind::NeverBlocks => {
+                Ok(Decision::Pass)
+            }
+            FileKind::Standard(stream) => self.print(call, stream),
+            FileKind::Pipe if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
+            FileKind::Socket if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
+            FileKind::Pipe | FileKind::Socket | FileKind::Event => {
                 self.wake_file_waiters();
-                Ok(Next::Pass)
+                Ok(Decision::Pass)
             }
         }
     }
 
     /// The driver copies stdout and stderr straight from the process's memory, so their pipes never fill.
-    fn print(&mut self, call: &Call, stream: Stream) -> Tracing<Next> {
+    fn print(&mut self, call: &Syscall, stream: Stream) -> TraceResult<Decision> {
         // Output shows progress, so the count of consecutive polls, which detects a busy wait, starts again.
         self.thread(call.thread)?.polls = 0;
         let mut total = 0;
@@ -112,11 +114,11 @@ impl Traced {
             self.streams.print(stream, &call.memory.bytes(address, length)?)?;
             total += length;
         }
-        Ok(Next::Answer(total as i64))
+        Ok(Decision::Answer(total as i64))
     }
 
     /// A blocking write returns only when all bytes are written, so a large one takes an attempt for each piece.
-    fn write_in_pieces(&mut self, call: &mut Call, room: u64) -> Tracing<Next> {
+    fn write_in_pieces(&mut self, call: &mut Syscall, room: u64) -> TraceResult<Decision> {
         if !call.progress.is_ready {
             return self.await_ready(call, libc::POLLOUT);
         }
@@ -124,63 +126,63 @@ impl Traced {
         let buffers = buffers(call)?;
         let total = buffers.iter().fold(0, |total: u64, (_, length)| total.saturating_add(*length));
         if total <= room {
-            return Ok(Next::Pass);
+            return Ok(Decision::Pass);
         }
         if call.number == libc::SYS_sendmsg {
             // A message can carry more than bytes, so it stays in one call, and the caller sees a short write.
-            let arguments = call.with(2, call.arguments[2] | libc::MSG_DONTWAIT as u64);
-            return Ok(Next::Answer(self.execute(call, call.number, arguments)?));
+            let arguments = call.arguments_with(2, call.arguments[2] | libc::MSG_DONTWAIT as u64);
+            return Ok(Decision::Answer(self.execute(call, call.number, arguments)?));
         }
         let (address, length) = first_unwritten(&buffers, call.progress.written).ok_or(Errno::EFAULT)?;
         // The call is made with its buffer (argument 1) and its length (argument 2) narrowed to the next piece.
-        let mut arguments = call.with(1, address);
+        let mut arguments = call.arguments_with(1, address);
         arguments[2] = length.min(room);
         let number = if call.number == libc::SYS_writev { libc::SYS_write } else { call.number };
         let result = self.execute(call, number, arguments)?;
         call.progress.written += result.max(0) as u64;
         call.progress.is_ready = false;
         Ok(match call.progress.written {
-            0 => Next::Answer(result),
-            written if result > 0 && written < total => Next::Again,
-            written => Next::Answer(written as i64),
+            0 => Decision::Answer(result),
+            written if result > 0 && written < total => Decision::Again,
+            written => Decision::Answer(written as i64),
         })
     }
 
     /// Polls the call's file without waiting. The thread repeats its call if the file is ready, and is parked otherwise.
-    fn await_ready(&mut self, call: &mut Call, events: i16) -> Tracing<Next> {
+    fn await_ready(&mut self, call: &mut Syscall, events: i16) -> TraceResult<Decision> {
         // These are the bytes of a `struct pollfd`: the descriptor, the events, and an empty `revents`.
         let pollfd = u64::from(call.arguments[0] as u32) | ((events as u64) << 32);
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
         call.progress.is_ready = ready > 0;
-        Ok(if ready == 0 { Next::Park(Wait::Files) } else { Next::Again })
+        Ok(if ready == 0 { Decision::Park(Wait::Files) } else { Decision::Again })
     }
 
     /// The other end of a network connection would live in real time.
-    pub(super) fn connect(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn connect(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let family = call.memory.u32(call.arguments[1], 0)? & 0xffff;
         if [libc::AF_INET, libc::AF_INET6].contains(&(family as i32)) {
             return unsupported("a network connection");
         }
         self.wake_file_waiters();
-        Ok(Next::Pass)
+        Ok(Decision::Pass)
     }
 
     /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.
-    pub(super) fn lock_file(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn lock_file(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let operation = call.arguments[1];
         let at_once = libc::LOCK_NB as u64;
-        let result = self.execute(call, call.number, call.with(1, operation | at_once))?;
+        let result = self.execute(call, call.number, call.arguments_with(1, operation | at_once))?;
         if result != error(Errno::EWOULDBLOCK) || operation & at_once != 0 {
-            return Ok(Next::Answer(result));
+            return Ok(Decision::Answer(result));
         }
         // The timeout is in nanoseconds, and `false` makes it relative to now.
         call.progress.deadline = self.deadline(Some(1_000_000), false);
-        Ok(Next::Park(Wait::Files))
+        Ok(Decision::Park(Wait::Files))
     }
 
     /// Says whether the call waits if its file is not ready.
-    fn blocks(&self, call: &Call) -> Tracing<bool> {
+    fn blocks(&self, call: &Syscall) -> TraceResult<bool> {
         let flags_of_call = match call.number {
             libc::SYS_recvfrom | libc::SYS_sendto => call.arguments[3],
             libc::SYS_recvmsg | libc::SYS_sendmsg => call.arguments[2],
@@ -196,7 +198,7 @@ impl Traced {
 }
 
 /// Lists the addresses and lengths of the call's buffers.
-fn buffers(call: &Call) -> nix::Result<Vec<(u64, u64)>> {
+fn buffers(call: &Syscall) -> nix::Result<Vec<(u64, u64)>> {
     let [_, address, length, ..] = call.arguments;
     let memory = &call.memory;
     let (vector, count) = match call.number {

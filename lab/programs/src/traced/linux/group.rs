@@ -43,7 +43,7 @@ struct Watchdog {
 #[derive(Default)]
 struct State {
     step_began: Option<Instant>,
-    verdict: Option<Stopped>,
+    kill_reason: Option<Stopped>,
     /// Once the group is empty, its id may be reused and must not be signalled.
     is_over: bool,
 }
@@ -81,7 +81,7 @@ impl Group {
     pub(super) fn end_step(&self) -> Result<(), Stopped> {
         let mut state = self.watchdog.state();
         state.step_began = None;
-        state.verdict.take().map_or(Ok(()), Err)
+        state.kill_reason.take().map_or(Ok(()), Err)
     }
 
     /// Returns when all processes of the group are dead.
@@ -118,7 +118,7 @@ impl Watchdog {
             let left = limit.saturating_sub(state.step_began.map_or(Duration::ZERO, |began| began.elapsed()));
             if left.is_zero() && state.step_began.is_some() {
                 let blocked = blocking_call(self.running.load(Ordering::Relaxed));
-                state.verdict = Some(blocked.map_or(Stopped::Spins(limit), Stopped::Unsupported));
+                state.kill_reason = Some(blocked.map_or(Stopped::Spins(limit), Stopped::Unsupported));
                 let _ = killpg(group, Signal::SIGKILL);
                 return;
             }
@@ -130,11 +130,11 @@ impl Watchdog {
 
 /// Names the system call in which the thread sleeps, unless the thread is busy.
 fn blocking_call(thread: i32) -> Option<String> {
-    let sleep = sleep_number(thread)?;
+    let sleep = sleep_count(thread)?;
     let call = fs::read_to_string(format!("/proc/{thread}/syscall")).ok()?;
     // A busy thread also sleeps for moments in the kernel, and may have gone on to another call between the two reads.
     thread::sleep(Duration::from_millis(50));
-    if sleep_number(thread)? != sleep {
+    if sleep_count(thread)? != sleep {
         return None;
     }
     let name = match call.split(' ').next()?.parse().ok()? {
@@ -148,7 +148,7 @@ fn blocking_call(thread: i32) -> Option<String> {
 }
 
 /// Returns how often the thread has gone to sleep, if it sleeps now.
-fn sleep_number(thread: i32) -> Option<u64> {
+fn sleep_count(thread: i32) -> Option<u64> {
     let status = fs::read(format!("/proc/{thread}/status")).ok()?;
     let status = String::from_utf8_lossy(&status);
     let field = |name| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);

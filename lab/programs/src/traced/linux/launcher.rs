@@ -37,7 +37,7 @@ const NO_SECCOMP: i32 = 251;
 
 /// The program does not inherit these variables. They differ from terminal to terminal, and the size of the environment moves
 /// addresses, which can change the order of a hash table.
-const VOLATILE: &str = "_ COLORTERM COLUMNS DBUS_* DISPLAY GITHUB_* GNOME_* INVOCATION_ID JOURNAL_STREAM KITTY_* KONSOLE_* LINES \
+const VOLATILE_VARIABLES: &str = "_ COLORTERM COLUMNS DBUS_* DISPLAY GITHUB_* GNOME_* INVOCATION_ID JOURNAL_STREAM KITTY_* KONSOLE_* LINES \
     LS_COLORS OLDPWD SHLVL SSH_* STY SYSTEMD_* TERM TERM_* TMUX TMUX_* VSCODE_* WAYLAND_* WINDOWID WSL_* WT_* XAUTHORITY XDG_SESSION_*";
 
 /// Without a call of [`launch_if_asked`], the launcher would run the executable's own `main`.
@@ -78,7 +78,7 @@ fn launch(tracer: &OsString, program: &OsString, arguments: &[OsString]) -> i32 
 }
 
 fn install_filter() -> Option<()> {
-    let rules = dispatch::trapped().map(|number| (number, Vec::new())).collect();
+    let rules = dispatch::intercepted_syscalls().map(|number| (number, Vec::new())).collect();
     let filter = SeccompFilter::new(rules, SeccompAction::Allow, SeccompAction::Trace(0), TargetArch::x86_64);
     seccompiler::apply_filter(&BpfProgram::try_from(filter.ok()?).ok()?).ok()
 }
@@ -126,7 +126,7 @@ fn set_environment(launcher: &mut Command, launch: &Launch) {
         let fits = |pattern: &str| {
             pattern.strip_suffix('*').map_or(text == pattern, |start| text.starts_with(start))
         };
-        if VOLATILE.split(' ').any(fits) {
+        if VOLATILE_VARIABLES.split(' ').any(fits) {
             launcher.env_remove(&name);
         }
     }

@@ -54,7 +54,7 @@ impl Memory {
     }
 
     /// Fills a buffer with random bytes, and returns their number. Like the kernel, it may stop short in a huge buffer.
-    pub(super) fn fill(&self, address: u64, length: u64, random: &mut Random) -> nix::Result<u64> {
+    pub(super) fn fill_random(&self, address: u64, length: u64, random: &mut Random) -> nix::Result<u64> {
         let length = length.min(32 << 20);
         let mut bytes = Vec::new();
         while (bytes.len() as u64) < length {

@@ -1,4 +1,4 @@
-//! Keeps the tracer and the running thread on one core.
+//! Keeps the ptrace tracer and the running traced thread on one CPU core.
 //!
 //! The two take turns, and waking a thread on another, idle core costs several times as much as a switch on the same core. The kernel still
 //! chooses that core: the tracer lets go of it after each step and at regular stops, so parallel runs spread over the idle cores.
@@ -22,12 +22,12 @@ pub(super) struct Pin {
 impl Pin {
     pub(super) fn to_current_cpu() -> Option<Pin> {
         let pin = Pin { allowed: sched_getaffinity(THIS_THREAD).ok()?, core: sched_getcpu().ok()? };
-        pin.bring(THIS_THREAD, &mut None);
+        pin.move_thread_here(THIS_THREAD, &mut None);
         Some(pin)
     }
 
     /// Moves a thread here, unless `core` says that it is here already. A failure only costs speed.
-    pub(super) fn bring(&self, thread: Pid, core: &mut Option<usize>) {
+    pub(super) fn move_thread_here(&self, thread: Pid, core: &mut Option<usize>) {
         if core.replace(self.core) != Some(self.core) {
             let mut only = CpuSet::new();
             let _ = only.set(self.core).and_then(|()| sched_setaffinity(thread, &only));

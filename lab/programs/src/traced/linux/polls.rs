@@ -3,13 +3,13 @@
 //! The kernel still decides which files are ready, but with a timeout of zero. If none is, the driver parks the thread and keeps the real
 //! timeout itself.
 //!
-//! `execute` has the traced thread make a call, and `call.with(index, value)` replaces one argument. `execute_with` also puts bytes, here
-//! a zero timeout, at the `scratch` address. A parked thread repeats its call when a file changes or its deadline passes.
+//! `execute` has the traced thread make a call, and `call.arguments_with(index, value)` replaces one argument. `execute_with` also puts
+//! bytes, here a zero timeout, at the `scratch` address. A parked thread repeats its call when a file changes or its deadline passes.
 use nix::{errno::Errno, libc};
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next, error},
+    TraceResult, TracedProgram,
+    call::{Decision, Syscall, error},
     scheduler::Wait,
     time::{MICROS, NANOS},
 };
@@ -29,8 +29,8 @@ pub(super) fn timeout_argument(number: i64) -> Option<(usize, Option<u64>)> {
     }
 }
 
-impl Traced {
-    pub(super) fn poll(&mut self, call: &mut Call) -> Tracing<Next> {
+impl TracedProgram {
+    pub(super) fn poll(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let (index, unit) = timeout_argument(call.number).ok_or(Errno::EINVAL)?;
         let argument = call.arguments[index];
         let timeout = match unit {
@@ -38,32 +38,35 @@ impl Traced {
             None => u64::try_from(argument as i32).ok().map(|millis| millis * 1_000_000),
         };
         if timeout == Some(0) {
-            return Ok(Next::Poll);
+            return Ok(Decision::Poll);
         }
         call.progress.deadline = call.progress.deadline.or(self.deadline(timeout, false));
         let sets = sets_of_select(call)?;
         let result = match unit {
-            Some(_) => {
-                self.execute_with(call, call.number, call.with(index, call.memory.scratch()), &[0; 16])?
-            }
-            None => self.execute(call, call.number, call.with(index, 0))?,
+            Some(_) => self.execute_with(
+                call,
+                call.number,
+                call.arguments_with(index, call.memory.scratch()),
+                &[0; 16],
+            )?,
+            None => self.execute(call, call.number, call.arguments_with(index, 0))?,
         };
         let left = call.progress.deadline.map(|deadline| deadline.saturating_sub(self.now));
         if result == 0 && left != Some(0) {
             for (address, set) in sets {
                 call.memory.write(address, &set)?;
             }
-            return Ok(Next::Park(Wait::Files));
+            return Ok(Decision::Park(Wait::Files));
         }
         if let (Some(unit), Some(left)) = (unit, left) {
             call.memory.write_time(argument, unit, left)?;
         }
-        Ok(Next::Answer(if result == RESTART_BY_OTHER_CALL { error(Errno::EINTR) } else { result }))
+        Ok(Decision::Answer(if result == RESTART_BY_OTHER_CALL { error(Errno::EINTR) } else { result }))
     }
 }
 
 /// `select` overwrites its sets of files with its result, and the next attempt needs them as they were.
-fn sets_of_select(call: &Call) -> nix::Result<Vec<(u64, Vec<u8>)>> {
+fn sets_of_select(call: &Syscall) -> nix::Result<Vec<(u64, Vec<u8>)>> {
     if ![libc::SYS_select, libc::SYS_pselect6].contains(&call.number) {
         return Ok(Vec::new());
     }

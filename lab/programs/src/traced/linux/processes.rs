@@ -2,8 +2,8 @@
 //!
 //! The kernel ends threads in an order of its own. The driver therefore waits until a death is complete before it runs another thread.
 //!
-//! The driver traces them with ptrace, and runs one at a time. A parked thread waits for the event in its `Wait`. `newborn` holds threads
-//! that stopped before their parent reported their creation.
+//! The driver traces them with ptrace, and runs one at a time. A parked thread waits for the event in its `Wait`. `unclaimed_threads`
+//! holds threads that stopped before their parent reported their creation.
 use std::rc::Rc;
 
 use nix::{
@@ -14,8 +14,8 @@ use nix::{
 };
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next, Progress},
+    TraceResult, TracedProgram,
+    call::{Decision, Progress, Syscall},
     exec,
     memory::Memory,
     scheduler::{Parked, Wait},
@@ -51,7 +51,7 @@ pub(super) fn first_virtual_pid(random: &mut Random) -> i32 {
     TRACER_VIRTUAL_PID + 1 + (random.draw() >> 35) as i32
 }
 
-impl Traced {
+impl TracedProgram {
     pub(super) fn thread(&mut self, thread: Pid) -> nix::Result<&mut Thread> {
         self.threads.get_mut(&thread).ok_or(Errno::ESRCH)
     }
@@ -78,13 +78,13 @@ impl Traced {
     }
 
     /// Waits until the running thread stops, or returns `None` when it has ended.
-    pub(super) fn next_stop(&mut self, thread: Pid) -> Tracing<Option<WaitStatus>> {
+    pub(super) fn next_stop(&mut self, thread: Pid) -> TraceResult<Option<WaitStatus>> {
         while self.threads.contains_key(&thread) {
             match self.next_event()? {
                 // A thread that calls `exec` takes the id of its process.
                 stop @ Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => return Ok(stop),
                 Some(stop) if stop.pid() == Some(thread) => return Ok(Some(stop)),
-                Some(stop) => self.newborn.extend(stop.pid()),
+                Some(stop) => self.unclaimed_threads.extend(stop.pid()),
                 None => {}
             }
         }
@@ -92,7 +92,7 @@ impl Traced {
     }
 
     /// Waits until any thread stops or ends. It returns a stop, and records an end.
-    fn next_event(&mut self) -> Tracing<Option<WaitStatus>> {
+    fn next_event(&mut self) -> TraceResult<Option<WaitStatus>> {
         let (thread, how) = match self.group.wait() {
             Ok(WaitStatus::Exited(thread, code)) => (thread, format!("{} {code}", crate::EXITED_WITH_CODE)),
             Ok(WaitStatus::Signaled(thread, signal, _)) => (thread, format!("was killed by {signal}")),
@@ -108,19 +108,19 @@ impl Traced {
             self.signals_sent = true;
         }
         if thread == self.group.leader {
-            self.ending = Some(how);
+            self.exit_reason = Some(how);
         }
         Ok(None)
     }
 
     /// Adopts a new thread or process, and says whether its parent goes on.
-    pub(super) fn after_clone(&mut self, parent: Pid, event: i32) -> Tracing<bool> {
+    pub(super) fn after_clone(&mut self, parent: Pid, event: i32) -> TraceResult<bool> {
         let child = Pid::from_raw(ptrace::getevent(parent)? as i32);
-        while !self.newborn.contains(&child) {
+        while !self.unclaimed_threads.contains(&child) {
             let stop = self.next_event()?;
-            self.newborn.extend(stop.and_then(|stop| stop.pid()));
+            self.unclaimed_threads.extend(stop.and_then(|stop| stop.pid()));
         }
-        self.newborn.retain(|&other| other != child);
+        self.unclaimed_threads.retain(|&other| other != child);
         let call = self.call(parent)?;
         // The parent has advanced its own copy of the virtual clock, and the child must not start at an earlier time.
         self.read_clock(&call.memory);
@@ -143,7 +143,7 @@ impl Traced {
     }
 
     /// `exec` has ended the other threads of the process, replaced its memory and closed some of its files.
-    pub(super) fn after_exec(&mut self, process: Pid) -> Tracing<()> {
+    pub(super) fn after_exec(&mut self, process: Pid) -> TraceResult<()> {
         for thread in self.threads_of(process) {
             self.forget_thread(thread);
         }
@@ -158,7 +158,7 @@ impl Traced {
     }
 
     /// Lets one thread end, while its process may go on.
-    pub(super) fn exit_thread(&mut self, call: &Call) -> Tracing<()> {
+    pub(super) fn exit_thread(&mut self, call: &Syscall) -> TraceResult<()> {
         ptrace::cont(call.thread, None)?;
         // The kernel reports the end of a first thread only with that of its whole process, so the driver must not wait for it here.
         if call.thread == call.process {
@@ -177,7 +177,7 @@ impl Traced {
     }
 
     /// Waits for the rest of a process that is ending.
-    pub(super) fn after_death(&mut self, process: Pid) -> Tracing<()> {
+    pub(super) fn after_death(&mut self, process: Pid) -> TraceResult<()> {
         while self.process(process).is_ok() {
             self.next_event()?;
         }
@@ -185,13 +185,13 @@ impl Traced {
     }
 
     /// Waits for the process of a thread that was killed.
-    pub(super) fn await_death(&mut self, thread: Pid) -> Tracing<()> {
+    pub(super) fn await_death(&mut self, thread: Pid) -> TraceResult<()> {
         let process = self.thread(thread).map_or(thread, |state| state.process);
         self.after_death(process)
     }
 
     /// SIGKILL ends stopped threads too. A thread that no longer answers to ptrace is on its way out.
-    pub(super) fn await_killed(&mut self) -> Tracing<()> {
+    pub(super) fn await_killed(&mut self) -> TraceResult<()> {
         for process in self.processes.iter().map(|process| process.id).collect::<Vec<_>>() {
             if self.threads_of(process).iter().all(|&thread| ptrace::getevent(thread).is_err()) {
                 self.after_death(process)?;
@@ -201,13 +201,15 @@ impl Traced {
     }
 
     /// Handles `getppid`, which returns the parent's virtual pid.
-    pub(super) fn getppid(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn getppid(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let parent = Pid::from_raw(self.execute(call, call.number, call.arguments)? as i32);
-        Ok(Next::Answer(self.process(parent).map_or(TRACER_VIRTUAL_PID, |parent| parent.virtual_pid).into()))
+        Ok(Decision::Answer(
+            self.process(parent).map_or(TRACER_VIRTUAL_PID, |parent| parent.virtual_pid).into(),
+        ))
     }
 
     /// Handles `wait4` and `waitid`: asks with `WNOHANG`, and parks the thread if no child has ended.
-    pub(super) fn wait_for_child(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn wait_for_child(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         const NO_HANG: u64 = libc::WNOHANG as u64;
         const OFFSET_OF_PID_IN_SIGINFO: u64 = 16;
         let is_wait4 = call.number == libc::SYS_wait4;
@@ -216,10 +218,10 @@ impl Traced {
         let info = call.arguments[2];
         let options = call.arguments[index];
         if options & NO_HANG != 0 {
-            return Ok(Next::Poll);
+            return Ok(Decision::Poll);
         }
-        let result = self.execute(call, call.number, call.with(index, options | NO_HANG))?;
+        let result = self.execute(call, call.number, call.arguments_with(index, options | NO_HANG))?;
         let waits = result == 0 && (is_wait4 || call.memory.u32(info, OFFSET_OF_PID_IN_SIGINFO)? == 0);
-        Ok(if waits { Next::Park(Wait::Child) } else { Next::Answer(result) })
+        Ok(if waits { Decision::Park(Wait::Child) } else { Decision::Answer(result) })
     }
 }

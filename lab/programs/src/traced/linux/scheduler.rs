@@ -12,8 +12,8 @@ use nix::{
 };
 
 use super::{
-    TraceError, Traced, Tracing,
-    call::{Call, Next, error},
+    TraceError, TraceResult, TracedProgram,
+    call::{Decision, Syscall, error},
     pin::{self, Pin},
 };
 
@@ -24,7 +24,7 @@ const FREE_POLLS: u64 = 100;
 const MAX_POLL_BACKOFF_NS: u64 = 1_000_000;
 
 pub(super) struct Parked {
-    pub(super) call: Call,
+    pub(super) call: Syscall,
     pub(super) wait: Wait,
 }
 
@@ -49,13 +49,13 @@ pub(super) enum Wait {
     Signal { blocked: Option<u64>, accepted: u64 },
 }
 
-impl Traced {
-    pub(super) fn run_until_idle(&mut self) -> Tracing<()> {
+impl TracedProgram {
+    pub(super) fn run_until_idle(&mut self) -> TraceResult<()> {
         let now = self.now;
         // All threads whose deadlines have passed wake up, marked as timed out.
         self.wake(usize::MAX, true, &|parked| parked.call.progress.deadline.is_some_and(|at| at <= now));
         self.fire_timers()?;
-        while self.ending.is_none() {
+        while self.exit_reason.is_none() {
             // A line that is larger than the pipe goes in piece by piece, while the program reads.
             if self.streams.feed() {
                 self.wake_all(&|parked| matches!(parked.wait, Wait::Input | Wait::Files));
@@ -76,7 +76,7 @@ impl Traced {
     }
 
     /// Runs a thread until it waits, ends or has had its turn.
-    fn run(&mut self, thread: Pid) -> Tracing<()> {
+    fn run(&mut self, thread: Pid) -> TraceResult<()> {
         self.group.note_running(thread);
         let state = self.thread(thread)?;
         let process = state.process;
@@ -86,7 +86,7 @@ impl Traced {
         let memory = self.process(process)?.memory.clone();
         self.write_clock(&memory);
         // The thread may still be stopped at a system call that has not been handled.
-        if is_at_call && !self.decide(thread)? {
+        if is_at_call && !self.handle_syscall(thread)? {
             return Ok(());
         }
         let mut signal = None;
@@ -104,7 +104,7 @@ impl Traced {
                 }
                 Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_SECCOMP)) => {
                     calls += 1;
-                    self.decide(thread)?
+                    self.handle_syscall(thread)?
                 }
                 Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => {
                     return self.after_exec(process);
@@ -127,9 +127,9 @@ impl Traced {
         }
     }
 
-    fn resume(&mut self, thread: Pid, signal: Option<Signal>) -> Tracing<Option<WaitStatus>> {
+    fn resume(&mut self, thread: Pid, signal: Option<Signal>) -> TraceResult<Option<WaitStatus>> {
         if let (Some(pin), Some(state)) = (&self.pin, self.threads.get_mut(&thread)) {
-            pin.bring(thread, &mut state.core);
+            pin.move_thread_here(thread, &mut state.core);
         }
         // Now and then the tracer waits unpinned, so that the kernel can move it to an idle core.
         let moves = pin::is_time_to_move() && self.pin.take().is_some();
@@ -142,21 +142,21 @@ impl Traced {
     }
 
     /// Handles the call at which a thread is stopped, and says whether the thread goes on.
-    fn decide(&mut self, thread: Pid) -> Tracing<bool> {
+    fn handle_syscall(&mut self, thread: Pid) -> TraceResult<bool> {
         let mut call = self.call(thread)?;
         self.read_clock(&call.memory);
         if call.number == libc::SYS_exit {
             return self.exit_thread(&call).map(|()| false);
         }
         let next = match self.dispatch(&mut call) {
-            Err(TraceError::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Next::Answer(error(errno)),
+            Err(TraceError::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Decision::Answer(error(errno)),
             next => next?,
         };
         match next {
-            Next::Pass => {}
+            Decision::Pass => {}
             // This poll was already delayed once, so it now goes to the kernel.
-            Next::Poll if call.progress.has_backed_off => {}
-            Next::Poll => {
+            Decision::Poll if call.progress.has_backed_off => {}
+            Decision::Poll => {
                 let state = self.thread(thread)?;
                 state.polls += 1;
                 let polls = state.polls;
@@ -168,9 +168,9 @@ impl Traced {
                     return Ok(false);
                 }
             }
-            Next::Answer(result) => call.answer(result)?,
-            Next::Again => self.repeat(&call)?,
-            Next::Park(wait) => {
+            Decision::Answer(result) => call.answer(result)?,
+            Decision::Again => self.repeat(&call)?,
+            Decision::Park(wait) => {
                 self.thread(thread)?.polls = 0;
                 self.parked.push(Parked { call, wait });
                 return Ok(false);

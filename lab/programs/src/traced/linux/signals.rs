@@ -9,8 +9,8 @@ use std::fs;
 use nix::{errno::Errno, libc, unistd::Pid};
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next, error},
+    TraceResult, TracedProgram,
+    call::{Decision, Syscall, error},
     polls::timeout_argument,
     scheduler::{Parked, Wait},
     time::NANOS,
@@ -28,15 +28,15 @@ const fn bit(signal: i32) -> u64 {
 const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 
-impl Traced {
+impl TracedProgram {
     /// Carries out a call whose first argument is a process id, which may have come from `getpid`.
-    pub(super) fn call_with_real_id(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn call_with_real_id(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let named = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
         let id = named.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
-        Ok(Next::Answer(self.execute(call, call.number, call.with(0, id))?))
+        Ok(Decision::Answer(self.execute(call, call.number, call.arguments_with(0, id))?))
     }
 
-    pub(super) fn send_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn send_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let next = self.call_with_real_id(call);
         self.signals_sent = true;
         // If the signal has killed a process, its death must be complete before another thread runs.
@@ -44,7 +44,7 @@ impl Traced {
         next
     }
 
-    pub(super) fn wait_for_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn wait_for_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [set, _, timeout, ..] = call.arguments;
         let (blocked, accepted) = match call.number {
             libc::SYS_pause => (None, 0),
@@ -57,17 +57,17 @@ impl Traced {
         };
         // The signal may be pending already.
         self.signals_sent = true;
-        Ok(Next::Park(Wait::Signal { blocked, accepted }))
+        Ok(Decision::Park(Wait::Signal { blocked, accepted }))
     }
 
     /// A timer signal would come in real time, so a program may only switch one off.
-    pub(super) fn set_timer_signal(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn set_timer_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let setting = call.arguments[if call.number == libc::SYS_setitimer { 1 } else { 2 }];
         let is_set = match call.number {
             libc::SYS_alarm => call.arguments[0] as u32 != 0,
             _ => setting != 0 && call.memory.time(setting.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0),
         };
-        if is_set { unsupported("a timer signal") } else { Ok(Next::Pass) }
+        if is_set { unsupported("a timer signal") } else { Ok(Decision::Pass) }
     }
 
     /// Ends the wait of one thread that has a signal to handle. That thread must run next, before another one takes the signal.

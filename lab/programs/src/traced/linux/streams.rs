@@ -18,7 +18,7 @@ use nix::{
     poll::{PollFd, PollFlags, poll},
 };
 
-use super::{TraceError, Tracing};
+use super::{TraceError, TraceResult};
 use crate::{MOST_BYTES, MOST_LINES, Stopped};
 
 /// A log grows to this size. Of the rest of stderr, only the last [`END_OF_LOG`] bytes are kept.
@@ -34,7 +34,7 @@ pub(super) enum Stream {
 
 pub(super) struct Streams {
     /// The reading end of each pipe stays open, so that the program finds stdout and stderr writable.
-    pipes: [(Stream, File, Identity); 3],
+    pipes: [(Stream, File, FileId); 3],
     input: PipeWriter,
     /// The input that does not fit into the pipe yet.
     unsent: VecDeque<u8>,
@@ -47,9 +47,9 @@ pub(super) struct Streams {
 }
 
 /// The device and the inode of a file.
-pub(super) type Identity = (u64, u64);
+pub(super) type FileId = (u64, u64);
 
-pub(super) fn identity(file: &Metadata) -> Identity {
+pub(super) fn identity(file: &Metadata) -> FileId {
     (file.dev(), file.ino())
 }
 
@@ -114,7 +114,7 @@ impl Streams {
         events_of(&self.pipes[0].1, PollFlags::POLLIN).contains(PollFlags::POLLIN)
     }
 
-    pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) -> Tracing<()> {
+    pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) -> TraceResult<()> {
         if stream == Stream::Errors {
             self.log(bytes);
             return Ok(());

@@ -7,8 +7,8 @@ use std::time::Duration;
 use nix::{errno::Errno, libc};
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next, error},
+    TraceResult, TracedProgram,
+    call::{Decision, Syscall, error},
     memory::Memory,
     scheduler::{Parked, Wait},
     unsupported,
@@ -21,7 +21,7 @@ pub(super) const EPOCH: u64 = 1_700_000_000 * SECOND;
 pub(super) const NANOS: u64 = 1;
 pub(super) const MICROS: u64 = 1000;
 /// A reading by system call advances the clock by about the real time that its stop takes.
-const READING: u64 = 10 * MICROS;
+const CLOCK_READ_NS: u64 = 10 * MICROS;
 
 pub(super) fn from_test(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX).saturating_add(EPOCH)
@@ -53,7 +53,7 @@ impl Memory {
     }
 }
 
-impl Traced {
+impl TracedProgram {
     /// Gives the time to a process that is about to run. This and the next method fail only for a dead process, which needs no clock.
     pub(super) fn write_clock(&self, memory: &Memory) {
         let _ = memory.write(memory.clock(), &self.now.to_le_bytes());
@@ -71,8 +71,8 @@ impl Traced {
     }
 
     /// Answers `clock_gettime`, `gettimeofday` and `time`.
-    pub(super) fn get_time(&mut self, call: &mut Call) -> Tracing<Next> {
-        self.now = self.now.saturating_add(READING);
+    pub(super) fn get_time(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
+        self.now = self.now.saturating_add(CLOCK_READ_NS);
         self.write_clock(&call.memory);
         let [first, second, ..] = call.arguments;
         let seconds = self.now / SECOND;
@@ -82,35 +82,35 @@ impl Traced {
             _ if first != 0 => call.memory.write(first, &seconds.to_le_bytes())?,
             _ => {}
         }
-        Ok(Next::Answer(if call.number == libc::SYS_time { seconds as i64 } else { 0 }))
+        Ok(Decision::Answer(if call.number == libc::SYS_time { seconds as i64 } else { 0 }))
     }
 
-    pub(super) fn sleep(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn sleep(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let SleepArguments { request, is_absolute, .. } = sleep_arguments(call);
         let timeout = call.memory.time(request, NANOS)?.ok_or(Errno::EFAULT)?;
         call.progress.deadline = self.deadline(Some(timeout), is_absolute);
-        Ok(Next::Park(Wait::Sleep))
+        Ok(Decision::Park(Wait::Sleep))
     }
 
     /// Tells a sleep that a signal interrupts how much of it is left.
-    pub(super) fn write_rest_of_sleep(&self, call: &Call) -> nix::Result<()> {
+    pub(super) fn write_rest_of_sleep(&self, call: &Syscall) -> nix::Result<()> {
         let SleepArguments { is_absolute, remaining, .. } = sleep_arguments(call);
         let left = call.progress.deadline.unwrap_or(u64::MAX).saturating_sub(self.now);
         if is_absolute { Ok(()) } else { call.memory.write_time(remaining, NANOS, left) }
     }
 
     /// Every lock, condition variable and channel waits on a futex: "sleep if this word still has this value, until someone wakes it".
-    pub(super) fn futex(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn futex(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [address, operation, value, timeout, ..] = call.arguments;
         let is_shared = |operation: u64| operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
         let max = match operation as i32 & libc::FUTEX_CMD_MASK {
             command @ (libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
                 if call.memory.u32(address, 0)? != value as u32 {
-                    return Ok(Next::Answer(error(Errno::EAGAIN)));
+                    return Ok(Decision::Answer(error(Errno::EAGAIN)));
                 }
                 let is_absolute = command == libc::FUTEX_WAIT_BITSET;
                 call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, is_absolute);
-                return Ok(Next::Park(Wait::Futex));
+                return Ok(Decision::Park(Wait::Futex));
             }
             libc::FUTEX_WAKE => value as u32 as usize,
             // These choose among the waiters, or move them to another futex. Waking all is correct too, because a waiter checks its word.
@@ -124,7 +124,7 @@ impl Traced {
                 waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);
             *wait == Wait::Futex && waiter.arguments[0] == address && shares_memory
         });
-        Ok(Next::Answer(woken as i64))
+        Ok(Decision::Answer(woken as i64))
     }
 }
 
@@ -135,7 +135,7 @@ struct SleepArguments {
     remaining: u64,
 }
 
-fn sleep_arguments(call: &Call) -> SleepArguments {
+fn sleep_arguments(call: &Syscall) -> SleepArguments {
     match (call.number, call.arguments) {
         (libc::SYS_nanosleep, [request, remaining, ..]) => {
             SleepArguments { request, is_absolute: false, remaining }

@@ -1,4 +1,4 @@
-//! Timers that a program reads as files.
+//! Emulates `timerfd` in virtual time, for a program whose system calls the ptrace driver intercepts.
 //!
 //! A real timerfd would fire in real time. The program gets a pipe instead, and the driver writes the number of expirations into it. Reads
 //! and polls then need no special case.
@@ -15,15 +15,15 @@ use std::{
 use nix::{errno::Errno, libc, poll::PollFlags};
 
 use super::{
-    Traced, Tracing,
-    call::{Call, Next},
-    streams::{Identity, events_of, identity},
+    TraceResult, TracedProgram,
+    call::{Decision, Syscall},
+    streams::{FileId, events_of, identity},
     time::NANOS,
 };
 
 pub(super) struct Timer {
     writer: File,
-    identity: Identity,
+    identity: FileId,
     /// The virtual time of the next expiration in nanoseconds, or `None` if the timer is disarmed.
     pub(super) next: Option<u64>,
     /// The period, or zero for a timer that fires once.
@@ -51,8 +51,8 @@ impl Timer {
     }
 }
 
-impl Traced {
-    pub(super) fn create_timer(&mut self, call: &mut Call) -> Tracing<Next> {
+impl TracedProgram {
+    pub(super) fn create_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         self.timers.retain(Timer::is_open);
         let writer = File::from(OwnedFd::from(io::pipe()?.1));
         let timer = Timer { identity: identity(&writer.metadata()?), writer, next: None, interval: 0 };
@@ -63,14 +63,14 @@ impl Traced {
         // In place of its `timerfd_create`, the program opens the driver's pipe. `execute_with` puts the path into its scratch memory.
         let file = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
         self.timers.push(timer);
-        Ok(Next::Answer(file))
+        Ok(Decision::Answer(file))
     }
 
-    pub(super) fn set_or_get_timer(&mut self, call: &mut Call) -> Tracing<Next> {
+    pub(super) fn set_or_get_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [_, flags, new, old, ..] = call.arguments;
         let memory = &call.memory;
         let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else {
-            return Ok(Next::Pass);
+            return Ok(Decision::Pass);
         };
         let index =
             self.timers.iter().position(|timer| timer.identity == identity(&file)).ok_or(Errno::EINVAL)?;
@@ -93,10 +93,10 @@ impl Traced {
                 next.map_or(0, |next| next.saturating_sub(self.now).max(1)),
             )?;
         }
-        Ok(Next::Answer(0))
+        Ok(Decision::Answer(0))
     }
 
-    pub(super) fn fire_timers(&mut self) -> Tracing<()> {
+    pub(super) fn fire_timers(&mut self) -> TraceResult<()> {
         let mut has_fired = false;
         for timer in &mut self.timers {
             let Some(due) = timer.next.take_if(|next| *next <= self.now) else { continue };
