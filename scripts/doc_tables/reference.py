@@ -50,11 +50,18 @@ def subcommands(text: str) -> list[str]:
 
 
 def options(text: str) -> list[str]:
-    """Returns each option with its value, and with its default if that is one word."""
+    """Returns each option with its values, its default, and the option that its help names in a leading `With --NAME:`."""
     found = []
     for option, rest in re.findall(r"^  (?:-\w, |    )?(--?\w\S*(?: \S+)*)(.*)", text, re.MULTILINE):
-        default = re.search(r"\[default: (\S+)\]", rest)
-        found.append(f"`{re.sub('[<>]', '', option)}`" + (f" ({default[1]})" if default else ""))
+        values = re.search(rf"\[possible values: ([^]]{{1,{LONGEST_VALUE}}})\]", rest)
+        shown = re.sub("<.*>", values[1].replace(", ", "|"), option) if values else option
+        defaults = re.findall(r"\[default: (.*?)\]", rest)
+        # Only the help's own sentences say which of several defaults applies.
+        notes = ["several defaults; see `--help`"] if len(defaults) > 1 else defaults
+        if needed := re.match(r" *With (--[\w-]+):", rest):
+            notes.append(f"only with {needed[1]}")
+        text = re.sub(r"(?<= )--[\w-]+", r"`\g<0>`", "; ".join(notes))
+        found.append(f"`{re.sub('[<>]', '', shown)}`" + (f" ({text})" if text else ""))
     return found
 
 

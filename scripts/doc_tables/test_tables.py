@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from doc_tables.reference import NOTES
+from doc_tables.reference import NOTES, options
 from doc_tables.tables import PAGES
 
 SCRIPTS = Path(__file__).resolve().parent.parent
@@ -128,6 +128,16 @@ class Tables(unittest.TestCase):
         }.items():
             self.assertIn(rows, self.read(page))
         self.assertIn("| `nodes` | how many | 5 |\n| `nemesis.CLASS` | when | |\n\n", self.read("docs/settings.md"))
+
+    def test_an_option_keeps_its_whole_default_its_values_and_its_condition(self) -> None:
+        for text, shown in {
+            "Folder [default: out, or that of --b]": "`--a X` (out, or that of `--b`)",
+            "Of a key [default: no value], or of a counter [default: 0]": "`--a X` (several defaults; see `--help`)",
+            "With --b: a limit [default: 30s]": "`--a X` (30s; only with `--b`)",
+            "Order [default: up] [possible values: up, down]": "`--a up|down` (up)",
+            f"Name [possible values: {'long, ' * 9}list]": "`--a X`",
+        }.items():
+            self.assertEqual(options(f"      --a <X>  {text}"), [shown])
 
     def test_the_notes_have_exactly_the_programs_names(self) -> None:
         self.write(NOTES, FILES[NOTES].replace("kv =", "vk ="))

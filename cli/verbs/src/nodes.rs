@@ -109,7 +109,7 @@ struct TelemetryArgs {
     #[arg(long, value_name = "ENDPOINT")]
     otlp: Option<Option<String>>,
 
-    /// Which messages become spans: those of elections and calls, or all, including heartbeats
+    /// With --otlp: make spans of the messages of elections and calls, or of all, including heartbeats
     #[arg(long, value_name = "DETAIL", value_parser = ["messages", "all"], default_value = "all", requires = "otlp")]
     otlp_detail: String,
 

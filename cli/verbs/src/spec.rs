@@ -102,11 +102,11 @@ pub(crate) struct SpecArgs {
     #[arg(long, conflicts_with_all = ["engine", "story", "html", "svg"])]
     pub mutate: bool,
 
-    /// Time limit for each mutant, with all its models
+    /// With --mutate: time limit for each mutant, with all its models
     #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::time_limit)]
     pub timeout: Duration,
 
-    /// Try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be repeated
+    /// With --mutate: try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be repeated
     #[arg(long, value_name = "TEXT", requires = "mutate")]
     pub only: Vec<String>,
 
@@ -115,19 +115,19 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["mutate", "engine", "specs", "html", "svg"])]
     pub traces: Option<PathBuf>,
 
-    /// Limit on the steps of all traces together. A model that needs more is sampled
+    /// With --traces: limit on the steps of all traces together. A model that needs more is sampled
     #[arg(long, value_name = "N", default_value = "200000", requires = "traces", value_parser = integer_in::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
     pub max_steps: usize,
 
-    /// Length of the random walks through a sampled model
+    /// With --traces: length of the random walks through a sampled model
     #[arg(long, value_name = "N", default_value = "100", requires = "traces", value_parser = integer_in::<usize>(1..=1_000_000), allow_negative_numbers = true)]
     pub depth: usize,
 
-    /// Seed for the order of the transitions in the traces, and for the sample
+    /// With --traces: seed for the order of the transitions in the traces, and for the sample
     #[arg(long, value_name = "N", default_value = "0", requires = "traces", value_parser = integer_in::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
     pub seed: u64,
 
-    /// Name the steps of the traces after this definition, and not after one that wraps it. May be repeated
+    /// With --traces: name the steps of the traces after this definition, and not after one that wraps it. May be repeated
     #[arg(long, value_name = "NAME", requires = "traces")]
     pub action: Vec<String>,
 

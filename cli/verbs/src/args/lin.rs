@@ -41,11 +41,10 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "MODEL")]
     pub model: Option<DataType>,
 
-    /// Check only this consistency model [default: linearizable; if that fails, also report which weaker models
-    /// hold]: linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes,
-    /// writes-follow-reads. For transactions [default: serializable]: read-uncommitted, read-committed,
-    /// snapshot-isolation, serializable, strict-serializable; the first four also take the prefix strong-session- or
-    /// strong-
+    /// Check only this consistency model: linearizable, sequential, causal, read-your-writes, monotonic-reads,
+    /// monotonic-writes, writes-follow-reads. For transactions: read-uncommitted, read-committed, snapshot-isolation,
+    /// serializable, strict-serializable; the first four also take the prefix strong-session- or strong-
+    /// [default: linearizable, and the weaker models if that fails; serializable for transactions]
     #[arg(long, value_name = "C")]
     pub consistency: Option<RequestedModel>,
 
@@ -54,8 +53,8 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 
-    /// The initial value of a register or key [default: nil], of a counter [default: 0], or of each bank account.
-    /// '{0 100, 1 0}' sets accounts one by one [default: inferred from the reads in Jepsen histories, otherwise 10]
+    /// The initial value of a register, a key, a counter, or each bank account. '{0 100, 1 0}' sets accounts one by one
+    /// [default: nil; 0 for a counter; 10 for an account, but inferred from the reads in Jepsen histories]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
 
@@ -82,7 +81,7 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "TEXT=MEANING", allow_hyphen_values = true)]
     pub value: Vec<String>,
 
-    /// Whether 5, 5.0 and "5" are the same key or value [default: refuse a history that mixes them]
+    /// Whether 5, 5.0 and "5" are the same key or value [default: refuse a history that mixes types]
     #[arg(long, value_name = "BOOL")]
     pub loose_types: Option<bool>,
 
@@ -112,7 +111,7 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "WORD=MEANING", allow_hyphen_values = true)]
     pub outcome: Vec<Definition>,
 
-    /// Whether the accounts of a bank in a Jepsen history may be overdrawn [default: refuse a history where one is]
+    /// Whether the accounts of a bank in a Jepsen history may be overdrawn [default: refuse a history with a negative balance]
     #[arg(long, value_name = "BOOL")]
     pub negative_balances: Option<bool>,
 

@@ -54,7 +54,7 @@ pub(crate) struct LearnArgs {
     #[arg(long)]
     check: bool,
 
-    /// Check no experiments at the command line, which may take seconds each
+    /// With --check: check no experiments at the command line, which may take seconds each
     #[arg(long, requires = "check")]
     no_commands: bool,
 

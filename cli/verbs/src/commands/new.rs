@@ -55,7 +55,7 @@ pub(crate) struct NewArgs {
     #[arg(long, value_name = "URL", value_parser = git_url)]
     pub git: Option<String>,
 
-    /// Pin this commit or tag of that repository [default: the installed commit or the clone's HEAD, if the repository is known to have it]
+    /// With --git: pin this commit or tag of that repository [default: the installed commit or the clone's HEAD, if the repository is known to have it]
     #[arg(long, value_name = "REV", requires = "git", conflicts_with_all = ["algorithms", "copy", "path"])]
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     pub rev: Option<String>,

@@ -55,11 +55,11 @@ pub(crate) struct TraceArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["before", "to", "html"])]
     pub svg: Option<PathBuf>,
 
-    /// The first and the last step that --svg draws
+    /// With --svg: the first and the last step to draw
     #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"], requires = "svg")]
     pub steps: Option<Vec<u64>>,
 
-    /// Print the result of --before as JSON
+    /// With --before: print the result as JSON
     #[arg(long, requires = "before")]
     pub json: bool,
 }

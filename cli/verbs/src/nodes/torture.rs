@@ -89,7 +89,7 @@ pub(crate) struct TortureArgs {
     /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
     /// replaced-disk, lost-disk, added-nodes, other-cluster, old-disk, hung-disk, full-disk, full-stderr, few-files, wrong-clock, members,
     /// settings. Or all (the first six), mistakes (the next seven), machine (the next five), changes (the last two), or none [default:
-    /// those of the first six that the algorithm tolerates, and for raft the changes]
+    /// those of `all` that the algorithm tolerates, and for raft the changes]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 
