@@ -87,3 +87,10 @@ fn clients_are_called_as_in_the_file() {
     assert_snapshot!(crate::refused(&[event(":invoke"), event(":invoke")].join("\n")), @"line 2: process :web-3 calls although its operation of line 1 has not ended; a process has one operation at a time: give concurrent ones different processes");
     assert_snapshot!(crate::refused(&[event(":invoke"), event(":ok"), event(":ok")].join("\n")), @"line 3: process :web-3 has a response without a pending call; add the call, or remove the response");
 }
+
+#[test]
+fn a_call_without_a_return_needs_no_output() {
+    let line = r#"{"client":1,"call":0,"return":null,"op":{"f":"write","value":1}}"#;
+    let history = History::read_jsonl(line.as_bytes()).unwrap();
+    assert_eq!(history.to_jsonl(), line.replace("}}", "},\"output\":null}\n"));
+}

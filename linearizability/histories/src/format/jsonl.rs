@@ -145,7 +145,9 @@ struct Line<'a> {
     returned: Option<Natural>,
     #[serde(borrow)]
     op: Fields<'a>,
-    output: Json,
+    /// Only a call without a return may lack this member.
+    #[serde(default, deserialize_with = "present")]
+    output: Option<Json>,
 }
 
 /// `op`: the function, and whatever arguments stand there. Null is not the same as absent.
@@ -177,9 +179,13 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Json>, D
 fn parse(line: usize, text: &[u8], clients: &mut Clients) -> Result<Operation, HistoryError> {
     let parsed: Line<'_> = serde_json::from_slice(text).map_err(|error| syntax(line, &error))?;
     let Line { client, call, returned, op, output } = parsed;
+    if returned.is_some() && output.is_none() {
+        let column = text.trim_ascii_end().iter().rev().take_while(|byte| **byte != b'\n').count();
+        return Err(HistoryError::Syntax { line, column, reason: "missing field `output`".into() });
+    }
     let client = clients.who(client);
     let (key, op) = op.typed(line, client)?;
-    let output = Output::from(output);
+    let output = output.map_or(Output::Null, Output::from);
     let returned = match returned {
         Some(Natural(at)) => Some(Return { at, output }),
         None if output == Output::Null => None,
