@@ -11,7 +11,7 @@ use synod_tla::{Driver, DriverError, Module, SpecTest, Step, TestError};
 
 use commit::{Bug, Coordinator, Message, Network, Participant, Phase};
 
-const SPEC: &str = "atomic-commit/MCTwoPhase.tla";
+const SPEC: &str = "../atomic-commit/MCTwoPhase.tla";
 
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct Cluster {
