@@ -65,7 +65,7 @@ pub enum ChordEvent {
         key: Key,
         /// The finger or first successor that is closest before the key.
         to: NodeId,
-        /// At most 64. With accurate fingers, it falls at each hop.
+        /// The distance to the key has this many bits, at most 64.
         bits_left: u32,
     },
     /// A client's lookup has reached the last member before its key.

@@ -96,7 +96,7 @@ enum LabCommand {
         #[arg(long, value_name = "PORT")]
         port: Option<u16>,
     },
-    /// Grade submissions. This runs their code, so use a sandbox (docs/teaching.md)
+    /// Grade submissions. This runs their code, so use a sandbox (docs/grading.md)
     Grade(GradeArgs),
     /// Self-test labs: the reference solution gets all points, an empty one none, and typical mistakes lose the
     /// expected parts

@@ -64,10 +64,10 @@ pub(crate) struct ExportArgs {
     /// Write a Gradescope autograder for each lab into this directory, which is for the staff alone
     #[arg(long, value_name = "DIR")]
     gradescope: Option<PathBuf>,
-    /// Let the autograder of one lab grade only the parts that have this word in their names, and those that they need; may be repeated
+    /// With --gradescope: let the autograder of one lab grade only the parts that have this word in their names, and those that they need; may be repeated
     #[arg(long = "part", value_name = "WORD", requires = "gradescope")]
     parts: Vec<String>,
-    /// Let the autograders also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
+    /// With --gradescope: let the autograders also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
     #[arg(long, value_name = "TEXT", requires = "gradescope")]
     secret: Option<String>,
 }
