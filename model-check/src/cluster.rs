@@ -57,7 +57,7 @@ pub struct Cluster<N: Node, W> {
     pub(crate) scope: Scope<N>,
     pub(crate) promise: Option<Promise<N>>,
     pub(crate) faults: FaultModel<N>,
-    /// The actions of the opening.
+    /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial state.
     pub(crate) opening: Vec<Action<N>>,
     pub(crate) start: State<N, W>,
     /// The states after the first boots and the opening, if a node chooses in its boot.
@@ -145,7 +145,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         &self.opening
     }
 
-    /// Returns the request of this call in a client's script.
+    /// Returns the request of this call in a client's script, its list of requests. The index `script` also identifies the client.
     pub fn request(&self, script: u8, call: u8) -> Option<&N::Request> {
         self.scope.scripts.get(usize::from(script))?.get(usize::from(call))
     }
@@ -256,12 +256,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Place::Node(to) => state.node(to).is_some(),
             _ => false,
         });
-        let when = |action: &Action<N>| match action {
+        let rank = |action: &Action<N>| match action {
             Action::Fire { node, timer } => Some(due(*node, timer)),
             _ => None,
         };
-        let first = actions.iter().filter_map(when).min();
-        actions.retain(|action| when(action).is_none_or(|at| !has_deliverable_packet && Some(at) == first));
+        let first = actions.iter().filter_map(rank).min();
+        actions.retain(|action| rank(action).is_none_or(|it| !has_deliverable_packet && Some(it) == first));
     }
 }
 
@@ -277,7 +277,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return actions.extend(self.starts.iter().map(|(action, _)| action.clone()));
         }
         let budget_left = state.budget_left;
-        let from = actions.len();
+        let first_new = actions.len();
         let up = || (1..).map(NodeId).zip(&state.servers).filter(|(_, server)| server.is_up());
         for flight in state.network.distinct() {
             let packet = &flight.packet;
@@ -329,7 +329,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
         }
         // An action in which a node makes random choices becomes one action for each combination.
-        self.branch(state, actions, from);
+        self.branch(state, actions, first_new);
     }
 
     /// Returns the state after this action, or `None` if the action changes nothing.

@@ -94,12 +94,12 @@ impl Ends {
     fn disconnect(&mut self, one: NodeId, other: NodeId) -> Vec<PacketId> {
         let was_broken = [self.at(one, other).is_broken, self.at(other, one).is_broken];
         let mut lost = Vec::new();
-        for (node, peer, [this_end, other_end]) in
+        for (node, peer, [was_node_broken, was_peer_broken]) in
             [(one, other, was_broken), (other, one, [was_broken[1], was_broken[0]])]
         {
             let end = self.at(node, peer);
             // The peer was already notified of the previous break, and this end was not.
-            end.awaits_peer_notice |= this_end && !other_end;
+            end.awaits_peer_notice |= was_node_broken && !was_peer_broken;
             end.is_broken = true;
             lost.extend(end.unhandled.drain(..).filter_map(|(_, packet)| packet));
         }

@@ -63,7 +63,7 @@ impl Engine<'_> {
         // Byzantine nodes fall silent in every other run, and go on lying in the rest.
         let byzantine_active = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
         others.retain(|id| !(byzantine_active && self.config.liars.plan.is_liar(*id)));
-        if self.too_few_are_left(&healed) {
+        if self.end_if_too_few_are_left(&healed) {
             return;
         }
         self.nemesis.waiting_rules = 0;
@@ -74,7 +74,7 @@ impl Engine<'_> {
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
         self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
         // Check again, because a node that has just booted may have found its disk damaged.
-        if !self.too_few_are_left(&healed) {
+        if !self.end_if_too_few_are_left(&healed) {
             self.wake_idle_clients();
         }
     }
@@ -91,7 +91,7 @@ impl Engine<'_> {
     }
 
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
-    fn too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
+    fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
         let is_short = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if is_short {
             let ended = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;

@@ -21,8 +21,9 @@ impl Engine<'_> {
 
     fn begin_next_sync(&mut self, id: NodeId) {
         let server = &mut self.servers[node_index(id)];
-        let span = if server.disk.is_slow { self.slow_sync } else { self.sync };
-        let mut duration_ns = span.at(server.keys.sync.bits(server.disk.syncs));
+        let durations = if server.disk.is_slow { self.slow_sync } else { self.sync };
+        let mut duration_ns = durations.at(server.keys.sync.bits(server.disk.syncs));
+        // For shrinking, this log records the drawn duration, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let range =
                 if server.disk.is_slow { &self.config.disk.slow_sync } else { &self.config.disk.sync };
@@ -38,6 +39,7 @@ impl Engine<'_> {
     /// Completes an fsync that the node began in this incarnation.
     #[inline(never)]
     pub(crate) fn synced(&mut self, id: NodeId, incarnation: u64) {
+        // A node that is paused or busy handles the event later.
         if self.stalls.is_any() && self.must_queue(id) {
             return self.hold(id, Event::Synced(id, incarnation));
         }
@@ -52,14 +54,14 @@ impl Engine<'_> {
         server.disk.synced(records);
         self.counts.syncs += 1;
         self.emit(Place::Node(id), UntypedStep::Synced { records });
-        let mut crashes_after = self.outputs_before_crash_in_release(id);
-        while crashes_after != Some(0)
+        let mut outputs_until_crash = self.outputs_before_crash_in_release(id);
+        while outputs_until_crash != Some(0)
             && let Some(output) = self.servers[node_index(id)].next_output()
         {
-            crashes_after = crashes_after.map(|outputs| outputs - 1);
+            outputs_until_crash = outputs_until_crash.map(|outputs| outputs - 1);
             self.send(id, output);
         }
-        match crashes_after {
+        match outputs_until_crash {
             Some(_) => self.take_down(id),
             None => self.begin_sync(id),
         }

@@ -240,6 +240,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Spans { algorithm, seed, services, traces, end }
     }
 
+    /// Returns the index of the owner's service. The suffix `MESSAGES` tells it from the same service in the summary traces.
     fn service(&mut self, owner: RootOwner) -> usize {
         self.traces.service(owner, || match owner {
             RootOwner::Node(node) => {

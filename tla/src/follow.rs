@@ -119,7 +119,8 @@ fn validate(
     events: &[Json],
     on_progress: &dyn Fn(usize),
 ) -> Result<(Followed, Vec<String>), TlaError> {
-    let model = spec.translate(false)?;
+    let keeps_source_text = false;
+    let model = spec.translate(keeps_source_text)?;
     let mut stepper = Stepper::new(spec, &model, events)?;
     let first = stepper.initial_states()?;
     let mut on_states = |matched: usize, _: &[State]| {
@@ -154,7 +155,7 @@ pub struct Original<'a> {
     model: TranslatedModel,
     events: &'a [Json],
     store: Store,
-    /// The rows of the states before each event, and after the last one.
+    /// The possible states before each event, and after the last one. Each is encoded as a row of numbers of values in `store`.
     states: Vec<Vec<Vec<u32>>>,
     /// The index of the last event that handles each message, by the number of the message in the store.
     last_handled: HashMap<u32, usize>,
@@ -172,7 +173,8 @@ impl<'a> Original<'a> {
         events: &'a [Json],
     ) -> Result<Option<Self>, TlaError> {
         let spec = TraceSpec::new(specs, spec, constants);
-        let model = spec.translate(false)?;
+        let keeps_source_text = false;
+        let model = spec.translate(keeps_source_text)?;
         let store = Store::new();
         let accepted = on_evaluator_thread(&spec, || {
             let mut stepper = Stepper::new(&spec, &model, events)?;
@@ -199,16 +201,17 @@ impl<'a> Original<'a> {
     /// # Errors
     /// There is no verdict.
     pub fn accepts_copy(&self, copy: &[Json]) -> Result<bool, TlaError> {
-        let same = self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
+        let common_prefix =
+            self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
         on_evaluator_thread(&self.spec, || {
             let mut stepper = Stepper::new(&self.spec, &self.model, copy)?;
             let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, usize::MAX);
             // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message
             // later, it must resume from before that last use.
-            let needed = stepper.last_handled.iter().filter(|(_, last)| **last >= same);
+            let needed = stepper.last_handled.iter().filter(|(_, last)| **last >= common_prefix);
             let last_uses =
                 needed.map(|(message, _)| self.last_handled.get(&codec.encode(message).ok()?).copied());
-            let from = last_uses.map(|last| last.unwrap_or(0)).fold(same, usize::min);
+            let from = last_uses.map(|last| last.unwrap_or(0)).fold(common_prefix, usize::min);
             let states = self.states[from].iter().map(|row| codec.decode_row(row)).collect();
             Ok(matches!(stepper.run(states, from, &mut |_, _| ())?, ValidationEnd::Reached { .. }))
         })

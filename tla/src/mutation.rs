@@ -183,19 +183,20 @@ impl Mutation {
     fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, SpecError> {
         let began = Instant::now();
         let parsed = self.parsed.with(mutant)?;
-        let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
-        let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND_WORK_FACTOR * it.report.work)).collect();
+        let affected_models = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
+        let mut queue: Vec<_> =
+            affected_models.map(|it| (it, FIRST_ROUND_WORK_FACTOR * it.report.work)).collect();
         let mut error = None;
         let mut limit = None;
-        let mut changes = Vec::new();
+        let mut size_changes = Vec::new();
         let mut keeps_witness = false;
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
             // A model that ran out of work in the first round is queued again without that limit. Those models share the remaining time
             // equally.
-            let sharers = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
-            let time = time.saturating_sub(began.elapsed()) / sharers;
+            let models_sharing_time = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
+            let time = time.saturating_sub(began.elapsed()) / models_sharing_time;
             let limits = Limits { work, time, ..Limits::of_memory(self.memory) };
             let report = match parsed.translate(&model.module) {
                 // The edit does not change this model's next-state relation.
@@ -212,7 +213,7 @@ impl Mutation {
                     Verdict::Violated(it) => return Ok(Some(Fate::Caught(format!("{it} breaks in {name}")))),
                     Verdict::Holds => {
                         let before = (model.report.outcome.distinct, model.report.steps);
-                        changes.push((outcome.distinct, steps).cmp(&before));
+                        size_changes.push((outcome.distinct, steps).cmp(&before));
                     }
                 },
                 Err(Unfinished::Limit(Limit::Work, ..)) => queue.push((model, u64::MAX)),
@@ -222,13 +223,13 @@ impl Mutation {
                 Err(Unfinished::SpecError(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
             }
         }
-        let hint = match changes.iter().filter(|it| it.is_ne()).max() {
+        let hint = match size_changes.iter().filter(|it| it.is_ne()).max() {
             Some(it) if it.is_gt() => "a model has more states or steps",
             Some(_) => "a model has fewer states or steps",
-            None if changes.is_empty() => "only witnesses use it, and they are still reachable",
+            None if size_changes.is_empty() => "only witnesses use it, and they are still reachable",
             None => "all models have as many states and steps as before",
         };
-        let survived = (keeps_witness || !changes.is_empty()).then(|| Fate::Survived(hint.into()));
+        let survived = (keeps_witness || !size_changes.is_empty()).then(|| Fate::Survived(hint.into()));
         Ok(error.map(Fate::Error).or(limit.map(Fate::Limit)).or(survived))
     }
 }

@@ -26,6 +26,7 @@ const LIARS_KEY: u64 = 1_054;
 /// The facts about an algorithm from which the lab draws its liars.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ByzantineModel {
+    /// Says, for a cluster of this size, how many liars the algorithm tolerates and which nodes never lie.
     byzantine: fn(u32) -> Byzantine,
     /// The kinds of message that a rule can single out.
     kinds: &'static [&'static str],
@@ -95,6 +96,7 @@ impl ByzantineModel {
         end: Option<Time>,
         draws: &mut Draws,
     ) -> Option<Liars> {
+        let is_timed = end.is_some();
         let twins = settings.twins.unwrap_or(0) as usize;
         let mutating = settings.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
@@ -105,7 +107,7 @@ impl ByzantineModel {
             return None;
         }
         // The first nodes lead first in most algorithms, so they lie more often than the others.
-        if end.is_some() && draws.chance(0.5) {
+        if is_timed && draws.chance(0.5) {
             draws.shuffle(&mut liars);
         }
         if let Some(first) = settings.first {
@@ -123,15 +125,15 @@ impl ByzantineModel {
             (None, None) => {}
         }
         for &liar in &liars[..mutating] {
-            if self.composes && end.is_some() && draws.chance(0.5) {
-                let rule = self.draw_mutation(liar, nodes, true, draws);
+            if self.composes && is_timed && draws.chance(0.5) {
+                let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
                 let to = if draws.chance(0.5) { all } else { rule.to };
                 plan.mutations.push(Mutation { kind: None, to, one_in: 1, change: Change::COMPOSE, ..rule });
                 continue;
             }
-            for _ in 0..if end.is_some() { 1 + draws.below(5) } else { 1 } {
-                plan.mutations.push(self.draw_mutation(liar, nodes, end.is_some(), draws));
+            for _ in 0..if is_timed { 1 + draws.below(5) } else { 1 } {
+                plan.mutations.push(self.draw_mutation(liar, nodes, is_timed, draws));
             }
         }
         Some(plan)

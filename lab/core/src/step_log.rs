@@ -65,6 +65,7 @@ impl<N: Node> Observer<N> for StepLog {
     }
 }
 
+/// A guard that counts one step in [`WRITING`] until it is dropped.
 struct Writing;
 
 impl Writing {

@@ -93,6 +93,7 @@ impl Io {
         }
     }
 
+    /// Notes that the store was replaced by its state after the entry `index`, which must not lie before the applied one.
     fn restored(&mut self, index: u64) {
         let applied = std::mem::replace(&mut self.store.applied, index);
         if index < applied {

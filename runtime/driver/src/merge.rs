@@ -79,7 +79,7 @@ fn recording_error(path: &Path, why: impl Into<String>) -> MergeError {
 struct JsonLines {
     path: PathBuf,
     file: BufReader<File>,
-    number: u64,
+    line_number: u64,
 }
 
 impl JsonLines {
@@ -87,7 +87,7 @@ impl JsonLines {
         Ok(JsonLines {
             path: path.to_owned(),
             file: BufReader::new(File::open(path).map_err(io_error_at(path))?),
-            number: 0,
+            line_number: 0,
         })
     }
 
@@ -95,7 +95,7 @@ impl JsonLines {
     fn next(&mut self) -> Result<Option<Json>, MergeError> {
         let mut line = Vec::new();
         while line.trim_ascii().is_empty() {
-            self.number += 1;
+            self.line_number += 1;
             if self.file.read_until(b'\n', &mut line).map_err(io_error_at(&self.path))? == 0 {
                 return Ok(None);
             }
@@ -107,7 +107,7 @@ impl JsonLines {
         }
     }
 
-    fn step(&mut self) -> Result<Option<Json>, MergeError> {
+    fn next_step(&mut self) -> Result<Option<Json>, MergeError> {
         let step = self.next()?;
         let is_step = |step: &Json| {
             let what =
@@ -124,7 +124,7 @@ impl JsonLines {
 
     fn recording_error(&self, why: &str) -> MergeError {
         MergeError::Recordings {
-            place: format!("{}, line {}", self.path.display(), self.number),
+            place: format!("{}, line {}", self.path.display(), self.line_number),
             why: why.to_owned(),
         }
     }
@@ -173,7 +173,7 @@ fn scan(
             .recording_error(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\"")));
     }
     let mut incarnation = Recording { path: path.to_owned(), head, records_at_boot: 0, synced: 0, ends: 0 };
-    while let Some(step) = lines.step()? {
+    while let Some(step) = lines.next_step()? {
         let (name, fields) = kind_and_fields(&step);
         let records = fields["records"].as_u64().unwrap_or(incarnation.synced);
         incarnation.records_at_boot = if name == "booted" { records } else { incarnation.records_at_boot };
@@ -217,7 +217,7 @@ impl StepQueue {
                 self.causes.clear();
                 continue;
             };
-            if let Some(step) = lines.step()? {
+            if let Some(step) = lines.next_step()? {
                 self.ready.push_back((
                     incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
                     step,
@@ -264,7 +264,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     }
     incarnations
         .sort_by_key(|incarnation| (incarnation.header_number("node"), incarnation.header_number("life")));
-    let none = || {
+    let no_recordings = || {
         recording_error(
             folder,
             format!("it has no file *{RECORDING_SUFFIX}: start the nodes with --record and this folder"),
@@ -272,7 +272,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     };
     // If nodes have joined, the first recording that knows them all describes the cluster.
     let largest = incarnations.iter().rev().max_by_key(|incarnation| incarnation.header_number("nodes"));
-    let head = largest.ok_or_else(none)?.head.clone();
+    let head = largest.ok_or_else(no_recordings)?.head.clone();
     if let Some(other) =
         incarnations.iter().find(|incarnation| incarnation.head["cluster"] != head["cluster"])
     {
@@ -313,8 +313,11 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let Some(queue) = next.min_by_key(|queue| queue.ready[0].0) else { break };
         let (at, step) = queue.ready.pop_front().expect("it was looked at");
         let sent = kind_and_fields(&step).1["packet"].as_u64().filter(|_| kind_and_fields(&step).0 == "sent");
+        // `arrange` reorders attempts and drops second responses, so that each call ends once and after its attempts.
         for step in calls.arrange(step) {
-            writer.step(at.saturating_sub(begins), step, &mut queue.causes).map_err(io_error_at(trace))?;
+            writer
+                .write_step(at.saturating_sub(begins), step, &mut queue.causes)
+                .map_err(io_error_at(trace))?;
         }
         if let Some(packet) =
             sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE_NANOS)
@@ -322,7 +325,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
             // The writer never moves time backwards, so time 0 puts the loss at the time of the send.
-            writer.step(0, lost, &mut queue.causes).map_err(io_error_at(trace))?;
+            writer.write_step(0, lost, &mut queue.causes).map_err(io_error_at(trace))?;
         }
     }
     // A queue that still has steps is blocked on a packet that no recording sends.
@@ -375,11 +378,16 @@ struct TraceWriter {
 }
 
 impl TraceWriter {
-    fn step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, (u64, usize)>) -> io::Result<()> {
-        let own_number = step["number"].as_u64();
-        let ends = consumed_packet(&step);
+    fn write_step(
+        &mut self,
+        at: u64,
+        mut step: Json,
+        causes: &mut HashMap<u64, (u64, usize)>,
+    ) -> io::Result<()> {
+        let recorded_number = step["number"].as_u64();
+        let consumed = consumed_packet(&step);
         if let Some(fields) = step["what"].as_object_mut().and_then(|what| what.values_mut().next()) {
-            if let Some(packet) = ends {
+            if let Some(packet) = consumed {
                 fields["packet"] = json!(self.in_flight.remove(&packet));
             } else if let Some(packet) = fields["packet"].as_u64() {
                 fields["packet"] = json!(self.packets);
@@ -388,7 +396,9 @@ impl TraceWriter {
             }
             let is_output = |effect: &&Json| effect.get("Send").or(effect.get("Reply")).is_some();
             let outputs = fields["effects"].as_array().into_iter().flatten().filter(is_output).count();
-            causes.extend(own_number.filter(|_| outputs > 0).map(|number| (number, (self.steps, outputs))));
+            causes.extend(
+                recorded_number.filter(|_| outputs > 0).map(|number| (number, (self.steps, outputs))),
+            );
             if let Some(cause) = fields["cause"].as_u64()
                 && let Some((number, left)) = causes.remove(&cause)
             {

@@ -1,7 +1,7 @@
 //! Fails a client's call with `RESOURCE_EXHAUSTED` if the node has too many connections, or too many unread answers. Each connection has
 //! a `Slot`, which keeps the counts.
 //!
-//! A long answer counts against its connection until the client has read it, so clients that stop reading cannot use up the memory.
+//! An answer above 1 KiB counts against its connection until it is read, so clients that stop reading cannot use up the memory.
 use std::{collections::HashMap, sync::Arc};
 
 use http_body_util::{BodyExt, BodyStream, StreamBody};
@@ -15,13 +15,13 @@ use tonic::{
 use tonic_types::{ErrorDetails, StatusExt};
 
 use super::{
-    services::codes::STATUS,
+    services::codes::STATUS as GRPC_STATUS,
     slots::{Slot, Unread},
 };
 use crate::warn;
 
 /// An answer up to this length is never refused, so a write always gets its result. The limit on calls bounds such answers.
-const SHORT_ANSWER_BYTES: usize = 1 << 10;
+const MAX_UNCOUNTED_BYTES: usize = 1 << 10;
 
 fn exhausted(reason: &str, why: String) -> Status {
     let details = ErrorDetails::with_error_info(reason, "synod", HashMap::new());
@@ -51,17 +51,19 @@ impl AsRef<[u8]> for UnreadBytes {
     }
 }
 
+/// Counts the answer's bytes against its connection until they are written to the socket. Fails if too many are unread already.
 pub(super) async fn count_until_read(
     response: http::Response<Body>,
     slot: &Arc<Slot>,
 ) -> Result<http::Response<Body>, Status> {
-    if response.headers().contains_key(STATUS) {
+    // A response with its status among the headers has no body.
+    if response.headers().contains_key(GRPC_STATUS) {
         return Ok(response);
     }
     let (head, mut body) = response.into_parts();
     let mut first = body.frame().await.transpose()?;
     if let Some(bytes) =
-        first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > SHORT_ANSWER_BYTES)
+        first.as_mut().and_then(|frame| frame.data_mut()).filter(|it| it.len() > MAX_UNCOUNTED_BYTES)
     {
         let unread = slot.count_unread(bytes.len()).ok_or_else(too_much_unread)?;
         *bytes = Bytes::from_owner(UnreadBytes { bytes: std::mem::take(bytes), _unread: unread });
@@ -70,7 +72,8 @@ pub(super) async fn count_until_read(
     Ok(http::Response::from_parts(head, Body::new(StreamBody::new(frames))))
 }
 
-/// Bounds the long answers between the event loop and `count_until_read`. One step of a node may answer a thousand reads.
+/// Bounds the long answers, those above 64 KiB, between the event loop and `count_until_read`.
+/// One step of a node may answer a thousand reads.
 pub(super) struct LongAnswerBudget(Arc<Semaphore>);
 
 impl LongAnswerBudget {

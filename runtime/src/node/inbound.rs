@@ -40,6 +40,7 @@ pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const ADDRESS: &str = "synod-address";
 pub(super) const REPORTS: &str = "synod-reports";
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
+/// A peer that does not set this key must be sent the compact encoding, without the names of fields and variants.
 pub(super) const NAMES: &str = "synod-names";
 pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
@@ -54,6 +55,7 @@ pub(super) struct InboundMessage {
 
 pub(super) struct Stream {
     pub(super) hello: Hello,
+    /// The response stream, which carries only the error that ends the call.
     end: mpsc::Sender<Result<Nothing, Status>>,
 }
 
@@ -99,6 +101,7 @@ impl Service {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
         let origin: Option<Origin> = metadata(request, ORIGIN);
+        // A node with an empty folder asks for the number of its last disk by a probe that names no algorithm.
         let asks_for_disk = hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
         if (&hello.cluster, hello.to) != (&config.name, id.0)
             || hello.algorithm != *algorithm && !asks_for_disk
@@ -110,6 +113,7 @@ impl Service {
         }
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
+        // A peer may announce its address only if the members are replicated, that is, kept in the algorithm's log.
         let announced =
             address.filter(|it| members.are_replicated() && self.info.check_address(from, it).is_ok());
         if from == *id || announced.is_none() && live_config.get().config.member(from).is_none() {
@@ -136,9 +140,10 @@ impl Service {
         if members.are_replicated() || !can_be_asked || !self.peer_table.is_new_disk(&handshake.hello) {
             return Ok(());
         }
-        let (now, from) = (live_config.get(), NodeId(handshake.hello.from));
+        let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
         let answers =
-            outbound::probe(&now.config, now.tls.as_ref(), greeting, &[from], tls::PING_TIMEOUT).await;
+            outbound::probe(&current.config, current.tls.as_ref(), greeting, &[from], tls::PING_TIMEOUT)
+                .await;
         if answers.iter().flatten().filter_map(profile_in).any(|it| it.folder == handshake.hello.folder) {
             return Ok(());
         }
@@ -231,7 +236,7 @@ async fn read_envelopes(
     to_node: &mpsc::Sender<InboundMessage>,
 ) -> Result<(), Status> {
     let hello = &stream.hello;
-    let bytes = Arc::new(Semaphore::new(MAX_ENVELOPE_BYTES));
+    let byte_budget = Arc::new(Semaphore::new(MAX_ENVELOPE_BYTES));
     while let Some(Envelope { from, to, traceparent, kind, payload, sequence }) = envelopes.message().await? {
         if (from, to) != (hello.from, hello.to) {
             let why = format!(
@@ -241,7 +246,7 @@ async fn read_envelopes(
             warn(&why);
             return Err(Status::permission_denied(why));
         }
-        let Ok(permit) = bytes.clone().acquire_many_owned(payload.len() as u32).await else { break };
+        let Ok(permit) = byte_budget.clone().acquire_many_owned(payload.len() as u32).await else { break };
         let life = incarnation(hello.disk, hello.boots);
         let context = Context::from_envelope(&traceparent);
         let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };

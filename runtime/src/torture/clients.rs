@@ -24,6 +24,7 @@ use crate::{CallError, Operation, Outcome, client::Connections, proto::Session};
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The witness's keys begin here, far above those of any workload.
 const FIRST_KEY: u64 = 1 << 30;
+/// This many clients read the witness's keys back in parallel.
 const READERS: usize = 16;
 /// While calls hang, a new client starts at this interval, up to this many.
 const EXTRA_CLIENT_INTERVAL: Duration = Duration::from_millis(25);
@@ -49,7 +50,7 @@ impl Shared {
 
 pub(super) struct Clients {
     shared: Arc<Shared>,
-    callers: Vec<JoinHandle<(Vec<Call>, bool)>>,
+    regular_clients: Vec<JoinHandle<(Vec<Call>, bool)>>,
     extra_clients: JoinHandle<Vec<Call>>,
     witness: JoinHandle<Option<Puts>>,
 }
@@ -76,10 +77,10 @@ impl Clients {
         let shared = Arc::new(shared);
         let call_interval = Duration::from_secs(plan.clients.into()) / plan.rate.max(1);
         let workload = Workload { seed: plan.seed, request: plan.request, ends_session: plan.ends_session };
-        let caller =
+        let spawn_client =
             |_| tokio::spawn(run_client(shared.clone(), connections.clone(), workload, call_interval));
         Clients {
-            callers: (0..plan.clients).map(caller).collect(),
+            regular_clients: (0..plan.clients).map(spawn_client).collect(),
             extra_clients: tokio::spawn(run_extra_clients(
                 shared.clone(),
                 connections.clone(),
@@ -104,8 +105,8 @@ impl Clients {
         let _ = self.shared.deadline.set(deadline);
         let mut calls = Vec::new();
         let mut is_serving = true;
-        for caller in self.callers {
-            let (own, was_served) = caller.await.expect("a client does not panic");
+        for client in self.regular_clients {
+            let (own, was_served) = client.await.expect("a client does not panic");
             calls.extend(own);
             is_serving &= was_served;
         }

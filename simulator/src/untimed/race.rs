@@ -56,9 +56,9 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
         // decision.
         if turn == 0 || race.draws.chance(0.1) {
             let listener = race.other_rival(rival);
-            let _lost_replies = race.ask(rival, requests, &[listener]);
+            let _lost_replies = race.deliver_requests(rival, requests, &[listener]);
         } else {
-            for reply in race.ask(rival, requests, &race.voters.clone()) {
+            for reply in race.deliver_requests(rival, requests, &race.voters.clone()) {
                 race.deliver(reply);
             }
         }
@@ -107,7 +107,12 @@ impl Race<'_> {
     }
 
     /// Delivers the requests that go to these receivers, and returns their replies. The other requests are lost.
-    fn ask(&mut self, rival: NodeId, requests: Vec<Address>, receivers: &[NodeId]) -> Vec<Address> {
+    fn deliver_requests(
+        &mut self,
+        rival: NodeId,
+        requests: Vec<Address>,
+        receivers: &[NodeId],
+    ) -> Vec<Address> {
         let first_new = self.held.len();
         for request in requests {
             if matches!(request.to, Place::Node(to) if receivers.contains(&to)) {

@@ -149,7 +149,7 @@ fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>)
 fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, CounterMessage)> {
     handled_messages(recording.steps())
         .into_iter()
-        .map(|(_, from, to, text)| (Place::Node(to), from, text))
+        .map(|(_, from, to, message)| (Place::Node(to), from, message))
         .collect()
 }
 
@@ -175,8 +175,7 @@ fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
             received(&cluster.observer().0) == transcript,
             "seed {seed} is another run in an untimed cluster"
         );
-        notices +=
-            transcript.iter().filter(|(.., transcript)| *transcript == CounterMessage::Reconnected).count();
+        notices += transcript.iter().filter(|(.., message)| *message == CounterMessage::Reconnected).count();
         numbers += transcript.len();
     }
     assert!(notices > 500 && numbers > 10 * notices, "{notices} notices in {numbers} messages");
@@ -249,8 +248,8 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
     config.network.loss = 0.5;
     let mut recording = Recording::default();
     assert_eq!(run(config, CORRECT, &mut recording).violation, None);
-    let is_notice = |expected: &&(Place, NodeId, CounterMessage)| {
-        **expected == (Place::Node(NodeId(1)), NodeId(2), CounterMessage::Reconnected)
+    let is_notice = |delivery: &&(Place, NodeId, CounterMessage)| {
+        **delivery == (Place::Node(NodeId(1)), NodeId(2), CounterMessage::Reconnected)
     };
     assert_eq!(received(&recording).iter().filter(is_notice).count(), 2);
 }
@@ -272,7 +271,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         assert_eq!(cluster.violation(), None, "seed {seed}");
         notices += received(&cluster.observer().0)
             .iter()
-            .filter(|(.., text)| *text == CounterMessage::Reconnected)
+            .filter(|(.., message)| *message == CounterMessage::Reconnected)
             .count();
 
         // A list that was shuffled and edited, as a replay file may be, keeps the guarantee too.
@@ -343,11 +342,11 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
         let (violation, recording) =
             play(&panic_judge(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
-        let text: Vec<_> = received(&recording).into_iter().map(|(.., text)| text).collect();
-        assert_eq!(text[..3], [0, 1, 2].map(CounterMessage::Number));
+        let messages: Vec<_> = received(&recording).into_iter().map(|(.., message)| message).collect();
+        assert_eq!(messages[..3], [0, 1, 2].map(CounterMessage::Number));
         // The last delivery panics, and leaves no step.
         let deliveries = shrunk.actions.iter().filter(|action| matches!(action, Action::Deliver(_))).count();
-        assert_eq!((shrunk.nodes, deliveries), (2, text.len() + 1), "{:?}", shrunk.actions);
+        assert_eq!((shrunk.nodes, deliveries), (2, messages.len() + 1), "{:?}", shrunk.actions);
     }
 }
 

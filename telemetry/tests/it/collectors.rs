@@ -94,7 +94,7 @@ impl RequestLog {
     }
 }
 
-fn partial(rejected_spans: i64) -> ExportTraceServiceResponse {
+fn partial_success_response(rejected_spans: i64) -> ExportTraceServiceResponse {
     let error_message = "too old".to_owned();
     let partial_success = Some(ExportTracePartialSuccess { rejected_spans, error_message });
     ExportTraceServiceResponse { partial_success }
@@ -115,7 +115,7 @@ impl TraceService for OverGrpc {
         self.received.keep_head(&metadata.into_headers());
         match (self.script)(self.received.keep(request)) {
             Reply::Accepts => Ok(Response::new(ExportTraceServiceResponse::default())),
-            Reply::Rejects(spans) => Ok(Response::new(partial(spans))),
+            Reply::Rejects(spans) => Ok(Response::new(partial_success_response(spans))),
             Reply::GrpcError(code, None) => Err(Status::new(code, "no room")),
             Reply::GrpcError(code, Some(after)) => {
                 Err(Status::with_details(code, "no room", retry_info(after).into()))
@@ -232,7 +232,7 @@ pub(crate) fn serve_request(
     received.heads.lock().expect("nobody panicked with it").push(head);
     let (status, header, body) = match script(received.keep(request)) {
         Reply::Accepts => ("200 OK", String::new(), Vec::new()),
-        Reply::Rejects(spans) => ("200 OK", String::new(), partial(spans).encode_to_vec()),
+        Reply::Rejects(spans) => ("200 OK", String::new(), partial_success_response(spans).encode_to_vec()),
         Reply::HttpStatus(status, header) => (status, header.to_owned(), b"no\nroom".to_vec()),
         Reply::HttpOk(kind, body) => ("200 OK", format!("content-type: {kind}\r\n"), body.into()),
         reply => panic!("{reply:?} is not said over HTTP"),
@@ -246,15 +246,16 @@ pub(crate) fn proxy_breaking_after(bytes: u64, collector: SocketAddr) -> SocketA
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
     thread::spawn(move || {
-        for (outside, nth) in listener.incoming().zip(0..) {
-            let outside = outside.expect("somebody comes");
-            let inside = TcpStream::connect(collector).expect("it listens");
-            let [out, back] = [&inside, &outside].map(|it| it.try_clone().expect("a socket can be shared"));
-            thread::spawn(move || io::copy(&mut &inside, &mut &back));
+        for (from_client, nth) in listener.incoming().zip(0..) {
+            let from_client = from_client.expect("somebody comes");
+            let from_collector = TcpStream::connect(collector).expect("it listens");
+            let [to_collector, to_client] =
+                [&from_collector, &from_client].map(|it| it.try_clone().expect("a socket can be shared"));
+            thread::spawn(move || io::copy(&mut &from_collector, &mut &to_client));
             let max = if nth == 0 { bytes } else { u64::MAX };
             // Both sides see the cut as an error.
-            let _ = io::copy(&mut (&outside).take(max), &mut &out);
-            let _ = (out.shutdown(Shutdown::Both), outside.shutdown(Shutdown::Both));
+            let _ = io::copy(&mut (&from_client).take(max), &mut &to_collector);
+            let _ = (to_collector.shutdown(Shutdown::Both), from_client.shutdown(Shutdown::Both));
         }
     });
     address

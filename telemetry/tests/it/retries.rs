@@ -1,7 +1,7 @@
 //! A real node retries its exports within a bounded queue, and a failing collector does not hold up its shutdown.
 //!
 //! `grpc_collector` and `http_collector` start a mock collector whose closure chooses the reply to the nth request. `start_export`
-//! returns an export and the lines of its log.
+//! returns an export and the lines of its log. Its `sink` queues a batch of spans, and its `meter` queues measurements.
 use std::time::{Duration, Instant};
 
 use prost::Message;

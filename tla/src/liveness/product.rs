@@ -10,10 +10,12 @@ use super::{Budget, Formula, Graph, Meter};
 
 pub(super) struct Product<'a> {
     graph: &'a Graph,
+    /// The truth of each atomic formula, by state or by edge.
     tables: &'a [Vec<bool>],
     tableau: &'a Tableau<'a>,
+    /// A counterexample that meets the `trigger` of one of these infinitely often must also meet its `response` infinitely often.
     pub conditions: &'a [Condition],
-    states: usize,
+    state_count: usize,
 }
 
 /// An edge of the product, which leaves `state` by `edge` and arrives at the node `target`.
@@ -48,15 +50,15 @@ impl<'a> Product<'a> {
         tableau: &'a Tableau<'a>,
         conditions: &'a [Condition],
     ) -> Self {
-        Self { graph, tables, tableau, conditions, states: graph.starts.len().saturating_sub(1) }
+        Self { graph, tables, tableau, conditions, state_count: graph.starts.len().saturating_sub(1) }
     }
 
     pub(super) fn size(&self) -> usize {
-        self.states.saturating_mul(self.tableau.locations.len())
+        self.state_count.saturating_mul(self.tableau.locations.len())
     }
 
     pub(super) fn location(&self, node: usize) -> &Location<'a> {
-        &self.tableau.locations[node / self.states]
+        &self.tableau.locations[node / self.state_count]
     }
 
     /// Evaluates an atom on a step, or any formula on a stuttering step that repeats for ever.
@@ -78,14 +80,14 @@ impl<'a> Product<'a> {
         banned: &[&Formula],
         cursor: &mut Cursor,
     ) -> impl Iterator<Item = Move> {
-        let (state, transitions) = (node % self.states, &self.location(node).transitions);
+        let (state, transitions) = (node % self.state_count, &self.location(node).transitions);
         let (start, end) = (self.graph.starts[state], self.graph.starts[state + 1]);
         std::iter::from_fn(move || {
             loop {
                 let transition = transitions.get(cursor.transition as usize)?;
                 for edge in start + cursor.edge as usize..end {
                     cursor.edge += 1;
-                    let target = transition.target * self.states + self.graph.targets[edge] as usize;
+                    let target = transition.target * self.state_count + self.graph.targets[edge] as usize;
                     let step = Move { state, edge, target };
                     let holds = |atom: &&Formula| self.holds(atom, &step);
                     if transition.guard.iter().all(holds) && !banned.iter().any(holds) {
@@ -125,7 +127,7 @@ impl<'a> Product<'a> {
                 }
                 for transition in &location.transitions {
                     if transition.guard.iter().copied().all(holds) {
-                        visit(&mut tree, transition.target * self.states + step.state, rank)?;
+                        visit(&mut tree, transition.target * self.state_count + step.state, rank)?;
                     }
                 }
                 rank += 1;
@@ -144,14 +146,14 @@ impl<'a> Product<'a> {
     pub(super) fn path(&self, tree: &BfsTree, rank: usize) -> Vec<usize> {
         let ranks =
             std::iter::successors(Some(rank), |&at| Some(tree.parents[at]).filter(|&parent| parent != at));
-        let mut states: Vec<_> = ranks.map(|at| tree.nodes[at] % self.states).collect();
+        let mut states: Vec<_> = ranks.map(|at| tree.nodes[at] % self.state_count).collect();
         states.dedup();
         states.reverse();
         states
     }
 
     fn stuttering_step(&self, node: usize) -> Move {
-        let state = node % self.states;
+        let state = node % self.state_count;
         let edge = (self.graph.starts[state]..self.graph.starts[state + 1])
             .find(|&edge| self.graph.targets[edge] as usize == state)
             .expect("every state has a stuttering step");

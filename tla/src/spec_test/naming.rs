@@ -33,8 +33,8 @@ impl Naming {
             alternatives: BTreeSet::new(),
         };
         for name in wanted {
-            let is_it = |index: &usize| model.actions[*index].qualified_name().as_ref() == Some(name);
-            let found: Vec<_> = (0..model.actions.len()).filter(is_it).collect();
+            let has_name = |index: &usize| model.actions[*index].qualified_name().as_ref() == Some(name);
+            let found: Vec<_> = (0..model.actions.len()).filter(has_name).collect();
             if found.is_empty() {
                 let known: BTreeSet<_> = model.actions.iter().filter_map(|it| it.qualified_name()).collect();
                 return Err(format!(
@@ -55,10 +55,10 @@ impl Naming {
         match expr {
             Expr::Action(label, body) if label.is_named => {
                 // Below the first choice, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
-                let is_plain = label.arguments.as_ref().is_some_and(Vec::is_empty);
+                let has_no_arguments = label.arguments.as_ref().is_some_and(Vec::is_empty);
                 let may_dispatch = !is_choice
                     || has_only_named_alternatives(body)
-                    || is_plain && has_named_alternative(body);
+                    || has_no_arguments && has_named_alternative(body);
                 let is_dispatcher = may_dispatch && self.find_dispatchers(body, is_choice);
                 self.dispatchers.extend(is_dispatcher.then_some(label.action));
                 self.alternatives.extend((is_choice && !is_dispatcher).then_some(label.action));
@@ -79,11 +79,17 @@ impl Naming {
         }
     }
 
+    /// Returns the call that names this step. An action that the user has listed comes first.
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
-        let top = step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.dispatchers.contains(&it.action));
+        let tlc_choice =
+            step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
         let alternatives = step.calls.iter().find(|it| self.alternatives.contains(&it.action));
-        innermost(&self.requested).or(top).or(alternatives).or(innermost(&self.dispatchers)).or(step.call())
+        innermost(&self.requested)
+            .or(tlc_choice)
+            .or(alternatives)
+            .or(innermost(&self.dispatchers))
+            .or(step.call())
     }
 
     /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.
@@ -92,6 +98,7 @@ impl Naming {
         self.names.iter().position(|it| *it == self.names[own]).unwrap_or(own)
     }
 
+    /// Returns the index of the name for initial states.
     pub(super) fn init(&self) -> usize {
         self.names.len() - 1
     }

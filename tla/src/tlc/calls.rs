@@ -27,12 +27,13 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             let [from, to] =
                 [index.checked_sub(1)?, index].map(|it| parse_state(&model.spec.vars, &trace[it]));
             let steps = evaluator.steps(next.as_ref()?, &from?).ok()?;
-            let is_named = |it: &&Called| Some(&it.name) == trace[index].action.as_ref();
+            let has_tlc_name = |it: &&Called| Some(&it.name) == trace[index].action.as_ref();
             let fitting = steps.iter().filter(|it| Some(&it.state) == to.as_ref());
+            // Several steps may lead to the same state, so one through the action that TLC names is preferred.
             let calls = fitting
                 .map(|it| Called::all(&model, it))
-                .min_by_key(|all| !all.iter().any(|it| is_named(&it)))?;
-            if let Some(call) = calls.iter().find(is_named).filter(|it| it.arguments.is_some()) {
+                .min_by_key(|all| !all.iter().any(|it| has_tlc_name(&it)))?;
+            if let Some(call) = calls.iter().find(has_tlc_name).filter(|it| it.arguments.is_some()) {
                 report.arguments[index].clone_from(&call.arguments);
             }
             Some(calls)

@@ -21,12 +21,13 @@ impl<'a> Lowering<'a> {
         if !self.purpose.is_log() || cx.role == Role::Value {
             return self.lower_set(node, cx);
         }
-        let outer = std::mem::take(&mut self.level);
-        let (set, kind) = self.lower_set(node, cx)?;
+        // `self.level` is the highest TLA+ level met so far. It is reset here to find the level of `S` alone.
+        let outer_level = std::mem::take(&mut self.level);
+        let (set, element_type) = self.lower_set(node, cx)?;
         let is_constant = self.level == Level::Constant;
-        self.level = self.level.max(outer);
+        self.level = self.level.max(outer_level);
         let test = self.member(&Expr::Var(name.clone()), set.clone());
         self.bounds.insert(name.clone(), Bound { test, quote: self.quote(node, cx), is_constant });
-        Ok((set, kind))
+        Ok((set, element_type))
     }
 }

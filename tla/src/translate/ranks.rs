@@ -87,7 +87,7 @@ struct ModuleWords<'a> {
 }
 
 impl Ranks {
-    pub(super) fn of(modules: &Modules, root: &str, of_cfg: &[String]) -> Ranks {
+    pub(super) fn of(modules: &Modules, root: &str, cfg_words: &[String]) -> Ranks {
         let standard = STANDARD.into_iter().map(|StandardModule { name, extended, instantiated, names }| {
             let [extended, instantiated] = [extended, instantiated].map(|it| it.split_whitespace().collect());
             (
@@ -110,18 +110,19 @@ impl Ranks {
         let names =
             reading_order(&all, root).into_iter().flat_map(|module| all[module].names.iter().copied());
         let strings = analysed.into_iter().flat_map(|module| all[module].strings.iter().copied());
-        let up_to_root = built_in.clone().count() + of_cfg.len() + all[root].names.len();
-        let words = built_in.chain(of_cfg.iter().map(|word| Word::certain(word))).chain(names).chain(strings);
+        let up_to_root = built_in.clone().count() + cfg_words.len() + all[root].names.len();
+        let words =
+            built_in.chain(cfg_words.iter().map(|word| Word::certain(word))).chain(names).chain(strings);
         // A skipped definition may instantiate a module, which TLC reads at some point after the root.
-        let has_unread = modules.values().any(|module| {
+        let has_skipped_instance = modules.values().any(|module| {
             let written =
                 module.tokens.iter().filter(|it| it.kind == TokenKind::Sign && it.text == "INSTANCE").count();
             written
                 > module.units.iter().filter(|unit| matches!(unit.what, UnitKind::Instance { .. })).count()
         });
-        let known = if has_unread { up_to_root } else { usize::MAX };
+        let ranked_words = if has_skipped_instance { up_to_root } else { usize::MAX };
         let mut ranks = HashMap::new();
-        for (rank, Word { text: word, is_certain }) in words.enumerate().take(known) {
+        for (rank, Word { text: word, is_certain }) in words.enumerate().take(ranked_words) {
             if !ranks.contains_key(word) {
                 // A string may equal a sign or a number, which the two parsers do not split alike, or the name of a node of SANY's trees.
                 let is_word = word.starts_with(char::is_alphanumeric) && word.contains(char::is_alphabetic);
@@ -152,19 +153,19 @@ impl<'a> ModuleWords<'a> {
             }
             strings_of_unit(&unit.what, &mut strings);
         }
-        let mut lines = HashMap::new();
+        let mut first_line_of_string = HashMap::new();
         for (before, token) in module.tokens.iter().zip(&module.tokens[1..]) {
             // SANY reads the step `<1>a` of a proof as one token.
             let may_be_step = before.text == ">" && before.bytes.end == token.bytes.start;
             match token.kind {
                 TokenKind::Name => words.names.push(Word { text: &token.text, is_certain: !may_be_step }),
-                TokenKind::Text => drop(lines.entry(&*token.text).or_insert(token.line)),
+                TokenKind::Text => drop(first_line_of_string.entry(&*token.text).or_insert(token.line)),
                 _ => {}
             }
         }
         // The strings that remain occur first in a proof, or in a definition that the parser has skipped.
-        lines.retain(|text, line| !strings.contains(&(text, *line)));
-        let skipped = lines.into_keys().map(Word::uncertain);
+        first_line_of_string.retain(|text, line| !strings.contains(&(text, *line)));
+        let skipped = first_line_of_string.into_keys().map(Word::uncertain);
         words.strings = skipped.chain(strings.into_iter().map(|(text, _)| Word::certain(text))).collect();
         words
     }
@@ -220,6 +221,7 @@ fn reading_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec
     }
 }
 
+/// Appends the modules to `done` in the order of their analysis: each after those that it imports.
 fn analysis_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, module: &'a str, done: &mut Vec<&'a str>) {
     if !done.contains(&module) {
         all[module].imports().into_iter().for_each(|other| analysis_order(all, other, done));

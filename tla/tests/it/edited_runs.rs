@@ -199,10 +199,10 @@ const COMMIT_EDITS: &[Edit] = &[
 const CRDT_EDITS: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
     each_effect(run, &mut |input, effect| {
         if has_key(input, "Message")
-            && let Some(board) = effect.pointer_mut("/Persist/Joined/document")
+            && let Some(document) = effect.pointer_mut("/Persist/Joined/document")
         {
-            board["text"] = json!([]);
-            board["folders"] = json!([]);
+            document["text"] = json!([]);
+            document["folders"] = json!([]);
         }
     });
 })];
@@ -290,6 +290,7 @@ fn assert_edits_rejected(
         if original.accepts_copy(&events).expect("a verdict") {
             unnoticed.push(format!("{name}: accepted"));
         } else if events.iter().any(|event| has_key(event, "beyond")) {
+            // The key `beyond` marks the events after a fault that the algorithm does not tolerate, where a rejection shows no bug.
             unnoticed.push(format!("{name}: taken for a fault of the network"));
         }
     }

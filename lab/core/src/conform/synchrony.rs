@@ -110,9 +110,9 @@ impl Synchrony {
 
     /// Notes a failure if, since the node's previous step, its clock has gained or lost more than `bound` against the harness's time.
     fn check_drift(&mut self, step: u64, id: NodeId, clock: Time) {
-        let Some((then, read)) = self.clocks.insert(id, (self.now, clock)) else { return };
+        let Some((previous_now, previous_clock)) = self.clocks.insert(id, (self.now, clock)) else { return };
         let passed = |from: Time, to: Time| i128::from(to.0) - i128::from(from.0);
-        if passed(read, clock).abs_diff(passed(then, self.now)) > self.bound.as_nanos() {
+        if passed(previous_clock, clock).abs_diff(passed(previous_now, self.now)) > self.bound.as_nanos() {
             self.keep_earliest(
                 step,
                 format!("the clock of {id} drifted by more than {:?} before step {step}", self.bound),

@@ -23,12 +23,14 @@ impl Counterexample {
             let old = field(&mut node, setting).map(|old| format_value(old)).unwrap_or_default();
             lines.push(format!("    · node.{setting} changes from {old} to {new}"));
         }
-        let age = |is_new: bool| if is_new { "new" } else { "old" };
+        let old_or_new = |is_new: bool| if is_new { "new" } else { "old" };
         for id in (1..=config.nodes).map(NodeId) {
-            let mut line = format!("    · {id} starts with the {} values", age(config.has_new_values(id, 0)));
+            let mut line =
+                format!("    · {id} starts with the {} values", old_or_new(config.has_new_values(id, 0)));
+            // `mixed_boots` says for each boot of the node whether it has the new values.
             for (boots, restart) in config.mixed_boots(id).windows(2).zip(1..) {
                 if boots[0] != boots[1] {
-                    line += &format!(", gets the {} ones at restart {restart}", age(boots[1]));
+                    line += &format!(", gets the {} ones at restart {restart}", old_or_new(boots[1]));
                 }
             }
             lines.push(line);

@@ -1,7 +1,7 @@
 //! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
 //! which, so it also covers the settings of a user's algorithm.
 //!
-//! A `(Config, Json)` holds the settings of the simulator and of the nodes.
+//! A `(Config, Json)` holds the settings of the simulator and of the nodes. An `Override` is a name and a value.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// These settings are limits and timeouts, which a run need not reach.
-const BOUNDS: [&str; 12] = [
+const LIMIT_SETTINGS: [&str; 12] = [
     "operations",
     "safety",
     "max_steps",
@@ -27,7 +27,7 @@ const BOUNDS: [&str; 12] = [
 ];
 
 /// The lengths of the prefixes that are compared step by step. Most settings show in the short one, which saves running the long one.
-const PREFIXES: [usize; 2] = [1_000, 20_000];
+const PREFIX_STEPS: [usize; 2] = [1_000, 20_000];
 
 /// Longer runs are not compared, because that would take too long.
 const MAX_STEPS: &str = "2000000";
@@ -49,7 +49,7 @@ pub fn without_effect(
     // A scripted call always has an effect, and a scenario may have thousands. The target of a rule may equal a random one by chance.
     let of_scenario = of_scenario.filter(|it| !it.0.starts_with("target."));
     for setting in of_scenario.chain(set).rev().filter(|it| !it.0.starts_with("client.call.")) {
-        if !BOUNDS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
+        if !LIMIT_SETTINGS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
             given.insert(0, setting);
         }
     }
@@ -83,6 +83,6 @@ pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)
         Some((ended.violation, ended.counts, ended.end))
     };
     (subject.properties)(&one.1) == (subject.properties)(&other.1)
-        && PREFIXES.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
+        && PREFIX_STEPS.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
         && ending(one).is_some_and(|end| Some(end) == ending(other))
 }

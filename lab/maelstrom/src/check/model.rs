@@ -4,6 +4,7 @@
 //!
 //! A stepped program is an external process that takes a state and one input, and returns the new state and its effects. In a
 //! quiet state no message is in flight; from there the nodes recover without faults, and each answers a last read.
+//! States, messages and records are interned texts, each known by its `TextId`.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -39,7 +40,8 @@ pub(super) struct SearchContext {
 }
 
 pub(super) fn with_context<T>(work: impl FnOnce(&mut SearchContext) -> T) -> T {
-    SEARCH_CONTEXT.with_borrow_mut(|check| work(check.as_mut().expect("a search is running on this thread")))
+    SEARCH_CONTEXT
+        .with_borrow_mut(|context| work(context.as_mut().expect("a search is running on this thread")))
 }
 
 /// One call of a client. Its times are positions in the order of all calls and returns.
@@ -193,7 +195,7 @@ impl Node for NodeState {
     }
 
     fn on_message(&mut self, _: NodeId, message: &Envelope, out: &mut Effects<NodeState>) {
-        with_context(|check| self.handle(&mut check.steps, message.0, None, out));
+        with_context(|context| self.handle(&mut context.steps, message.0, None, out));
     }
 
     fn on_timer(&mut self, timer: TextId, out: &mut Effects<NodeState>) {
@@ -236,7 +238,7 @@ impl Watch<NodeState> for Invariants {
         calls: &[Call<'_, NodeState>],
     ) -> Result<(), Violation> {
         // Histories are otherwise checked only when a call returns, which would miss a type of request that never gets a reply.
-        let has_last_read = with_context(|check| check.clients.last_read.is_some());
+        let has_last_read = with_context(|context| context.clients.last_read.is_some());
         judge(calls, nodes.filter(|_| has_last_read).cloned().collect())
     }
 }
@@ -251,12 +253,12 @@ pub(super) fn judge(calls: &[Call<'_, NodeState>], nodes: Vec<NodeState>) -> Res
         last_read_of: None,
     };
     let key = (calls.iter().map(operation).collect::<Vec<_>>(), nodes);
-    with_context(|check| {
-        if let Some(verdict) = check.verdicts.get(&key) {
+    with_context(|context| {
+        if let Some(verdict) = context.verdicts.get(&key) {
             return verdict.clone();
         }
-        let verdict = super::ending::judge(check, key.0.clone(), key.1.clone());
-        check.verdicts.insert(key, verdict.clone());
+        let verdict = super::ending::judge(context, key.0.clone(), key.1.clone());
+        context.verdicts.insert(key, verdict.clone());
         verdict
     })
 }

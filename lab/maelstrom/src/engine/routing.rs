@@ -76,6 +76,7 @@ impl Engine<'_> {
         // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
+            // `kills` counts the faults that keep the node down now.
             _ if process.kills > 0 => self.drop_packet(&packet, Loss::Down),
             Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
@@ -168,20 +169,20 @@ impl Engine<'_> {
         lines: &[String],
     ) -> Result<(), Broken> {
         let mut messages = Vec::new();
-        let read = lines.iter().try_for_each(|line| {
+        let parsed = lines.iter().try_for_each(|line| {
             self.digest.write_u64(self.now.as_nanos() as u64);
             self.digest.write(line.as_bytes());
-            messages.extend(self.read(node, line)?);
+            messages.extend(self.parse_line(node, line)?);
             Ok(())
         });
         if input.is_some() || !messages.is_empty() {
             self.send(node, node_id(node), input, messages);
         }
-        read.map_err(|why| self.broken(node, why))
+        parsed.map_err(|why| self.broken(node, why))
     }
 
     /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line or a hello.
-    fn read(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
+    fn parse_line(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let activity = self.activity();
         (activity.messages, activity.bytes) = (activity.messages + 1, activity.bytes + line.len());
@@ -325,8 +326,8 @@ impl Engine<'_> {
     }
 
     /// Stops holding messages of a kind that a node has asked for during `init`, because it may need the reply for its `init_ok`.
-    fn let_replies_in(&mut self, node: usize, asked: usize) {
-        let is_peer = asked < self.processes.len();
+    fn let_replies_in(&mut self, node: usize, receiver: usize) {
+        let is_peer = receiver < self.processes.len();
         let Some(process) = self.processes.get_mut(node).filter(|it| it.held_senders != Senders::None) else {
             return;
         };
@@ -367,6 +368,7 @@ impl Engine<'_> {
         (packet.id, input)
     }
 
+    /// Returns the counts of the current second, and resets them if a new one has begun.
     fn activity(&mut self) -> &mut ActivityInSecond {
         if self.activity.second != self.now.as_secs() {
             self.activity = ActivityInSecond { second: self.now.as_secs(), ..ActivityInSecond::default() };

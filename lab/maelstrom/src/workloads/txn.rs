@@ -34,7 +34,7 @@ impl Workload for Txn {
     fn requests(&self, _: &Test) -> Requests {
         let Options { key_count, max_writes_per_key, max_txn_length, .. } = self.options;
         let mut keys = Keys::new(key_count.unwrap_or(10), max_writes_per_key);
-        let write = self.write();
+        let write_kind = self.write_kind();
         Box::new(move |random| {
             let mut operations = Vec::new();
             for _ in 0..=random.below(max_txn_length) {
@@ -42,7 +42,7 @@ impl Workload for Txn {
                     json!(["r", keys.draw(random), null])
                 } else {
                     let (key, value) = keys.draw_and_count(random);
-                    json!([write, key, value])
+                    json!([write_kind, key, value])
                 });
             }
             json!({"type": "txn", "txn": operations})
@@ -56,8 +56,8 @@ impl Workload for Txn {
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut transactions = Vec::new();
         for (index, call) in calls.iter().enumerate() {
-            let is_known = |it: &Value| (it[0] == "r" || it[0] == self.write()) && it.get(2).is_some();
-            if !call.request["txn"].as_array().is_some_and(|asked| asked.iter().all(is_known)) {
+            let is_known = |it: &Value| (it[0] == "r" || it[0] == self.write_kind()) && it.get(2).is_some();
+            if !call.request["txn"].as_array().is_some_and(|requested| requested.iter().all(is_known)) {
                 return findings
                     .unknown
                     .push(format!("the plan has a transaction of another kind: {}", call.request));
@@ -85,6 +85,7 @@ impl Workload for Txn {
                 return findings.unknown.push(format!("the calls are not a valid history: {error}"));
             }
         };
+        // `synod lin` can check the history again in this format.
         findings.for_lin = Some(history.to_jsonl());
         let report = check_within(&history, &search_limits());
         for ModelBounds { name: model, weaker, stronger } in &self.models {
@@ -116,27 +117,28 @@ impl Workload for Txn {
 }
 
 impl Txn {
-    fn write(&self) -> &'static str {
+    fn write_kind(&self) -> &'static str {
         if self.has_lists { "append" } else { "w" }
     }
 
     /// Returns `None` if the reply does not repeat the request.
     fn transaction(&self, call: &Call) -> Option<Transaction> {
-        let asked = call.request["txn"].as_array()?;
+        let requested = call.request["txn"].as_array()?;
         let body = call.body();
         let is_ok = call.outcome == Outcome::Ok;
-        let done = if is_ok { body["txn"].as_array().filter(|it| it.len() == asked.len())? } else { asked };
+        let replied =
+            if is_ok { body["txn"].as_array().filter(|it| it.len() == requested.len())? } else { requested };
         let mut operations = Vec::new();
-        for (asked, done) in asked.iter().zip(done) {
-            let key = checker_value(&done[1]);
-            let value = done.get(2)?;
-            if done[0] != asked[0] || key != checker_value(&asked[1]) {
+        for (requested, replied) in requested.iter().zip(replied) {
+            let key = checker_value(&replied[1]);
+            let value = replied.get(2)?;
+            if replied[0] != requested[0] || key != checker_value(&requested[1]) {
                 return None;
             }
             operations.push(match value {
-                _ if asked[0] != "r" => Operation::Append {
+                _ if requested[0] != "r" => Operation::Append {
                     key,
-                    value: Some(checker_value(value)).filter(|it| *it == checker_value(&asked[2]))?,
+                    value: Some(checker_value(value)).filter(|it| *it == checker_value(&requested[2]))?,
                 },
                 _ if !is_ok => Operation::Read { key, list: None },
                 Value::Null => Operation::Read { key, list: Some(Vec::new()) },

@@ -48,6 +48,7 @@ impl TableState {
         })
     }
 
+    /// Refuses a node of another cluster with the same name.
     fn check_cluster(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
         let Some(Profile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
@@ -63,6 +64,7 @@ impl TableState {
         Ok(())
     }
 
+    /// Refuses a disk that an admitted one has replaced.
     fn check_disk(
         &self,
         &Hello { from, to, disk, folder, .. }: &Hello,
@@ -82,6 +84,7 @@ impl TableState {
         }))
     }
 
+    /// Refuses a folder that neither continues the known one nor is an acceptable replacement.
     fn check_folder(&self, handshake: &PeerHandshake, takes_replaced_disks: bool) -> Result<(), Status> {
         let Hello { from, to, disk, folder, .. } = handshake.hello;
         let known = self.folders.get(&from);
@@ -97,9 +100,9 @@ impl TableState {
         };
         // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
         // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
-        let is_mixed = handshake.origin.is_none()
+        let has_first_release_node = handshake.origin.is_none()
             || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
-        if (is_later || is_wrong) && is_mixed && !takes_replaced_disks {
+        if (is_later || is_wrong) && has_first_release_node && !takes_replaced_disks {
             let remedy = "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk";
             return Err(Status::data_loss(wrong_folder_message(to, from, remedy)));
         }
@@ -164,6 +167,7 @@ impl TableState {
         met.into_iter().chain(committed).max_by_key(|disk| disk.number).unwrap_or_default()
     }
 
+    /// Returns the highest known number of the node's disks, admitted or not.
     fn last_disk(&self, node: u32) -> Option<u64> {
         let lists = self.report.iter().flat_map(|report| [&report.admitted_disks, &report.latest_disks]);
         let logged = lists.filter_map(|disks| disk_of(disks, node)).map(|disk| disk.number);
@@ -184,17 +188,17 @@ fn disk_of(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
 impl PeerTable {
     /// Returns what this node tells that peer.
     pub(in crate::node) fn profile_for(&self, peer: u32) -> Profile {
-        let peers = self.lock();
-        let Hello { from, disk, folder, .. } = peers.hello;
+        let table = self.lock();
+        let Hello { from, disk, folder, .. } = table.hello;
         Profile {
             disk,
             folder,
-            has_records: peers.has_records,
-            is_member: peers.is_member(from) && (disk == 0 || peers.has_records),
-            lineage: peers.lineage(),
-            you_are_member: peers.is_member(peer),
-            your_disk: peers.admitted_disk(peer),
-            your_last_disk: peers.last_disk(peer),
+            has_records: table.has_records,
+            is_member: table.is_member(from) && (disk == 0 || table.has_records),
+            lineage: table.lineage(),
+            you_are_member: table.is_member(peer),
+            your_disk: table.admitted_disk(peer),
+            your_last_disk: table.last_disk(peer),
         }
     }
 
@@ -206,7 +210,8 @@ impl PeerTable {
 
     /// Refuses an open stream whose sender has been replaced in the meantime.
     pub(in crate::node) fn check_stream(&self, sender: &Hello) -> Result<(), Status> {
-        let checked = self.lock().check_disk(sender, true);
+        let has_records = true;
+        let checked = self.lock().check_disk(sender, has_records);
         checked.map_err(|refusal| self.with_profile(sender.from, refusal))
     }
 
@@ -222,13 +227,13 @@ impl PeerTable {
         answer: &MetadataMap,
     ) -> Result<Option<Profile>, Status> {
         let Some(profile) = Profile::read(answer) else { return Ok(None) };
-        let peers = &mut *self.lock();
-        if peers.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
+        let table = &mut *self.lock();
+        if table.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
             return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
         }
         // A node that waits to join belongs to the cluster that has answered it, and another of that name cannot take it.
-        if !peers.has_records && peers.hello.disk > 0 && !profile.lineage.is_foreign_to(&peers.lineage()) {
-            peers.heard_lineage.merge(&profile.lineage);
+        if !table.has_records && table.hello.disk > 0 && !profile.lineage.is_foreign_to(&table.lineage()) {
+            table.heard_lineage.merge(&profile.lineage);
         }
         Ok(Some(profile))
     }
@@ -247,29 +252,29 @@ impl PeerTable {
         if error.code() != Code::DataLoss {
             return None;
         }
-        let peers = self.lock();
+        let table = self.lock();
         let profile = Profile::read(error.metadata());
-        let own = disk_id(peers.hello.disk, peers.hello.folder);
+        let own = disk_id(table.hello.disk, table.hello.folder);
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own));
         let stands_for_peer = match &profile {
-            Some(it) => it.is_member && !peers.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
+            Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
             // An earlier release does not check the lineage, so it may be a stranger unless this cluster has met it.
-            None => peers.last_disk(peer.0).is_some() || peers.first_members.ids.contains(&peer),
+            None => table.last_disk(peer.0).is_some() || table.first_members.ids.contains(&peer),
         };
         let is_binding =
-            !peers.has_records || replacement.is_some() || stands_for_peer && peers.is_member(peer.0);
+            !table.has_records || replacement.is_some() || stands_for_peer && table.is_member(peer.0);
         is_binding.then(|| Refusal {
             // On an open stream the peer cannot tell that this folder is empty.
             why: match replacement {
-                Some(disk) if !peers.has_records => {
-                    lost_folder_message(peer.0, peers.hello.from, disk.number)
+                Some(disk) if !table.has_records => {
+                    lost_folder_message(peer.0, table.hello.from, disk.number)
                 }
                 _ => reason(error),
             },
             peer,
             peer_folder: profile.map(|it| (it.disk, it.folder)),
-            replaced_by: replacement.filter(|_| peers.has_records).map(|disk| disk.number),
-            records: peers.origin.records,
+            replaced_by: replacement.filter(|_| table.has_records).map(|disk| disk.number),
+            records: table.origin.records,
         })
     }
 }

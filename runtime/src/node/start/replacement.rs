@@ -36,6 +36,7 @@ impl Startup<'_> {
         self.members.are_replicated() && !self.members.ids.contains(&self.options.id)
     }
 
+    /// Says whether the operator has passed `--replaced-disk`, with a number or without (`has_lost_disk`).
     pub(super) fn is_declared_lost(&self) -> bool {
         self.has_lost_disk || self.options.replaced_disk.is_some()
     }
@@ -50,8 +51,8 @@ impl Startup<'_> {
     /// Returns a number that is higher than those of the node's earlier disks. Returns `None` if neither the operator nor a member says
     /// that those are out of use. Peers that know an earlier disk then refuse the node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
-        let (id, config, given) = (self.options.id, &self.options.config, self.options.replaced_disk);
-        if let Some(disk) = given.filter(|_| !self.members.are_replicated()) {
+        let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
+        if let Some(disk) = given_disk.filter(|_| !self.members.are_replicated()) {
             return Ok(Some(disk));
         }
         // The probe comes from a disk that is later than any other. It names no algorithm, so earlier releases refuse it: the first
@@ -62,12 +63,12 @@ impl Startup<'_> {
         let answers = (self.greet)(&probe, PING_TIMEOUT)?;
         let profiles =
             Vec::from_iter(answers.iter().filter_map(|answer| Some((answer.0, profile_in(answer)?))));
-        let last = profiles.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
+        let last_disk = profiles.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
         // A member's folder may only be unmounted, and a new disk would shut it out for good.
-        let misses_folder =
+        let peer_expecting_folder =
             profiles.iter().find(|(_, it)| it.is_member && it.you_are_member && it.your_last_disk.is_some());
-        if let Some((peer, _)) = misses_folder.filter(|_| !self.is_declared_lost()) {
-            return Err(Error::Refused(lost_folder_message(peer.0, id.0, last.unwrap_or(0))));
+        if let Some((peer, _)) = peer_expecting_folder.filter(|_| !self.is_declared_lost()) {
+            return Err(Error::Refused(lost_folder_message(peer.0, id.0, last_disk.unwrap_or(0))));
         }
         if !self.is_declared_lost() && profiles.iter().all(|(_, it)| !it.is_member) {
             return Ok(None);
@@ -80,26 +81,27 @@ impl Startup<'_> {
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
                  any that {id} has had. The peers that answer know none above {}",
                 peer.id,
-                last.unwrap_or(0)
+                last_disk.unwrap_or(0)
             )));
         }
-        Ok(Some(next_disk(config, id).max(last.unwrap_or(0).saturating_add(1))).max(given))
+        Ok(Some(next_disk(config, id).max(last_disk.unwrap_or(0).saturating_add(1))).max(given_disk))
     }
 
     /// Lifts a refusal if the peer's own folder was the wrong one: the peer now runs with another, which knows this folder and admits it.
     /// This probe counts as no boot, or an old copy could outgrow the peers' notes by being restarted often enough.
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
+        // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier release does not store.
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
         let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };
         let &Identity { disk, folder, boots, .. } = identity;
         let greeting =
             self.greeting(Hello { disk, folder, boots, ..Hello::default() }, meta, refusal.records);
         let lifts = |(peer, answer): &GreetingReply| {
-            let Ok(Some(now)) = answer else { return false };
+            let Ok(Some(profile)) = answer else { return false };
             *peer == refusal.peer
-                && now.folder != peer_folder
-                && now.disk <= peer_disk
-                && now.your_last_disk.is_some()
+                && profile.folder != peer_folder
+                && profile.disk <= peer_disk
+                && profile.your_last_disk.is_some()
         };
         if (self.greet)(&greeting, PING_TIMEOUT)?.iter().any(lifts) {
             (meta.refused, meta.refusal) = (None, None);
@@ -114,10 +116,10 @@ impl Startup<'_> {
         identity: &Identity,
         mut meta: Meta,
     ) -> Result<Option<u64>, Error> {
-        let given = self.options.replaced_disk;
+        let given_disk = self.options.replaced_disk;
         // An option with a used number is left over from an earlier loss. The first disk of a newcomer was no loss.
         let losses = identity.disk.saturating_sub(self.is_newcomer().into());
-        let is_declared = self.has_lost_disk || given > Some(losses);
+        let is_declared = self.has_lost_disk || given_disk > Some(losses);
         let mut is_empty =
             meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
         if meta.refused.is_none() {
@@ -138,7 +140,7 @@ impl Startup<'_> {
         if let Some(why) = meta.refused {
             match meta.refusal {
                 // The old machine may have the option that was meant for its replacement, and must not replace that in turn.
-                Some(Refusal { replaced_by: Some(disk), .. }) if given <= Some(disk) => {
+                Some(Refusal { replaced_by: Some(disk), .. }) if given_disk <= Some(disk) => {
                     return Err(Error::Refused(why));
                 }
                 _ if is_declared => {}

@@ -1,5 +1,6 @@
 //! The fault `old-disk`: a disk that was replaced boots again, and runs beside its replacement.
 //!
+//! A place is the number of a process in the cluster, and usually equals its node id.
 //! The second process gets the place after the last node. Messages are routed as for the twin of a Byzantine node: both processes send
 //! under one id, and each message to that id is in flight to both. From then on, the cluster asks [`Node::fences`] before each delivery.
 use synod_protocol::{
@@ -18,6 +19,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.nodes.len() - usize::from(self.old_disk_of.is_some())
     }
 
+    /// Returns whether a replaced disk may boot at this place.
     /// Links like TCP rule the fault out, because they promise one ordered stream for each peer.
     pub(super) fn is_free_for_old_disk(&self, place: NodeId) -> bool {
         node_index(place) == self.nodes.len()

@@ -47,13 +47,14 @@ pub(super) fn run(config: &Config, has_leader: bool, starts_new: bool, draws: &m
     config.liveness.operations = 0;
 
     let isolated = one_of(draws, &nodes);
-    let name = |id: &NodeId, role: &str| if has_leader { role.to_owned() } else { id.to_string() };
+    let target = |id: &NodeId, role: &str| if has_leader { role.to_owned() } else { id.to_string() };
     let others = nodes.iter().filter(|id| **id != isolated && !config.tolerance.spared.contains(id));
-    let others: Vec<String> = others.map(|id| name(id, "follower")).collect();
+    let others: Vec<String> = others.map(|id| target(id, "follower")).collect();
     let moment = Moment::After(ms(3_000));
+    // The setting `target.RULE.ACTION` names the nodes that an action hits.
     let scenario = Scenario::new("a change that one node misses")
         .at(moment, [Action::new(Fault::Partition, ms(1_500)..ms(2_000)).shape(Shape::One)])
-        .knob("target.1.1", name(&isolated, "leader"))
+        .knob("target.1.1", target(&isolated, "leader"))
         .at(moment, [Action::new(Fault::Crash, MS(5)..MS(50))])
         .knob("target.2.1", others.join(" "));
     Some(config.with_scenario(scenario)).filter(|config| config.check().is_ok())

@@ -35,6 +35,7 @@ pub(super) struct Group {
 #[derive(Default)]
 struct Watchdog {
     state: Mutex<State>,
+    /// Wakes the watchdog when `is_over` is set.
     dismissed: Condvar,
     /// The id of the thread that runs now, so that the watchdog can say what it is blocked in.
     running: AtomicI32,
@@ -48,6 +49,7 @@ struct State {
     is_over: bool,
 }
 
+/// With these flags, a wait covers traced threads as well as processes, but no children of our other threads.
 const OWN_THREADS: WaitPidFlag = WaitPidFlag::__WALL.union(WaitPidFlag::__WNOTHREAD);
 
 impl Group {

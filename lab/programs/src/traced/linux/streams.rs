@@ -40,6 +40,7 @@ pub(super) struct Streams {
     unsent: VecDeque<u8>,
     /// The output of this step, after the unfinished line of earlier steps.
     printed: Vec<u8>,
+    /// The number of complete lines in `printed`.
     lines: usize,
     log: Option<File>,
     room_in_log: u64,
@@ -63,11 +64,11 @@ pub(super) fn events_of(file: &impl AsFd, events: PollFlags) -> PollFlags {
 impl Streams {
     /// Also returns the program's ends of the pipes.
     pub(super) fn new(log: Option<&Path>) -> io::Result<(Streams, [Stdio; 3])> {
-        let stdin = io::pipe()?;
-        let stdout = io::pipe()?;
-        let stderr = io::pipe()?;
-        fcntl(&stdin.1, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
-        let ends = [stdin.0.try_clone()?.into(), stdout.1.into(), stderr.1.into()];
+        let (stdin_reader, stdin_writer) = io::pipe()?;
+        let (stdout_reader, stdout_writer) = io::pipe()?;
+        let (stderr_reader, stderr_writer) = io::pipe()?;
+        fcntl(&stdin_writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+        let ends = [stdin_reader.try_clone()?.into(), stdout_writer.into(), stderr_writer.into()];
         let keep = |stream, reader: PipeReader| {
             let file = File::from(OwnedFd::from(reader));
             file.metadata().map(|metadata| (stream, file, identity(&metadata)))
@@ -76,11 +77,11 @@ impl Streams {
         let logged = log.as_ref().map(File::metadata).transpose()?.map_or(0, |log| log.len());
         let streams = Streams {
             pipes: [
-                keep(Stream::Input, stdin.0)?,
-                keep(Stream::Output, stdout.0)?,
-                keep(Stream::Errors, stderr.0)?,
+                keep(Stream::Input, stdin_reader)?,
+                keep(Stream::Output, stdout_reader)?,
+                keep(Stream::Errors, stderr_reader)?,
             ],
-            input: stdin.1,
+            input: stdin_writer,
             unsent: VecDeque::new(),
             printed: Vec::new(),
             lines: 0,
@@ -111,7 +112,8 @@ impl Streams {
     }
 
     pub(super) fn has_input(&self) -> bool {
-        events_of(&self.pipes[0].1, PollFlags::POLLIN).contains(PollFlags::POLLIN)
+        let (_, stdin, _) = &self.pipes[0];
+        events_of(stdin, PollFlags::POLLIN).contains(PollFlags::POLLIN)
     }
 
     pub(super) fn print(&mut self, stream: Stream, bytes: &[u8]) -> TraceResult<()> {
