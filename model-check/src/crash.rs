@@ -45,19 +45,18 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let written = server.unsynced.len() as u32;
         let Some(kept) = written.checked_sub(lose).filter(|_| server.is_up()) else { return false };
         let Some(crashes) = state.budget_left.crashes.checked_sub(1) else { return false };
-        let mut disk = Server::down(server.disk.clone(), server.wipes);
-        disk.unsynced = server.unsynced[..kept as usize].to_vec();
-        disk.sync(kept as usize);
-        state.servers[index] = Shared::new(disk);
-        let is_mine = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
+        let mut crashed = Server::down(server.disk.clone(), server.wipes);
+        crashed.unsynced = server.unsynced[..kept as usize].to_vec();
+        crashed.sync(kept as usize);
+        state.servers[index] = Shared::new(crashed);
+        let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == Cursors::Records {
-            state.network.retain(|flight| !is_mine(flight) || flight.awaited_records <= kept);
+            state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept);
         } else {
             let outputs = state.network.unsent(node);
-            let first_unsent =
-                outputs.len().checked_sub(unsent as usize).and_then(|leave| outputs.get(leave));
+            let first_unsent = outputs.len().checked_sub(unsent as usize).and_then(|sent| outputs.get(sent));
             let first_unsent = first_unsent.map_or(u32::MAX, |(send_order, _)| *send_order);
-            state.network.retain(|flight| !is_mine(flight) || flight.send_order < first_unsent);
+            state.network.retain(|flight| !is_from_node(flight) || flight.send_order < first_unsent);
         }
         // The node's surviving outputs count as sent, and wait for nothing.
         state.network.mark_sent(node, u32::MAX, u32::MAX);
@@ -88,12 +87,12 @@ fn crash_choices(written: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<
     for lose in 0..=written {
         let kept = written - lose;
         // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix may be sent.
-        let may_leave = outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept).count();
-        for leave in 0..=may_leave {
+        let max_sent = outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept).count();
+        for sent in 0..=max_sent {
             // With one cursor, no record survives that was written after an output that never left.
-            let is_one_cut = outputs.get(leave).is_none_or(|(_, awaited_records)| kept <= *awaited_records);
+            let is_one_cut = outputs.get(sent).is_none_or(|(_, awaited_records)| kept <= *awaited_records);
             if cursors == Cursors::Both || is_one_cut {
-                crash_choices.push((lose, (outputs.len() - leave) as u32));
+                crash_choices.push((lose, (outputs.len() - sent) as u32));
             }
         }
     }

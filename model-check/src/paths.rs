@@ -27,6 +27,7 @@ pub(crate) struct Tree {
     edges: Vec<Edge>,
 }
 
+/// A step between two states, which are fingerprints. `action` is an index into the parent's enabled actions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Edge {
     pub(crate) parent: u64,
@@ -57,22 +58,22 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     judge: &mut WayJudge<'_, N>,
 ) -> (SearchResult, Option<ViolatingPath<N>>) {
     if let Engine::Simulation { seed } = engine {
-        let mut result = None;
+        let mut violating_path = None;
         let start = AnyState::new(cluster, cluster.start.clone());
-        let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
+        let searched = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
             let (mut actions, _) = cluster.replay(action_indices);
             let Some((length, violation)) = judge(0, &actions) else { return true };
             actions.truncate(length);
-            result = Some((violation, actions));
+            violating_path = Some((violation, actions));
             false
         });
-        return (found, result);
+        return (searched, violating_path);
     }
     let visited = bfs::Visited::new(limits, progress);
-    let found = bfs::explore(cluster, threads, &visited);
-    let result =
-        if found.path.is_none() { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
-    (found, result)
+    let searched = bfs::explore(cluster, threads, &visited);
+    let violating_path =
+        if searched.path.is_none() { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
+    (searched, violating_path)
 }
 
 /// A state on the current path, with its unvisited edges.

@@ -115,28 +115,28 @@ impl AddAssign<&Tally> for Tally {
 /// would reach goals without any injected fault.
 #[derive(Debug)]
 pub struct Counting<S> {
-    sometimes: S,
+    detector: S,
     /// The counts so far, including a 0 for each goal that was not reached.
     pub tally: Tally,
-    is_over: bool,
+    has_safety_ended: bool,
 }
 
 impl<S> Counting<S> {
     /// Starts with a count of 0 for each goal that the detector names.
-    pub fn new<N: Node>(sometimes: S) -> Self
+    pub fn new<N: Node>(detector: S) -> Self
     where
         S: Sometimes<N>,
     {
-        let tally = Tally::of(sometimes.names());
-        Counting { sometimes, tally, is_over: false }
+        let tally = Tally::of(detector.names());
+        Counting { detector, tally, has_safety_ended: false }
     }
 }
 
 impl<N: Node, S: Sometimes<N>> Observer<N> for Counting<S> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        self.is_over |= matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
-        if !self.is_over {
-            self.sometimes.watch(step, nodes, &mut self.tally);
+        self.has_safety_ended |= matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
+        if !self.has_safety_ended {
+            self.detector.watch(step, nodes, &mut self.tally);
         }
         Ok(())
     }

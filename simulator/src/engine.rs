@@ -36,7 +36,7 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) extra: ExtraSettings,
     pub(crate) now: Time,
     /// How many events in a row happened at this same time.
-    standstill: u64,
+    events_at_this_time: u64,
     step_limit: StepLimit,
     pub(crate) queue: Queue<Event>,
     /// Numbers and hashes the steps, and keeps the violation.
@@ -68,7 +68,7 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) always_restarts: fn(NodeId) -> bool,
-    /// Whether the algorithm is one of Synod's own, whose records have no names.
+    /// Whether the algorithm is one of Synod's own, whose records are encoded only in the compact form, without field names.
     pub(crate) is_built_in: bool,
     /// How many nodes may be down or recovering at once, if the algorithm limits that.
     pub(crate) max_down: Option<u32>,
@@ -112,6 +112,7 @@ pub(crate) enum Event {
     Heal,
     SafetyEnds,
     LivenessDeadline,
+    /// The engine checks whether the nodes have finished their work.
     CheckSettled,
     /// A node tries to connect to this peer again.
     Connect(NodeId, NodeId),
@@ -147,7 +148,7 @@ impl<C> State<C> {
     ) -> Self {
         State {
             now: Time::ZERO,
-            standstill: 0,
+            events_at_this_time: 0,
             step_limit: StepLimit::new(extra.max_steps, config.nodes),
             queue: Queue::new(QueueKind::default()),
             stream: StepStream::new(config.seed),
@@ -222,11 +223,11 @@ impl Engine<'_> {
             return false;
         }
         let (at, Some(event)) = self.queue.pop() else { return false };
-        self.standstill = if at == self.now { self.standstill + 1 } else { 0 };
+        self.events_at_this_time = if at == self.now { self.events_at_this_time + 1 } else { 0 };
         self.now = at;
         // A resumed node handles its whole backlog at one time, so those events raise the limit.
-        if self.standstill > MAX_EVENTS_AT_ONE_TIME
-            && self.standstill - MAX_EVENTS_AT_ONE_TIME > self.stalls.released
+        if self.events_at_this_time > MAX_EVENTS_AT_ONE_TIME
+            && self.events_at_this_time - MAX_EVENTS_AT_ONE_TIME > self.stalls.released
         {
             self.report_standstill(event);
             return false;

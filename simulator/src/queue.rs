@@ -164,9 +164,9 @@ mod tests {
                     });
                 }
                 cancelled_in_the_end.iter().for_each(|which| cancel(&mut queue, &mut model, which));
-                for (event, _) in model {
+                for ((due, event), _) in model {
                     let (at, next) = queue.pop();
-                    prop_assert_eq!((at, next), (event.0, Some(event.1)));
+                    prop_assert_eq!((at, next), (due, Some(event)));
                 }
                 prop_assert!(queue.pop().1.is_none());
             }

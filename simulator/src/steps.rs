@@ -97,9 +97,10 @@ impl<'a> Engine<'a> {
         let wipes = server.wipes;
         let incarnation = server.incarnation;
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
-        let has_new_values = self.extra.mixed.has_new_values(id, incarnation - 1);
+        // Some runs give a node other settings than its peers, as during a rolling restart.
+        let has_changed_settings = self.extra.mixed.has_new_values(id, incarnation - 1);
         let (cluster, context) = self.context(id, clock);
-        if !cluster.boot(context, wipes, has_new_values) {
+        if !cluster.boot(context, wipes, has_changed_settings) {
             return;
         }
         if self.connections.is_some() && incarnation > 1 {
@@ -114,34 +115,34 @@ impl<'a> Engine<'a> {
         self.execute_effects(id, cause, clock);
     }
 
-    /// Executes the effects of a step in order.
+    /// Executes the effects of the step with the number `cause`, in order. `clock` is the node's own time.
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
         let crash_after_outputs = self.outputs_before_crash_in_step(id);
         // Outputs leave in order, so once one waits, all later ones do. Those after a crash point wait too, and the crash discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
         let mut outputs = 0;
-        let mut number = 0;
+        let mut effect_index = 0;
         while let Some(effect) = self.cluster.next_effect(id, &mut self.stream) {
             match effect {
                 Effect::Send(to, message) => {
                     waits |= crash_after_outputs == Some(outputs);
                     // An early send is withheld only if the node crashes before it gets that far.
                     if waits
-                        && (!self.cluster.is_early(number)
+                        && (!self.cluster.is_early(effect_index)
                             || crash_after_outputs.is_some_and(|after| after <= outputs))
                     {
-                        self.wait_for_records(id, cause, number, Receiver::Node(to), message);
+                        self.wait_for_records(id, cause, effect_index, Receiver::Node(to), message);
                     } else {
-                        self.send_message(id, cause, number, to, message);
+                        self.send_message(id, cause, effect_index, to, message);
                     }
                     outputs += 1;
                 }
                 Effect::Reply(caller, answer) => {
                     waits |= crash_after_outputs == Some(outputs);
                     if waits {
-                        self.wait_for_records(id, cause, number, Receiver::Client(caller), answer);
+                        self.wait_for_records(id, cause, effect_index, Receiver::Client(caller), answer);
                     } else {
-                        self.send_answer(id, cause, number, caller, answer);
+                        self.send_answer(id, cause, effect_index, caller, answer);
                     }
                     outputs += 1;
                 }
@@ -162,7 +163,7 @@ impl<'a> Engine<'a> {
                 }
                 Effect::Nothing => {}
             }
-            number += 1;
+            effect_index += 1;
         }
         match crash_after_outputs {
             Some(_) => self.crash_in_step(id),
@@ -174,8 +175,8 @@ impl<'a> Engine<'a> {
         let server = &mut self.servers[node_index(id)];
         let mut delay_ns = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
         if let Some(log) = &mut self.deviation_log {
-            let at = DrawPlace::of_node(id, server.incarnation, server.timers_set);
-            delay_ns = log.timer(id, at, after, delay_ns);
+            let draw_place = DrawPlace::of_node(id, server.incarnation, server.timers_set);
+            delay_ns = log.timer(id, draw_place, after, delay_ns);
         }
         server.timers_set += 1;
         let due = server.clock.time_of_reading(Time(clock.0.saturating_add(delay_ns))).max(self.now);

@@ -132,12 +132,15 @@ fn brief<N: Node>(what: &StepKind<'_, N>) -> Brief {
 impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "#{} {} {}: ", self.number, self.at, self.place.name())?;
-        let by = |packet: Option<PacketId>| packet.map(|it| format!(", packet {}", it.0)).unwrap_or_default();
+        let packet_suffix =
+            |packet: Option<PacketId>| packet.map(|it| format!(", packet {}", it.0)).unwrap_or_default();
         match self.what {
             Brief::Booted { records } => write!(f, "boots with {records} records"),
-            Brief::TookMessage { packet, from, kind } => write!(f, "{kind} of {from}{}", by(packet)),
+            Brief::TookMessage { packet, from, kind } => {
+                write!(f, "{kind} of {from}{}", packet_suffix(packet))
+            }
             Brief::TookRequest { packet, caller } => {
-                write!(f, "call {} of {}{}", caller.number, caller.client, by(packet))
+                write!(f, "call {} of {}{}", caller.number, caller.client, packet_suffix(packet))
             }
             Brief::Timer => f.write_str("a timer fires"),
             Brief::Sent { packet, to } => write!(f, "sends packet {} to {}", packet.0, to.name()),

@@ -104,6 +104,7 @@ pub mod key {
     /// Jaeger's UI tells hosts apart only by this key.
     pub const ADDRESS: &str = "ip";
 
+    /// The keys that a field of a message must not take.
     pub(super) const OURS: [&str; 22] = [
         TASK,
         TRIES,

@@ -27,8 +27,8 @@ pub(crate) struct Batch<'a> {
     pub(crate) spans: Vec<(TraceId, &'a Span)>,
 }
 
-/// Splits a run into batches that take about `bytes` at most as protobuf. A larger span has a batch of its own.
-pub(crate) fn batches(spans: &Spans, ids: ExportIds, bytes: usize) -> Vec<Batch<'_>> {
+/// Splits a run into batches that take about `max_bytes` at most as protobuf. A larger span has a batch of its own.
+pub(crate) fn batches(spans: &Spans, ids: ExportIds, max_bytes: usize) -> Vec<Batch<'_>> {
     let mut batches = Vec::new();
     for (service, its_spans) in spans.services.iter().zip(by_service(spans)) {
         let mut attributes = key_values(&resource(spans, service), ids);
@@ -39,7 +39,7 @@ pub(crate) fn batches(spans: &Spans, ids: ExportIds, bytes: usize) -> Vec<Batch<
             let size = size(span);
             if size > room {
                 batches.push(Batch { resource: resource.clone(), spans: Vec::new() });
-                room = bytes;
+                room = max_bytes;
             }
             room = room.saturating_sub(size);
             batches.last_mut().expect("the first span begins a batch").spans.push((trace, span));
@@ -76,10 +76,13 @@ fn span_data(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> SpanD
     let context = |trace: TraceId, span: SpanId| {
         let trace = ids.trace(trace).0.into();
         let span = ids.span(span).0.into();
-        SpanContext::new(trace, span, TraceFlags::SAMPLED, false, TraceState::NONE)
+        let is_remote = false;
+        SpanContext::new(trace, span, TraceFlags::SAMPLED, is_remote, TraceState::NONE)
     };
-    let event =
-        |it: &Event| api::Event::new(it.name.clone(), time(it.at), key_values(&it.attributes, ids), 0);
+    let dropped_attributes = 0;
+    let event = |it: &Event| {
+        api::Event::new(it.name.clone(), time(it.at), key_values(&it.attributes, ids), dropped_attributes)
+    };
     let link = |link: &Link| api::Link::with_context(context(link.trace, link.span));
     let mut events = SpanEvents::default();
     let mut links = SpanLinks::default();

@@ -229,10 +229,9 @@ impl<N: Node> Promise<N> {
         if self.expected_anomalies.is_empty() {
             return Ok(history);
         }
-        anomalies::with_verdict(
-            &history,
-            anomalies::judge(&history, self.property(), self.expected_anomalies, CHECKER_STEPS).0,
-        )
+        let (verdict, _) =
+            anomalies::judge(&history, self.property(), self.expected_anomalies, CHECKER_STEPS);
+        anomalies::with_verdict(&history, verdict)
     }
 
     /// Returns the history without regard to expected anomalies.
@@ -241,9 +240,9 @@ impl<N: Node> Promise<N> {
         let abandoned_calls = abandoned_calls(
             &mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())),
         );
-        let client = |call: &ClientCall<N>, default| {
-            let own = synthetic_client(call.client, call.number);
-            if abandoned_calls.contains(&own) { own } else { default }
+        let history_client = |call: &ClientCall<N>, default| {
+            let synthetic = synthetic_client(call.client, call.number);
+            if abandoned_calls.contains(&synthetic) { synthetic } else { default }
         };
         Ok(match &self.kind {
             Kind::Nothing => History::Nothing(possibly_executed.count()),
@@ -253,7 +252,7 @@ impl<N: Node> Promise<N> {
                     operations.extend(
                         operation
                             .operation(call)
-                            .map(|it| Operation { client: client(call, it.client), ..it }),
+                            .map(|it| Operation { client: history_client(call, it.client), ..it }),
                     );
                 }
                 History::Objects(object_history(*data_type, &operations).map_err(invalid_history)?)
@@ -262,7 +261,7 @@ impl<N: Node> Promise<N> {
                 let mut transactions = Vec::new();
                 for call in possibly_executed {
                     let it = transaction(call);
-                    transactions.push(Transaction { client: client(call, it.client), ..it });
+                    transactions.push(Transaction { client: history_client(call, it.client), ..it });
                 }
                 History::Transactions(*model, TransactionHistory::new(transactions).map_err(invalid_history)?)
             }
@@ -279,7 +278,8 @@ fn synthetic_client(client: ClientId, number: u64) -> u64 {
     number << 32 | u64::from(client.0)
 }
 
-/// Finds the unanswered calls whose clients have called again. The input says of each call whether it was answered.
+/// Returns the synthetic client of each unanswered call whose client has called again. The input has each call's client and number, and
+/// whether it was answered.
 fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
     let mut open = BTreeMap::new();
     let mut abandoned_calls = BTreeSet::new();
@@ -299,7 +299,7 @@ fn object_history(
     data_type: Option<DataType>,
     operations: &[Operation],
 ) -> Result<lin::History, HistoryError> {
-    let of = |data_type: Option<DataType>| {
+    let build = |data_type: Option<DataType>| {
         let mut history = lin::HistoryBuilder::default();
         if let Some(data_type) = data_type {
             history = history.data_type(data_type);
@@ -307,10 +307,10 @@ fn object_history(
         operations.iter().try_for_each(|operation| history.push(operation.clone()))?;
         history.finish()
     };
-    match of(data_type) {
+    match build(data_type) {
         // If clients only read, their calls do not show which object it is. A counter starts with 0, and a register with nothing.
         Err(HistoryError::Ambiguous { .. }) => {
-            of(Some(DataType::Counter)).or_else(|_| of(Some(DataType::Register)))
+            build(Some(DataType::Counter)).or_else(|_| build(Some(DataType::Register)))
         }
         history => history,
     }

@@ -300,8 +300,8 @@ pub trait Simulated: Algorithm {
     ///
     /// # Errors
     /// A parameter is unknown or invalid.
-    fn load(words: &WorkloadParams) -> Result<Load<Self::Node>, KnobError> {
-        match words.keys().next() {
+    fn load(params: &WorkloadParams) -> Result<Load<Self::Node>, KnobError> {
+        match params.keys().next() {
             Some(name) => Err(KnobError::Load { name: name.clone(), known: "none" }),
             None => Ok(Load::new(Self::request)),
         }
@@ -430,7 +430,7 @@ pub trait Simulated: Algorithm {
         let mut example = Self::request(ClientId(1), 1, &mut Draws::new(0, Site::Workload, 0, 0));
         let mut small = 1..;
         Self::renumber(&mut example, &mut |value| small.next().unwrap_or(value));
-        as_json(text, &example)
+        parse_json_request(text, &example)
     }
 
     /// Replaces each value that a request writes by `number(value)`. A workload's values are often long, so that they are unique. The
@@ -498,7 +498,7 @@ pub(crate) fn debugger_request_text<A: Simulated>(request: &<A::Node as Node>::R
 }
 
 /// Reads a request as replay files have it. A variant without fields needs no quotation marks.
-fn as_json<R: Data>(text: &str, example: &R) -> Result<R, String> {
+fn parse_json_request<R: Data>(text: &str, example: &R) -> Result<R, String> {
     let value = serde_json::from_slice(text.as_bytes()).unwrap_or_else(|_| Json::from(text));
     let request = from_json(&value).ok().filter(|_| !text.is_empty());
     request.ok_or_else(|| serde_json::to_string(example).unwrap_or_default())

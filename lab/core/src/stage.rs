@@ -43,8 +43,8 @@ pub(crate) fn play<A: Simulated>(
     auto_steps: &AutoSteps,
     trace: &mut dyn Write,
 ) -> (Scene, Vec<Line>) {
-    let node = node_config_from_json::<A>(&session.node);
-    let checker = UntimedChecker::<A>::of(session.nodes, node, &session.node);
+    let node_config = node_config_from_json::<A>(&session.node);
+    let checker = UntimedChecker::<A>::of(session.nodes, node_config, &session.node);
     let sink = TraceSink(Writer::new(trace, &header(A::NAME, session)).ok());
     let observers = RefCell::new((sink, safety_checks::<A>()));
     if let Schedule::Timed(config) = &session.course {
@@ -60,12 +60,12 @@ pub(crate) fn play<A: Simulated>(
     let mut cluster = checker.world(session.nodes, &observers, random_choices);
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
-    let more = cluster.go_on(&auto_steps.cut_off, auto_steps.most);
+    let further_actions = cluster.go_on(&auto_steps.cut_off, auto_steps.most);
     let violation = cluster.violation().cloned().or_else(|| checker.verdict(cluster.calls()));
     let choices = if cluster.violation().is_some() { Vec::new() } else { choices::<A, _>(&cluster) };
     // After a violation, the user is offered the messages that never arrived.
     let missing = if violation.is_some() { missing::missing::<A>(session) } else { Vec::new() };
-    (Scene { violation, choices, skipped, missing }, actions::to_lines(&more))
+    (Scene { violation, choices, skipped, missing }, actions::to_lines(&further_actions))
 }
 
 fn header(algorithm: &str, session: &Counterexample) -> Header {
@@ -92,15 +92,16 @@ impl<N: Node> Observer<N> for TraceSink<'_> {
     }
 }
 
+/// Lists the actions that the user can take next, each with its text.
 fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node, O>) -> Vec<Choice> {
     let mut possible = cluster.possible();
     possible.extend(retries(cluster));
     possible.extend(requests::<A, O>(cluster));
     let lines = actions::to_lines(&possible);
     let choices = possible.iter().zip(lines).map(|(action, Line { json, text })| {
-        let at = |place| if let Place::Node(id) = place { Some(id) } else { None };
+        let node_at = |place| if let Place::Node(id) = place { Some(id) } else { None };
         let (kind, node) = match action {
-            Action::Deliver(address) | Action::Drop(address) => ("deliver", at(address.to)),
+            Action::Deliver(address) | Action::Drop(address) => ("deliver", node_at(address.to)),
             Action::Fire { node, .. } => ("fire", Some(*node)),
             Action::Crash { node, .. } => ("crash", Some(*node)),
             Action::Boot { node } => ("boot", Some(*node)),
@@ -168,9 +169,10 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
         }
     }
     let up: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
-    let asks = up.into_iter().flat_map(|via| {
-        let of = |request: &_| Action::Request { client, via, request: Clone::clone(request), arrives: true };
-        requests.iter().map(of).collect::<Vec<_>>()
+    let request_actions = up.into_iter().flat_map(|via| {
+        let to_action =
+            |request: &_| Action::Request { client, via, request: Clone::clone(request), arrives: true };
+        requests.iter().map(to_action).collect::<Vec<_>>()
     });
-    asks.collect()
+    request_actions.collect()
 }

@@ -168,8 +168,8 @@ impl Io {
 
     /// Returns the library's number for its oldest sync up to the `nth` one of this life. [`Message::Synced`] may be late,
     /// repeated or from an earlier life, and the library sees none of that.
-    pub(crate) fn next_synced(&mut self, incarnation: u64, nth: u64) -> Option<u64> {
-        while incarnation == self.life && self.synced < nth {
+    pub(crate) fn next_synced(&mut self, life: u64, nth: u64) -> Option<u64> {
+        while life == self.life && self.synced < nth {
             let sync = self.syncs.pop_front()?;
             self.synced += 1;
             match sync {

@@ -12,7 +12,7 @@ pub(crate) fn shrink(plan: Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -
 }
 
 fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Option<()> {
-    let mut attempt = |best: &mut Plan, plan: Plan| {
+    let mut keep_if_failing = |best: &mut Plan, plan: Plan| {
         let is_better = plan != *best && fails(&plan)?;
         if is_better {
             *best = plan;
@@ -22,32 +22,32 @@ fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Opti
     let is_fault = |action: &Action| matches!(action, Action::Fault(..));
     // A failure that needs no fault has the simplest explanation.
     let items = best.items.iter().filter(|item| !is_fault(&item.action)).cloned().collect();
-    attempt(best, Plan { items, end: best.end })?;
-    let mut size = best.items.len().div_ceil(2).max(1);
+    keep_if_failing(best, Plan { items, end: best.end })?;
+    let mut chunk_size = best.items.len().div_ceil(2).max(1);
     loop {
         // Later items go first, because they cannot have caused what came before them.
         let mut end = best.items.len();
-        let before = best.items.len();
+        let items_before = best.items.len();
         while end > 0 {
-            let start = end.saturating_sub(size);
+            let start = end.saturating_sub(chunk_size);
             let mut position = 0;
             let mut plan = best.clone();
             // Faults are few and mostly needed, so they are only tried one by one.
             plan.items.retain(|item| {
                 position += 1;
-                !(start + 1..=end).contains(&position) || size > 1 && is_fault(&item.action)
+                !(start + 1..=end).contains(&position) || chunk_size > 1 && is_fault(&item.action)
             });
-            attempt(best, plan)?;
+            keep_if_failing(best, plan)?;
             end = start;
         }
-        if size == 1 && best.items.len() == before {
+        if chunk_size == 1 && best.items.len() == items_before {
             break;
         }
-        size = size.min(best.items.len()).div_ceil(2).max(1);
+        chunk_size = chunk_size.min(best.items.len()).div_ceil(2).max(1);
     }
     for change in [cut_short, shifted_earlier] {
         for margin in MARGINS {
-            if attempt(best, change(best, margin))? {
+            if keep_if_failing(best, change(best, margin))? {
                 break;
             }
         }
@@ -63,12 +63,12 @@ fn cut_short(plan: &Plan, margin: u64) -> Plan {
 
 /// Shifts the whole plan so that its first item begins after at most `margin`.
 fn shifted_earlier(plan: &Plan, margin: u64) -> Plan {
-    let by = plan.items.iter().map(|item| item.at).min().unwrap_or(0).saturating_sub(margin);
-    let mut plan = Plan { items: plan.items.clone(), end: plan.end - by };
+    let shift = plan.items.iter().map(|item| item.at).min().unwrap_or(0).saturating_sub(margin);
+    let mut plan = Plan { items: plan.items.clone(), end: plan.end - shift };
     for item in &mut plan.items {
-        item.at -= by;
+        item.at -= shift;
         if let Action::Fault(_, until) = &mut item.action {
-            *until -= by;
+            *until -= shift;
         }
     }
     plan

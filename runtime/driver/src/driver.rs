@@ -194,6 +194,7 @@ impl Driver {
         let sequence = self.sequence;
         let parcel =
             move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
+        // A payload includes field names only for a peer that `reads_names`, which one of an earlier release does not.
         let sent = match content {
             OutputContent::Message(to, message) if to == self.steps.id => {
                 return self.to_itself.push_back((packet, context, message));
@@ -272,6 +273,7 @@ impl Driver {
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
+        // The node ignores a message whose sender's disk is not the admitted one.
         if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
             self.emit_dropped(packet, Loss::Lost);
         } else {
@@ -337,21 +339,21 @@ impl Machine for Driver {
         // A timer that sets itself for the same moment does long work in steps, so the server gets a turn between two of them.
         self.node.begin_tick();
         for _ in 0..STEPS_PER_TICK {
-            let own = self.to_itself.pop_front();
+            let own_message = self.to_itself.pop_front();
             let is_due = self.node.take_due_timer(now);
-            if own.is_none() && !is_due {
+            if own_message.is_none() && !is_due {
                 break;
             }
             if is_due {
                 self.handle(Input::Timer, None, wire);
             }
-            if let Some((packet, parent, message)) = own {
+            if let Some((packet, parent, message)) = own_message {
                 self.handle(Input::Message(packet, self.steps.id, message), parent, wire);
             }
         }
         self.send_fragments(wire);
-        let own = (!self.to_itself.is_empty()).then_some(now);
-        let times = [self.node.next_timer(), own, self.fragments.next_poll(now)];
+        let own_message_due = (!self.to_itself.is_empty()).then_some(now);
+        let times = [self.node.next_timer(), own_message_due, self.fragments.next_poll(now)];
         times.into_iter().flatten().min().map(|due| due.max(now))
     }
 

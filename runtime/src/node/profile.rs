@@ -41,7 +41,7 @@ impl Profile {
     }
 }
 
-/// A first disk is never admitted, so it needs no nonce.
+/// Identifies a disk by its number, with the id of its folder as a nonce. A first disk needs no admission, and so no nonce.
 pub(super) fn disk_id(disk: u64, folder: u64) -> DiskId {
     DiskId::new(disk).with_nonce(if disk == 0 { 0 } else { folder as u32 })
 }

@@ -60,7 +60,7 @@ impl Startup<'_> {
         }
         let listener = listener::bind(&self.options.config.require(self.options.id)?.listen)?;
         let routes = routes(Arc::new((data_folder.greeting.clone(), self.members.clone())));
-        let answer = async {
+        let serving = async {
             match tls {
                 None => serve(listener, routes, |socket| async { Ok(socket) }).await,
                 Some(tls) => serve(listener, routes, |socket| tls.acceptor.accept(socket)).await,
@@ -69,7 +69,7 @@ impl Startup<'_> {
         tokio::select! {
             waited = self.greet_until_admitted(data_folder, tls) => waited.map(|()| true),
             Some(Control::Stop) = controls.recv() => Ok(false),
-            () = answer => Ok(false),
+            () = serving => Ok(false),
         }
     }
 
@@ -117,12 +117,14 @@ impl Startup<'_> {
 
 fn routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
     let answer = move |headers: HeaderMap| {
-        let status = refusal(&MetadataMap::from_headers(headers), &own.0.hello, &own.1);
+        let (greeting, members) = &*own;
+        let status = refusal(&MetadataMap::from_headers(headers), &greeting.hello, members);
         std::future::ready(status.into_http::<axum::body::Body>())
     };
     axum::Router::new().fallback(answer).into()
 }
 
+/// Returns the error with which a waiting node answers a call. A peer's `Origin` lets it check that their first members are the same.
 fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Status {
     let bytes = |name| metadata.get_bin(name)?.to_bytes().ok();
     let hello = bytes(HELLO).and_then(|bytes| Hello::decode(bytes).ok());

@@ -57,8 +57,9 @@ impl Config {
         // Rules and scripted faults are numbered in 16 bits.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
         let deviations = self.deviations.iter().flatten();
-        let deviations = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
-        for (knob, number) in [("the number of rules", rules), ("the number of listed faults", deviations)] {
+        let listed_faults = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
+        for (knob, number) in [("the number of rules", rules), ("the number of listed faults", listed_faults)]
+        {
             check_range(knob, number.max(1).try_into().unwrap_or(u32::MAX), u16::MAX.into())?;
         }
         Ok(())
@@ -136,6 +137,7 @@ impl Config {
         if self.uses_fault(Fault::Wipe) && !self.process.may_wipe {
             return Err(ConfigError::NobodyJoins);
         }
+        // `strikes` has the schedules of random faults, and `striking` lists the faults that may have one.
         for &fault in self.nemesis.strikes.keys() {
             if !Fault::striking().any(|striking| striking == fault) {
                 return Err(ConfigError::NoStrike { fault });
@@ -172,8 +174,9 @@ impl Config {
             ("process.loop_up", upper_bound(&process.loop_up)),
             ("process.loop_down", upper_bound(&process.loop_down)),
         ];
-        longest
-            .extend(network.priorities.iter().map(|found| ("network.priorities", upper_bound(&found.slot))));
+        longest.extend(
+            network.priorities.iter().map(|priorities| ("network.priorities", upper_bound(&priorities.slot))),
+        );
         let strikes = extra.schedules.values().flat_map(|strikes| [&strikes.pause, &strikes.lasts]);
         longest.extend(strikes.map(|range| ("nemesis.strikes", upper_bound(range))));
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {

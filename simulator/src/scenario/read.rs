@@ -70,16 +70,21 @@ impl Reader<'_> {
             &["name", "faults", "heal_at", "config", "rule", "call", "require"],
         )?;
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
-        let faults = self.optional(table, "faults", |r, value| r.list_of(value, Reader::fault))?;
+        let faults = self.optional(table, "faults", |reader, value| reader.list_of(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
-        let rules = self.optional(table, "rule", |r, value| r.list_of(value, Reader::rule))?;
+        let rules = self.optional(table, "rule", |reader, value| reader.list_of(value, Reader::rule))?;
         let mut knobs = Vec::new();
-        self.optional(table, "config", |r, value| r.knobs(&r.table_of(value)?, "", &mut knobs))?;
-        self.optional(table, "require", |r, value| r.knobs(&r.table_of(value)?, "require.", &mut knobs))?;
-        let calls = self.optional(table, "call", |r, value| r.list_of(value, Reader::call))?;
+        self.optional(table, "config", |reader, value| {
+            reader.knobs(&reader.table_of(value)?, "", &mut knobs)
+        })?;
+        self.optional(table, "require", |reader, value| {
+            reader.knobs(&reader.table_of(value)?, "require.", &mut knobs)
+        })?;
+        let calls = self.optional(table, "call", |reader, value| reader.list_of(value, Reader::call))?;
         knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let faults = faults.unwrap_or_default();
         let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
+        // `Who` cannot express a follower, a list of nodes or a link. Such a `Target` is stored among the settings, as the calls are.
         for (targets, rule) in targets.iter().zip(1..) {
             for (target, action) in targets.iter().zip(1..) {
                 knobs.extend(target.as_ref().map(|it| (names::target(rule, action), it.to_string())));
@@ -104,8 +109,8 @@ impl Reader<'_> {
                 DeValue::Boolean(flag) => flag.to_string(),
                 _ => return Err(self.expected("a setting", value)),
             };
-            let is_of_nodes = full_name.starts_with(super::NODE_PREFIX);
-            let set = if is_of_nodes { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
+            let is_node_setting = full_name.starts_with(super::NODE_PREFIX);
+            let set = if is_node_setting { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
             set.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())
@@ -139,7 +144,7 @@ impl Reader<'_> {
                 return Err(self.error(table.at, what.into()));
             }
         };
-        let actions = self.required(&table, "pick", |r, value| r.list_of(value, Reader::action))?;
+        let actions = self.required(&table, "pick", |reader, value| reader.list_of(value, Reader::action))?;
         let (pick, targets): (Vec<_>, Vec<_>) = actions.into_iter().unzip();
         if !matches!(when, When::Holds { .. }) && pick.iter().any(|action| action.who == Who::It) {
             let what = "\"it\" is the node for which a predicate holds; this rule has no \"when\"";
@@ -158,7 +163,9 @@ impl Reader<'_> {
     fn call(&self, value: Value<'_>) -> Parsed<String> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["at", "who", "request"])?;
-        let at = self.required(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
+        let at = self.required(&table, "at", |reader, value| {
+            reader.moment(value).and_then(|_| reader.string(value))
+        })?;
         let request = self.required(&table, "request", Reader::string)?;
         let who = self.required(&table, "who", Reader::string)?;
         let call = format!("{} {who} {request}", at.replace(' ', ""));
@@ -180,15 +187,16 @@ impl Reader<'_> {
         let lasts = self.required(&table, "lasts", Reader::duration_range)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::kind)?;
-        for (exists, field, of) in [
+        for (is_given, field, faults_with_field) in [
             (shape.is_some(), "shape", &[Fault::Partition, Fault::Flapping][..]),
             (kind.is_some(), "kind", &[Fault::Filter]),
         ] {
-            if exists && !of.contains(&does) {
-                let of = of.iter().map(|fault| fault.name());
-                return Err(
-                    self.error(table.at, format!("{does} has no {field}; {} has", comma_separated(of)))
-                );
+            if is_given && !faults_with_field.contains(&does) {
+                let faults_with_field = faults_with_field.iter().map(|fault| fault.name());
+                return Err(self.error(
+                    table.at,
+                    format!("{does} has no {field}; {} has", comma_separated(faults_with_field)),
+                ));
             }
         }
         let action = Action { does, who, lasts, shape, kind };

@@ -34,21 +34,21 @@ fn is_fault_at(step: &Step<'static, Ledger>, id: NodeId) -> bool {
 
 #[test]
 fn nodes_that_never_fail_are_not_hit_and_are_healed() {
-    let mut struck = 0;
-    let mut spared = 0;
+    let mut faults_at_other = 0;
+    let mut faults_at_protected = 0;
     for seed in 0..60 {
         let tolerance =
             Tolerance { needed: None, spared: BTreeSet::from([PROTECTED]), ..Tolerance::default() };
         let (steps, Outcome { liveness, .. }) =
             trace_and_outcome(Config { tolerance, ..short_config(seed) }.with_faults(&Fault::DEFAULT));
-        spared += steps.iter().filter(|step| is_fault_at(step, PROTECTED)).count();
-        struck += steps.iter().filter(|step| is_fault_at(step, NodeId(4))).count();
+        faults_at_protected += steps.iter().filter(|step| is_fault_at(step, PROTECTED)).count();
+        faults_at_other += steps.iter().filter(|step| is_fault_at(step, NodeId(4))).count();
         if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
             assert!(healed.contains(&PROTECTED), "seed {seed}: {healed:?} were healed");
         }
     }
-    assert_eq!(spared, 0, "{PROTECTED} was struck");
-    assert!(struck > 60, "another one was struck {struck} times: the test sees little");
+    assert_eq!(faults_at_protected, 0, "{PROTECTED} was struck");
+    assert!(faults_at_other > 60, "another one was struck {faults_at_other} times: the test sees little");
 }
 
 #[test]

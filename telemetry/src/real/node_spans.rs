@@ -45,13 +45,16 @@ pub struct NodeSpans<N> {
 
 /// The input of a step.
 enum Cause<'a> {
-    /// A boot or a timer, with its name and the root of its trace.
+    /// A boot or a timer, with the two parts of its name, and the root of its trace.
+    /// A `SpanScope` is a span with what its children inherit.
     Local([&'a str; 2], Option<SpanScope>),
     Message {
         from: NodeId,
         kind: &'static str,
         question: Option<&'static str>,
+        /// The sender's span for the packet.
         packet: Option<SpanScope>,
+        /// What the sender's tracer has put into the packet's headers about an election, such as the id of a vote request.
         note: Option<&'a ElectionNote>,
     },
     Request(Caller),
@@ -110,6 +113,7 @@ impl<N: Node> NodeSpans<N> {
                 let note = note.as_ref();
                 match &**input {
                     Input::Timer(timer) => {
+                        // The narrator calls the key of a trace a story.
                         let trace_key = self.narrator.timer_story(node, *timer, effects, view);
                         let root = trace_key.and_then(|it| open_spans.find_or_begin_trace(it));
                         let title = self.narrator.timer_title(*timer);
@@ -139,10 +143,10 @@ impl<N: Node> NodeSpans<N> {
                         self.node_step(step.number, Cause::Request(*caller), effects)
                     }
                 }
-                let (elections, mut out) = self.open_spans.elections();
+                let (elections, mut writer) = self.open_spans.elections();
                 match self.narrator.leader(view) {
                     Some(it) if it == node || Some(it) == sender => {
-                        elections.note_leader_contact(it, note, &mut out)
+                        elections.note_leader_contact(it, note, &mut writer)
                     }
                     Some(leader) => elections.note_known_leader(leader),
                     None => {}
@@ -172,6 +176,7 @@ impl<N: Node> NodeSpans<N> {
         self.open_spans.send_if_due();
     }
 
+    /// Writes the span of a boot or of a handled input, and queues the spans of its outputs.
     fn node_step(&mut self, number: u64, cause: Cause<'_>, effects: &[Effect<N>]) {
         let NodeSpans { narrator, open_spans } = self;
         let node = open_spans.settings.node;
@@ -201,9 +206,11 @@ impl<N: Node> NodeSpans<N> {
         // This writes the spans of the voting rounds that end here, as in PBFT. A proposal also gets a `batch` trace, which takes the
         // messages that would otherwise go into the traces of its calls.
         let mut rounds = narrator.rounds();
+        // An announcement is the round of messages in which a new leader reports its victory.
         let announcement = rounds.extract_if(.., |round| round.is_announcement).next();
-        let batches = rounds.into_iter().filter_map(|round| open_spans.write_round(&round, scope.context));
-        let batch = batches.collect::<Vec<_>>().pop();
+        let proposal_roots =
+            rounds.into_iter().filter_map(|round| open_spans.write_round(&round, scope.context));
+        let proposal_root = proposal_roots.collect::<Vec<_>>().pop();
 
         // Only a step that handles a vote request needs a verdict, and the narrator may have to format a note to find one.
         let is_asked = matches!(
@@ -225,8 +232,8 @@ impl<N: Node> NodeSpans<N> {
                         events.push((now, event.name(), fields(&scope, event)));
                     }
                     if let Some(turn) = narrator.turn(node, event) {
-                        let (elections, mut out) = open_spans.elections();
-                        elections.on_role_change(turn, event.name(), scope.context, &mut out);
+                        let (elections, mut writer) = open_spans.elections();
+                        elections.on_role_change(turn, event.name(), scope.context, &mut writer);
                     }
                     for milestone in narrator.milestones(node, event) {
                         open_spans.record_milestone(milestone, &|| {
@@ -240,8 +247,8 @@ impl<N: Node> NodeSpans<N> {
         }
         // An announcement belongs to the trace of the victory, which the events have just begun.
         let announcement = announcement.and_then(|round| {
-            let (elections, mut out) = open_spans.elections();
-            Some((round.what, elections.announce(round.what, scope.context, &mut out)?))
+            let (elections, mut writer) = open_spans.elections();
+            Some((round.what, elections.announce(round.what, scope.context, &mut writer)?))
         });
         if let Cause::Message { question: Some(what), note: Some(note), .. } = &cause {
             open_spans.announcement_received(note, what, verdict.as_ref(), scope.context);
@@ -255,14 +262,14 @@ impl<N: Node> NodeSpans<N> {
                         Cause::Message { from, note: Some(ElectionNote::Asks(id)), .. } if from == to => {
                             Some(ElectionNote::Answers(*id, verdict.clone()))
                         }
-                        _ => open_spans
-                            .elections()
-                            .0
-                            .note_for_message(*to, now, &|| narrator.question(message)),
+                        _ => {
+                            let (elections, _) = open_spans.elections();
+                            elections.note_for_message(*to, now, &|| narrator.question(message))
+                        }
                     };
                     let trace_keys = narrator.message_stories(node, *to, message);
-                    let (scope, trace_keys) = match &batch {
-                        Some(batch) if !trace_keys.is_empty() => (batch, Vec::new()),
+                    let (scope, trace_keys) = match &proposal_root {
+                        Some(proposal_root) if !trace_keys.is_empty() => (proposal_root, Vec::new()),
                         _ => (&scope, trace_keys),
                     };
                     let output =

@@ -154,13 +154,13 @@ fn a_run_can_be_exported_in_stretches() {
     }
     let spans = builder.finish();
     assert_trees(&spans);
-    let is_taken = |step: &&Step<'static, ToyNode>| {
+    let gets_span = |step: &&Step<'static, ToyNode>| {
         matches!(step.what, StepKind::Handled { .. } | StepKind::Booted { .. } | StepKind::Returned { .. })
     };
     let numbers: Vec<String> = steps
         .iter()
         .filter(|step| is_kept(step))
-        .filter(is_taken)
+        .filter(gets_span)
         .map(|step| step.number.to_string())
         .collect();
     let step_spans: Vec<&Span> =
@@ -268,9 +268,11 @@ fn a_step_lasts_until_its_outputs_are_let_out() {
     let mut waited = 0;
     for trace in &spans.traces {
         for step in trace.spans.iter().filter(|span| span.kind == Kind::Consumer && span.error.is_none()) {
-            let mine = trace.spans.iter().filter(|span| span.parent == Some(step.id));
-            let last =
-                mine.filter(|span| !has_attribute(span, key::DUPLICATE, "true")).map(|span| span.start).max();
+            let children = trace.spans.iter().filter(|span| span.parent == Some(step.id));
+            let last = children
+                .filter(|span| !has_attribute(span, key::DUPLICATE, "true"))
+                .map(|span| span.start)
+                .max();
             // A step lasts longer if it sent a message in another trace, or has outputs pending at the end of the run.
             assert!(last.is_none_or(|last| last <= step.end), "{step:?}");
             waited += usize::from(last == Some(step.end) && step.start < step.end);

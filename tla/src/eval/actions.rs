@@ -12,6 +12,7 @@ use crate::{translate::Action, value::Value};
 pub(crate) struct ActionSite {
     /// Its index in the list of the translation's actions.
     pub(crate) action: usize,
+    /// The index of the enclosing site.
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
     pub(super) is_top: bool,
@@ -55,24 +56,25 @@ pub(crate) fn never_fired(sites: &[ActionSite], has_fired: &[bool], actions: &[A
     let is_dead = |site: &ActionSite| {
         !sites.iter().zip(has_fired).any(|(it, fired)| it.action == site.action && *fired)
     };
-    let title = |site: &ActionSite| actions[site.action].qualified_name();
-    let mut all = Vec::new();
+    let name_of = |site: &ActionSite| actions[site.action].qualified_name();
+    let mut names = Vec::new();
     for (number, site) in sites.iter().enumerate() {
-        let mut outer = std::iter::successors(site.parent, |it| sites[*it].parent).map(|it| &sites[it]);
+        let mut ancestors = std::iter::successors(site.parent, |it| sites[*it].parent).map(|it| &sites[it]);
         // An unnamed disjunct is not reported if an enclosing action never fires either.
-        let is_covered = title(site).is_none() && outer.clone().any(is_dead);
+        let is_covered = name_of(site).is_none() && ancestors.clone().any(is_dead);
         if !site.is_alternative || !site.assigns || !is_dead(site) || is_covered {
             continue;
         }
-        let mut parts = sites.iter().filter(|it| it.parent == Some(number) && it.assigns);
-        let only = parts.next().filter(|first| is_dead(first) && parts.all(|it| it.action == first.action));
-        let name = title(site).or_else(|| only.and_then(title)).unwrap_or_else(|| {
-            let owner = outer.find_map(title).map_or(String::new(), |name| format!(" of {name}"));
+        let mut children = sites.iter().filter(|it| it.parent == Some(number) && it.assigns);
+        let only_child =
+            children.next().filter(|first| is_dead(first) && children.all(|it| it.action == first.action));
+        let name = name_of(site).or_else(|| only_child.and_then(name_of)).unwrap_or_else(|| {
+            let owner = ancestors.find_map(name_of).map_or(String::new(), |name| format!(" of {name}"));
             format!("a disjunct{owner} in line {}", actions[site.action].at.line)
         });
-        if !all.contains(&name) {
-            all.push(name);
+        if !names.contains(&name) {
+            names.push(name);
         }
     }
-    all
+    names
 }

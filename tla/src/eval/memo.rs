@@ -46,7 +46,7 @@ pub(super) fn is_loop(expr: &Expr) -> bool {
     )
 }
 
-/// Returns whether an expression allocates a node.
+/// Returns whether an expression allocates a set, a record or a function.
 fn is_constructor(expr: &Expr) -> bool {
     use Expr::*;
     matches!(
@@ -85,6 +85,7 @@ impl Compiler {
         let (test, inputs) = self.with_inputs(|it| it.test(formula));
         self.inputs.extend(&inputs);
         let size = self.size - before;
+        // The first slots hold the variables and their next values. Bound names follow.
         let reads_variable = inputs.iter().any(|it| *it < Input::Slot(2 * self.variables.len()));
         if !self.is_model_check || reads_variable || size < LARGE_BODY || is_loop(formula) {
             return test;
@@ -123,10 +124,12 @@ fn depends_on_assignments(expr: &Expr) -> bool {
 
 struct Memo {
     code: Code,
+    /// The evaluator's slots that the code reads. Their values are the key of a row.
     slots: Vec<usize>,
     max_rows: usize,
     depends_on_assignments: bool,
     table: RefCell<Table>,
+    /// The work that the cache may still lose before it is bypassed.
     credit: Cell<i64>,
     /// The number of calls that still bypass the cache.
     bypassed: Cell<u32>,
@@ -145,6 +148,7 @@ struct Table {
 struct Row {
     hash: u64,
     value: Value,
+    /// The work that the value took, and that each hit saves.
     work: u32,
     /// An upper estimate of the memory that the row keeps alive.
     bytes: u32,
@@ -184,8 +188,8 @@ impl Memo {
         let before = m.meter.work;
         let value = self.code.run(m)?;
         // A value that was built has cost an allocation, and a step for each few items.
-        let built = if value.items().is_empty() { 1 } else { 5 + value.items().len() / 4 };
-        let work = u32::try_from(m.meter.work - before + built as u64).unwrap_or(u32::MAX);
+        let build_work = if value.items().is_empty() { 1 } else { 5 + value.items().len() / 4 };
+        let work = u32::try_from(m.meter.work - before + build_work as u64).unwrap_or(u32::MAX);
         let mut table = self.table.borrow_mut();
         self.credit.set(self.credit.get() - MISS_WORK);
         if self.credit.get() < 0 && self.max_rows > 1 {
@@ -203,12 +207,13 @@ impl Memo {
         Ok(value)
     }
 
+    /// Replaces the row with this hash's index, unless the new one exceeds `cache_room`, the bytes that all caches may still take.
     fn store(&self, table: &mut Table, mut row: Row, m: &mut Machine) {
         let index = row.hash as usize & (table.rows.len() - 1);
         let keys = || self.slots.iter().filter_map(|slot| m.slots[*slot].as_ref());
         if self.max_rows > 1 {
-            let parts = keys().map(Value::parts).fold(row.value.parts(), u32::saturating_add);
-            row.bytes = parts.saturating_mul(size_of::<Value>() as u32);
+            let nested_values = keys().map(Value::parts).fold(row.value.parts(), u32::saturating_add);
+            row.bytes = nested_values.saturating_mul(size_of::<Value>() as u32);
         }
         let freed = table.rows[index].as_ref().map_or(0, |old| old.bytes as usize);
         let Some(room) = (m.cache_room + freed).checked_sub(row.bytes as usize) else { return };

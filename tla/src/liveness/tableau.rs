@@ -32,6 +32,7 @@ struct Branch<'a> {
     pending: Vec<&'a Formula>,
     expanded: BTreeSet<&'a Formula>,
     guard: Vec<&'a Formula>,
+    /// The obligations that are left for the next step.
     next: BTreeSet<&'a Formula>,
 }
 
@@ -40,7 +41,7 @@ impl<'a> Tableau<'a> {
     pub(super) fn new<B: Budget>(formula: &'a Formula, meter: &mut Meter<'_, B>) -> Result<Self, B::Error> {
         let obligations: BTreeSet<_> =
             if let And(parts) = formula { parts.iter().collect() } else { [formula].into() };
-        let mut numbers = BTreeMap::from([(obligations.clone(), 0)]);
+        let mut location_indices = BTreeMap::from([(obligations.clone(), 0)]);
         let mut locations = vec![Location { obligations, transitions: Vec::new() }];
         let mut current = 0;
         while let Some(location) = locations.get(current) {
@@ -49,7 +50,7 @@ impl<'a> Tableau<'a> {
             while let Some(mut branch) = branches.pop() {
                 branch.expand(&mut branches);
                 meter.tick(1 + branch.expanded.len())?;
-                let target = *numbers.entry(branch.next).or_insert_with_key(|obligations| {
+                let target = *location_indices.entry(branch.next).or_insert_with_key(|obligations| {
                     // The estimate covers two copies of the set, in B-tree nodes that are half full.
                     meter.bytes += 320 + 32 * obligations.len();
                     locations.push(Location { obligations: obligations.clone(), transitions: Vec::new() });

@@ -50,18 +50,20 @@ pub(super) fn subactions(formula: &Expr) -> Vec<&Expr> {
 }
 
 /// Copies a formula with each of its [`subactions`] replaced.
-fn map_subactions(formula: &Expr, new: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
-    let mut of = |part: &Expr| Box::new(new(part));
+fn map_subactions(formula: &Expr, replace: &mut dyn FnMut(&Expr) -> Expr) -> Expr {
+    let mut mapped = |part: &Expr| Box::new(replace(part));
     match formula {
-        Expr::And(one, other) => Expr::And(of(one), of(other)),
-        Expr::Or(one, other) => Expr::Or(of(one), of(other)),
-        Expr::If(condition, one, other) => Expr::If(condition.clone(), of(one), of(other)),
-        Expr::Case(arms) => Expr::Case(arms.iter().map(|(guard, arm)| (guard.clone(), *of(arm))).collect()),
-        Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), of(body)),
-        Expr::Forall(name, set, body) => Expr::Forall(name.clone(), set.clone(), of(body)),
-        Expr::Scope(numbers, body) => Expr::Scope(numbers.clone(), of(body)),
-        Expr::Action(label, body) => Expr::Action(label.clone(), of(body)),
-        Expr::Quoted(quote, body) => Expr::Quoted(quote.clone(), of(body)),
+        Expr::And(one, other) => Expr::And(mapped(one), mapped(other)),
+        Expr::Or(one, other) => Expr::Or(mapped(one), mapped(other)),
+        Expr::If(condition, one, other) => Expr::If(condition.clone(), mapped(one), mapped(other)),
+        Expr::Case(arms) => {
+            Expr::Case(arms.iter().map(|(guard, arm)| (guard.clone(), *mapped(arm))).collect())
+        }
+        Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), mapped(body)),
+        Expr::Forall(name, set, body) => Expr::Forall(name.clone(), set.clone(), mapped(body)),
+        Expr::Scope(numbers, body) => Expr::Scope(numbers.clone(), mapped(body)),
+        Expr::Action(label, body) => Expr::Action(label.clone(), mapped(body)),
+        Expr::Quoted(quote, body) => Expr::Quoted(quote.clone(), mapped(body)),
         _ => formula.clone(),
     }
 }
@@ -113,10 +115,11 @@ impl Narrowing<'_> {
     /// An argument such as `Head(queue)` or `x'` may have a value only after the action's conjuncts, so it is compared there again.
     fn with_arguments(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
-        let test = |is_final| self.queries.register(Query::HasArguments { is_final }, arguments.clone());
-        let guarded = and(test(false), action);
+        let test_before = self.queries.register(Query::HasArguments { is_final: false }, arguments.clone());
+        let test_after = || self.queries.register(Query::HasArguments { is_final: true }, arguments.clone());
+        let guarded = and(test_before, action);
         let have_values = arguments.iter().all(|it| matches!(it, Expr::Var(_) | Expr::Lit(_)));
-        if have_values { guarded } else { and(guarded, test(true)) }
+        if have_values { guarded } else { and(guarded, test_after()) }
     }
 
     /// Restricts each nondeterministic choice to the logged value, for the entries that have one.
@@ -144,6 +147,7 @@ impl Narrowing<'_> {
                     set.clone(),
                     |otherwise, log_fields| {
                         let (is_logged, decoded) = self.decoding_queries(log_fields, set);
+                        // `bound.test` is the quantifier's `x \in S`, which a logged value must satisfy too.
                         let members =
                             Expr::SetFilter(name.clone(), decoded.into(), bound.test.clone().into());
                         Expr::If(is_logged.into(), members.into(), otherwise).into()
@@ -151,8 +155,8 @@ impl Narrowing<'_> {
                 );
                 Expr::Exists(name.clone(), set, self.with_logged_choices(body, compiler).into())
             }
-            Expr::AssignFromSet(pick) if let Some(log_field) = variable(&pick[0]) => {
-                let [left, set, test] = (**pick).clone();
+            Expr::AssignFromSet(operands) if let Some(log_field) = variable(&operands[0]) => {
+                let [left, set, test] = (**operands).clone();
                 let (is_logged, decoded) = self.decoding_queries(vec![log_field], &set);
                 let logged = and(
                     Expr::AssignFromSet([left, decoded, test.clone()].into()),
@@ -204,18 +208,20 @@ fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogFie
 
 /// Returns the condition that a set is not empty. The set is built only where its structure does not tell.
 fn is_nonempty(name: &Name, set: &Expr) -> Expr {
-    let of = |part: &Expr| is_nonempty(name, part);
+    let has_element = |part: &Expr| is_nonempty(name, part);
     let is_infinite =
         |it: &Expr| matches!(it.unshared(), Expr::Implicit(_, it) if matches!(**it, ImplicitSet::All(_)));
     match set.unshared() {
-        Expr::Union(one, other) => Expr::Or(of(one).into(), of(other).into()),
+        Expr::Union(one, other) => Expr::Or(has_element(one).into(), has_element(other).into()),
         Expr::SetMinus(all, some) if is_infinite(all) && matches!(some.unshared(), Expr::SetEnum(_)) => TRUE,
         Expr::Implicit(_, implicit) => match &**implicit {
             ImplicitSet::All(_) | ImplicitSet::Subsets(_) | ImplicitSet::Sequences(_) => TRUE,
             ImplicitSet::Range(low, high) => Expr::Le(low.clone().into(), high.clone().into()),
-            ImplicitSet::Functions(keys, range) => Expr::Implies(of(keys).into(), of(range).into()),
-            ImplicitSet::Tuples(sets) => sets.iter().map(of).fold(TRUE, and),
-            ImplicitSet::Records(fields) => fields.iter().map(|(_, it)| of(it)).fold(TRUE, and),
+            ImplicitSet::Functions(keys, range) => {
+                Expr::Implies(has_element(keys).into(), has_element(range).into())
+            }
+            ImplicitSet::Tuples(sets) => sets.iter().map(has_element).fold(TRUE, and),
+            ImplicitSet::Records(fields) => fields.iter().map(|(_, it)| has_element(it)).fold(TRUE, and),
         },
         _ => Expr::Exists(name.clone(), set.clone().into(), TRUE.into()),
     }

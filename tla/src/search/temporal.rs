@@ -1,7 +1,7 @@
 //! Prepares the temporal properties of a model for `liveness`.
 //!
 //! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which all threads evaluate in every
-//! state or on every edge. The liveness checker sees only these tables.
+//! state or on every edge. An atom's truth values form its table, and the liveness checker sees only the tables.
 use std::{
     collections::BTreeMap,
     mem,
@@ -47,7 +47,7 @@ struct Expansion<'w, 'a> {
     bound: Vec<(&'a Name, u32)>,
     atoms: Vec<Atom<'a>>,
     /// The number of the table of the first atom.
-    first: usize,
+    first_table: usize,
     /// All `WF` and `SF` conditions in the formulas.
     fairness: Vec<Fairness>,
 }
@@ -64,7 +64,7 @@ impl<'a> Search<'_, 'a> {
         let graph = Arc::new(mem::replace(&mut self.graph, empty));
         let mut tables = Vec::new();
         let (_, fairness) = self.tabulate(&spec.fairness, &graph, &mut tables)?;
-        let of_fairness = tables.len();
+        let fairness_tables = tables.len();
         for (name, property) in &spec.liveness {
             if violated.iter().any(|(other, _)| other == name) {
                 continue;
@@ -79,7 +79,7 @@ impl<'a> Search<'_, 'a> {
             self.shared
                 .budget
                 .used_bytes
-                .fetch_sub(tables.drain(of_fairness..).map(|it| it.len()).sum(), Relaxed);
+                .fetch_sub(tables.drain(fairness_tables..).map(|it| it.len()).sum(), Relaxed);
         }
         Ok(())
     }
@@ -91,11 +91,11 @@ impl<'a> Search<'_, 'a> {
         graph: &Arc<Graph>,
         tables: &mut Vec<Vec<bool>>,
     ) -> EvalResult<(Formula, Vec<Fairness>)> {
-        let first = tables.len();
+        let first_table = tables.len();
         let worker = &mut self.pool.own;
         let mut expansion =
-            Expansion { worker, bound: Vec::new(), atoms: Vec::new(), first, fairness: Vec::new() };
-        let all = formulas.iter().map(|it| expansion.of(it)).collect::<EvalResult<_>>()?;
+            Expansion { worker, bound: Vec::new(), atoms: Vec::new(), first_table, fairness: Vec::new() };
+        let conjuncts = formulas.iter().map(|it| expansion.expand(it)).collect::<EvalResult<_>>()?;
         let Expansion { atoms, fairness, .. } = expansion;
         let states = self.parents.len();
         for atom in &atoms {
@@ -110,10 +110,10 @@ impl<'a> Search<'_, 'a> {
             for chunk in
                 self.pool.map(start..states.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
             {
-                tables[first..].iter_mut().zip(chunk?).for_each(|(table, part)| table.extend(part));
+                tables[first_table..].iter_mut().zip(chunk?).for_each(|(table, part)| table.extend(part));
             }
         }
-        Ok((Formula::And(all), fairness))
+        Ok((Formula::And(conjuncts), fairness))
     }
 }
 
@@ -127,20 +127,20 @@ impl liveness::Budget for Machine {
 }
 
 impl<'a> Expansion<'_, 'a> {
-    fn of(&mut self, formula: &'a Expr) -> EvalResult<Formula> {
+    fn expand(&mut self, formula: &'a Expr) -> EvalResult<Formula> {
         let not = |it| Formula::Not(Box::new(it));
         let always = |it| Formula::Always(Box::new(it));
         let eventually = |it| Formula::Eventually(Box::new(it));
         let implies = |when, then| Formula::Or(vec![not(when), then]);
         Ok(match formula {
             _ if !is_temporal(formula) => Formula::State(self.atom(formula, AtomKind::State)),
-            Expr::And(one, other) => Formula::And(vec![self.of(one)?, self.of(other)?]),
-            Expr::Or(one, other) => Formula::Or(vec![self.of(one)?, self.of(other)?]),
-            Expr::Implies(when, then) => implies(self.of(when)?, self.of(then)?),
-            Expr::LeadsTo(when, then) => always(implies(self.of(when)?, eventually(self.of(then)?))),
-            Expr::Not(inner) => not(self.of(inner)?),
-            Expr::Always(inner) => always(self.of(inner)?),
-            Expr::Eventually(inner) => eventually(self.of(inner)?),
+            Expr::And(one, other) => Formula::And(vec![self.expand(one)?, self.expand(other)?]),
+            Expr::Or(one, other) => Formula::Or(vec![self.expand(one)?, self.expand(other)?]),
+            Expr::Implies(when, then) => implies(self.expand(when)?, self.expand(then)?),
+            Expr::LeadsTo(when, then) => always(implies(self.expand(when)?, eventually(self.expand(then)?))),
+            Expr::Not(inner) => not(self.expand(inner)?),
+            Expr::Always(inner) => always(self.expand(inner)?),
+            Expr::Eventually(inner) => eventually(self.expand(inner)?),
             Expr::BoxAction(_) => always(Formula::Step(self.atom(formula, AtomKind::Step))),
             Expr::DiamondAction(_) => Formula::Step(self.atom(formula, AtomKind::Step)),
             Expr::WeakFairness(enabled, step) | Expr::StrongFairness(enabled, step) => {
@@ -152,19 +152,20 @@ impl<'a> Expansion<'_, 'a> {
                 let is_due = if is_weak { eventually(always(enabled)) } else { always(eventually(enabled)) };
                 implies(is_due, always(eventually(Formula::Step(taken))))
             }
-            Expr::Forall(name, set, body) => Formula::And(self.for_each(name, set, body)?),
-            Expr::Exists(name, set, body) => Formula::Or(self.for_each(name, set, body)?),
+            Expr::Forall(name, set, body) => Formula::And(self.instances(name, set, body)?),
+            Expr::Exists(name, set, body) => Formula::Or(self.instances(name, set, body)?),
             _ => return undefined("a temporal formula of this shape".into()),
         })
     }
 
-    fn for_each(&mut self, name: &'a Name, set: &Expr, body: &'a Expr) -> EvalResult<Vec<Formula>> {
+    /// Expands the body of a quantifier once for each element of its set.
+    fn instances(&mut self, name: &'a Name, set: &Expr, body: &'a Expr) -> EvalResult<Vec<Formula>> {
         let set = self.worker.evaluator.value(set)?;
         let View::Set(elements) = set.view() else { return undefined(format!("{set} is not a finite set")) };
         let instance = |element: &Value| {
             self.worker.evaluator.define(name, element.clone());
             self.bound.push((name, self.worker.codec.encode(element)?));
-            let formula = self.of(body);
+            let formula = self.expand(body);
             self.bound.pop();
             formula
         };
@@ -174,7 +175,7 @@ impl<'a> Expansion<'_, 'a> {
     /// Returns the number of the table for a new atom.
     fn atom(&mut self, expr: &'a Expr, kind: AtomKind) -> usize {
         self.atoms.push(Atom { expr, bound: self.bound.clone(), kind });
-        self.first + self.atoms.len() - 1
+        self.first_table + self.atoms.len() - 1
     }
 }
 

@@ -60,11 +60,11 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
     (2402, "an operator is computed by Java code that was made for another one"),
 ];
 
-/// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name` maps TLC's description of a property that is
-/// not an invariant to its name.
+/// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name_of` maps TLC's description of a property that
+/// is not an invariant to its name.
 ///
 /// If the counterexample violates several temporal properties, the outcome names the first, and `verdicts` has all of them.
-pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
+pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
     let messages = messages(output);
     // `Some(None)` is a violation of a property whose name is unknown.
     let mut violated: Option<Option<String>> = None;
@@ -90,13 +90,13 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             }
             code if PROPERTY_VIOLATED.contains(&code) => {
                 // "Property … is violated by the initial state" or "Action property … is violated".
-                violated = Some(name(violated_name(message.text, "roperty ")))
+                violated = Some(name_of(violated_name(message.text, "roperty ")))
             }
             TEMPORAL_PROPERTIES_VIOLATED => {
                 let names = temporal_properties(message.text);
-                violated = Some(name(names.first().copied()));
+                violated = Some(name_of(names.first().copied()));
                 let verdict = |property| PropertyVerdict { property, status: Status::Violated };
-                verdicts = names.into_iter().filter_map(|it| name(Some(it))).map(verdict).collect();
+                verdicts = names.into_iter().filter_map(|it| name_of(Some(it))).map(verdict).collect();
             }
             // TLC evaluates postconditions after a violation too, and the counterexample belongs to that violation.
             POSTCONDITION_FALSE => {
@@ -105,10 +105,10 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             }
             DEADLOCK => violated = Some(Some(Violation::DEADLOCK.into())),
             ASSUMPTION_FALSE => {
-                let index =
+                let location =
                     message.text.trim().trim_start_matches("Assumption ").trim_end_matches(" is false.");
-                let line = index.split(',').next().unwrap_or(index);
-                let module = index.rsplit(' ').next().unwrap_or(index);
+                let line = location.split(',').next().unwrap_or(location);
+                let module = location.rsplit(' ').next().unwrap_or(location);
                 violated = Some(Some(format!("the ASSUME in {line} of {module}")));
             }
             ASSERTION_FAILED => {
@@ -173,11 +173,11 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
 /// extends the one with the mistake.
 fn parser_errors(output: &str) -> String {
     const PROGRESS: [&str; 3] = ["Parsing file ", "Semantic processing of module ", "Linting of module "];
-    let beside = output.split("@!@!@ENDMSG ").skip(1);
-    let beside =
-        beside.flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
+    let between_messages = output.split("@!@!@ENDMSG ").skip(1);
+    let between_messages = between_messages
+        .flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
     let mut lines: Vec<&str> = Vec::new();
-    for line in beside.map(str::trim) {
+    for line in between_messages.map(str::trim) {
         if !line.is_empty() && !PROGRESS.iter().any(|it| line.starts_with(it)) && !lines.contains(&line) {
             lines.push(line);
         }
@@ -216,8 +216,8 @@ fn violated_name<'a>(text: &'a str, word: &str) -> Option<&'a str> {
     Some(text.split_once(word)?.1.split_once(" is violated")?.0.trim())
 }
 
-fn number_before(text: &str, after: &str) -> Option<u64> {
-    text.split(after).next()?.rsplit(' ').next()?.replace(',', "").parse().ok()
+fn number_before(text: &str, suffix: &str) -> Option<u64> {
+    text.split(suffix).next()?.rsplit(' ').next()?.replace(',', "").parse().ok()
 }
 
 #[cfg(test)]

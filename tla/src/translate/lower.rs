@@ -3,7 +3,7 @@
 //! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are pushed down to the variables.
 //! Only recursive definitions remain calls.
 //!
-//! A `Kind` is an inferred type.
+//! A `Kind` is an inferred type. To `refuse` a construct is to report it as unsupported, without blaming the spec.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -82,7 +82,9 @@ const MAX_DEPTH: usize = 1_000;
 pub(super) struct Lowering<'a> {
     pub(super) names: SymbolTable<'a>,
     pub(super) kinds: Kinds,
+    /// Whether values of different kinds may meet, so that each comparison must be checked at run time.
     pub(super) mixes_kinds: bool,
+    /// The order in which TLC sorts strings and model values.
     pub(super) ranks: Ranks,
     /// Says what the translation is for, such as a model check or the validation of a log.
     pub(super) purpose: Purpose<'a>,
@@ -90,6 +92,7 @@ pub(super) struct Lowering<'a> {
     pub(super) at: &'a Location,
     pub(super) level: Level,
     pub(super) actions: Vec<Action>,
+    /// For the validation of a log, the `x \in S` of each name that an `\E` binds.
     pub(super) bounds: BTreeMap<Name, Bound>,
     /// The names of the definitions that actions have used so far, and whether an action is being translated.
     pub(super) used_by_actions: BTreeSet<&'a str>,
@@ -182,6 +185,7 @@ impl<'a> Lowering<'a> {
             Form::Unreadable(spec_error) => return Err(spec_error.clone()),
             Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
         };
+        // For some purposes, a condition keeps its source text, so that an error can quote it.
         let expr = self.quoted(node, expr, kind, cx);
         let level = self.level;
         self.is_in_action = was_in_action;
@@ -247,10 +251,13 @@ impl<'a> Lowering<'a> {
             Meaning::Defined { definition, scope, is_recursive } => {
                 let (expr, kind) = match &definition.body.form {
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
-                        let (name, domain, key, _) = self.as_one_binder(binders, cx.within(scope))?;
-                        let (body, value) =
-                            self.apply_recursive(symbol, (Expr::Var(name.clone()), key), cx)?;
-                        (Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value))
+                        let (name, domain, key_kind, _) = self.as_one_binder(binders, cx.within(scope))?;
+                        let (body, value_kind) =
+                            self.apply_recursive(symbol, (Expr::Var(name.clone()), key_kind), cx)?;
+                        (
+                            Expr::FnDef(name, domain.into(), body.into()),
+                            self.kinds.function(key_kind, value_kind),
+                        )
                     }
                     _ if is_recursive => self.call_recursive(symbol, definition, arguments, cx)?,
                     _ if arguments.is_empty() => {
@@ -300,8 +307,8 @@ impl<'a> Lowering<'a> {
 
     /// Returns the cfg's replacement for this symbol.
     pub(super) fn replacement(&self, symbol: usize) -> Result<Option<&'a Replacement>, SpecError> {
-        let it = &self.names.symbols[symbol];
-        let is_same = |other: usize| match (&it.meaning, &self.names.symbols[other].meaning) {
+        let entry = &self.names.symbols[symbol];
+        let is_same = |other: usize| match (&entry.meaning, &self.names.symbols[other].meaning) {
             (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
             (Meaning::Defined { definition: one, .. }, Meaning::Defined { definition: other, .. }) => {
                 std::ptr::eq(*one, *other)
@@ -309,7 +316,7 @@ impl<'a> Lowering<'a> {
             _ => symbol == other,
         };
         match self.replacements.iter().find(|(other, _)| is_same(*other)) {
-            Some(_) if it.instance.is_some() => {
+            Some(_) if entry.instance.is_some() => {
                 Err(self.at.refuse("a definition that the cfg replaces, within an INSTANCE"))
             }
             found => Ok(found.map(|(_, replacement)| *replacement)),
@@ -378,6 +385,7 @@ impl<'a> Lowering<'a> {
         lines.get(line - 1) == Some(&true)
     }
 
+    /// Returns a number that no earlier call has returned.
     pub(super) fn unique(&mut self) -> usize {
         self.size += 1;
         self.size

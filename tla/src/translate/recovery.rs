@@ -23,7 +23,8 @@ fn is_one_of(signs: &str, token: &Token) -> bool {
 }
 
 impl Parser<'_> {
-    /// Returns the error for the next token. `expected` names what would fit in its place.
+    /// Returns the error for the next token. `expected` names what would fit in its place. `refuse` reports unsupported TLA+, and
+    /// `mistake` what TLC rejects too.
     pub(super) fn unexpected(&self, expected: &str) -> SpecError {
         let at = self.place();
         let token @ Token { text, column, kind, .. } = self.ahead(0);
@@ -81,7 +82,7 @@ impl Parser<'_> {
     /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
     pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), SpecError> {
         let start = self.next;
-        let count = units.len();
+        let units_before = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
         let read = self.unit(units).and_then(|()| match self.ahead(0) {
             next if next.kind == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
@@ -92,7 +93,7 @@ impl Parser<'_> {
         self.next = start;
         self.bullet_column = 0;
         self.depth = 0;
-        units.truncate(count);
+        units.truncate(units_before);
         let at = self.place();
         let is_local = self.take("LOCAL");
         let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
@@ -101,6 +102,7 @@ impl Parser<'_> {
             .filter(|_| !spec_error.is_mistake)
             .ok_or_else(|| spec_error.clone())?;
         self.next += usize::from(is_proof);
+        // The head of a definition is its name and parameters, up to the `==`.
         match self.head() {
             Ok((name, parameters, _)) => {
                 let body = Node::new(spec_error.at.clone(), Form::Unreadable(spec_error));
@@ -122,34 +124,34 @@ impl Parser<'_> {
         let column = self.ahead(0).column;
         // These count the open `LET`s, the `==` outside them, and each `ASSUME` that still lacks its `PROVE`. Such an `ASSUME` or a
         // second `==` may be another unit.
-        let mut lets = 0;
+        let mut open_lets = 0;
         let mut definitions = 0;
-        let mut sequents = 0;
+        let mut open_assumes = 0;
         for index in start + 1..self.tokens.len() {
             let token = &self.tokens[index];
             self.next = index;
             let begins_a_line =
                 self.tokens[index - 1].line < token.line && (!is_proof || token.column <= column);
             let continues = is_one_of("== THEOREM", &self.tokens[index - 1]);
-            let is_next = token.text == END
+            let starts_next_unit = token.text == END
                 || begins_a_line
-                    && lets == 0
+                    && open_lets == 0
                     && !continues
                     && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
             self.next = start;
             self.bullet_column = 0;
             self.depth = 0;
             match &*token.text {
-                _ if is_next && token.kind != TokenKind::Text => {
-                    return (sequents == 0 && (is_proof || definitions == 1)).then_some(index);
+                _ if starts_next_unit && token.kind != TokenKind::Text => {
+                    return (open_assumes == 0 && (is_proof || definitions == 1)).then_some(index);
                 }
                 _ if token.kind != TokenKind::Sign => {}
-                "LET" => lets += 1,
-                "IN" => lets -= 1,
-                "==" if lets == 0 => definitions += 1,
-                "ASSUME" => sequents += 1,
-                "PROVE" => sequents -= 1,
-                "VARIABLE" | "CONSTANT" if sequents == 0 => return None,
+                "LET" => open_lets += 1,
+                "IN" => open_lets -= 1,
+                "==" if open_lets == 0 => definitions += 1,
+                "ASSUME" => open_assumes += 1,
+                "PROVE" => open_assumes -= 1,
+                "VARIABLE" | "CONSTANT" if open_assumes == 0 => return None,
                 _ => {}
             }
         }

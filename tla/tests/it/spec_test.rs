@@ -42,7 +42,8 @@ struct NumberDriver<'a>(i64, CodeUnderTest<'a>);
 
 impl Driver for NumberDriver<'_> {
     fn apply(&mut self, step: &Step) -> Result<(), DriverError> {
-        self.0 = self.1(self.0, step)?;
+        let NumberDriver(x, code) = self;
+        *x = code(*x, step)?;
         Ok(())
     }
 

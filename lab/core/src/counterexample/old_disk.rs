@@ -1,4 +1,4 @@
-//! Describes a counterexample in which a replaced disk boots again. That process has the place after the last node.
+//! Describes a counterexample in which a replaced disk boots again. The actions give that process the id after the last node's.
 use serde::Deserialize;
 use synod_protocol::NodeId;
 
@@ -27,9 +27,9 @@ impl Counterexample {
     }
 
     pub(super) fn old_disk_cause(&self) -> Option<String> {
-        let (id, place) = (self.old_disk_of()?, NodeId(self.nodes + 1));
+        let (id, extra_id) = (self.old_disk_of()?, NodeId(self.nodes + 1));
         Some(format!(
-            "    · {id} gets a new disk, and its old disk boots again: both run as {id} (files call the old one {place})"
+            "    · {id} gets a new disk, and its old disk boots again: both run as {id} (files call the old one {extra_id})"
         ))
     }
 

@@ -11,7 +11,7 @@ use super::Overrides;
 use crate::{durations, node_fields::is_within, subject::Subject};
 
 /// Drawn timeouts must allow progress on round trips of up to this length.
-const ROUND_TRIP: Duration = Duration::from_millis(20);
+const MAX_ROUND_TRIP: Duration = Duration::from_millis(20);
 
 /// The limit on the factor, which keeps all times far below the simulator's limit of a year.
 const MAX_FACTOR: u128 = 10_000;
@@ -28,7 +28,7 @@ impl Overrides {
             let _ = config.set_knob(name, value);
         }
         let longest = config.network.delay.round_trip().end;
-        longest.as_nanos().div_ceil(ROUND_TRIP.as_nanos()).clamp(1, MAX_FACTOR) as u32
+        longest.as_nanos().div_ceil(MAX_ROUND_TRIP.as_nanos()).clamp(1, MAX_FACTOR) as u32
     }
 
     /// Returns whether the factor also applies to the durations in the nodes' settings. It does not if the algorithm draws none of them or
@@ -38,9 +38,9 @@ impl Overrides {
             return false;
         }
         let nodes = subject.least_nodes.max(5);
-        let of_seed =
+        let durations_of_seed =
             |seed| durations::in_settings(&(subject.drawn_node)(&Config { nodes, ..Config::new(seed) }));
-        let samples: Vec<_> = (0..SAMPLES).map(of_seed).collect();
+        let samples: Vec<_> = (0..SAMPLES).map(durations_of_seed).collect();
         // A setting may name a duration, a part of it, or a structure that contains it.
         let is_given =
             |name: &str| self.settings().any(|(given, _)| is_within(name, given) || is_within(given, name));
@@ -50,11 +50,11 @@ impl Overrides {
 
     /// Returns the node settings that the seed draws, fitted to the network.
     pub(super) fn drawn_node(&self, subject: &Subject, config: &Config) -> Json {
-        let mut node = (subject.drawn_node)(config);
+        let mut node_settings = (subject.drawn_node)(config);
         if self.slows_nodes(subject) {
-            durations::multiply(&mut node, self.slowdown());
+            durations::multiply(&mut node_settings, self.slowdown());
         }
-        node
+        node_settings
     }
 }
 

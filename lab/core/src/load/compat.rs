@@ -6,7 +6,7 @@ use synod_simulator::Config;
 use super::{MIXED, WorkloadParams};
 
 /// The parameter that dictates the size of the cluster.
-const SIZE: &str = "cluster.nodes";
+const CLUSTER_SIZE: &str = "cluster.nodes";
 
 /// With this key, a seed makes no other untimed run than that with an old disk.
 const OLD_DISK_ONLY: &str = "old_disk.only";
@@ -23,7 +23,7 @@ pub fn require_progress_under_load(params: &mut WorkloadParams) {
 
 /// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
 pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
-    params.remove(SIZE)?.parse().ok()
+    params.remove(CLUSTER_SIZE)?.parse().ok()
 }
 
 /// Returns to the liveness promise that the algorithm declares.
@@ -53,6 +53,7 @@ pub(crate) fn set_threshold(params: &mut WorkloadParams, name: &str, value: usiz
     params.insert(format!("threshold.{name}"), value.to_string());
 }
 
+/// The setting for how long a cluster may make no progress after its liveness deadline.
 const OVERTIME: &str = "liveness.overtime";
 
 /// Returns a run that ends at its liveness deadline.
@@ -79,7 +80,7 @@ impl UntimedLimits {
     pub(crate) fn of(config: &Config) -> UntimedLimits {
         UntimedLimits {
             only_old_disk: config.load.contains_key(OLD_DISK_ONLY),
-            keeps_size: config.load.contains_key(SIZE),
+            keeps_size: config.load.contains_key(CLUSTER_SIZE),
         }
     }
 
@@ -88,7 +89,7 @@ impl UntimedLimits {
             config.load.insert(OLD_DISK_ONLY.to_owned(), true.to_string());
         }
         if self.keeps_size {
-            config.load.insert(SIZE.to_owned(), config.nodes.to_string());
+            config.load.insert(CLUSTER_SIZE.to_owned(), config.nodes.to_string());
         }
         config
     }

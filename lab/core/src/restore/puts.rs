@@ -21,8 +21,8 @@ pub type Batch = Vec<(u64, Command)>;
 /// Writes the batches as the first records of one node of a cluster with these settings.
 pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
-/// Packs a recovered store as puts, from which `seed` writes the first records of a new cluster.
-pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
+/// Packs a recovered store as puts, from which `write_records` writes the first records of a new cluster.
+pub fn salvaged(store: &Store, position: String, write_records: Seed) -> Salvaged {
     // A store that was written by a version without names may exceed the size limit. Named puts would then be refused, so it is restored
     // with plain ones.
     let pairs = store.snapshot();
@@ -34,18 +34,18 @@ pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
         position,
         digest: digest.finish(),
         seed: Box::new(move |settings, id, records| {
-            seed(settings, id, &mut batches(puts(&pairs, keeps_names)), records);
+            write_records(settings, id, &mut batches(puts(&pairs, keeps_names)), records);
         }),
     }
 }
 
 /// A key with a name comes twice among the pairs: with its name, and then with its value.
 fn puts(pairs: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
-    pairs.0.chunk_by(|one, next| one.0 == next.0).filter_map(move |of_a_key| match of_a_key {
+    pairs.0.chunk_by(|one, next| one.0 == next.0).filter_map(move |pairs_of_key| match pairs_of_key {
         [(_, Value::Text(name)), (_, value)] if keeps_names => {
             Some(Command::named(name, Op::Put(value.clone())))
         }
-        _ => of_a_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
+        _ => pairs_of_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
     })
 }
 

@@ -35,9 +35,10 @@ impl Options {
         let mut unchanged = BTreeSet::new();
         let mut changed = BTreeSet::new();
         for seed in 0..SAMPLES {
-            let (timed, node) = try_draw(subject, seed, &self.faults, &self.overrides).ok()?;
+            let (timed, node_settings) = try_draw(subject, seed, &self.faults, &self.overrides).ok()?;
+            // No note is needed if mixed runs are off, or if the settings already give the new values.
             timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;
-            unchanged.extend(leaves(&node).into_iter().map(|(setting, _)| setting));
+            unchanged.extend(leaves(&node_settings).into_iter().map(|(setting, _)| setting));
             if let Some(mixed) = mixed_run(subject, &timed, &self.faults, &self.overrides, 1.0) {
                 changed.extend(mixed.new_values().map(|(setting, _)| setting.to_owned()));
             }

@@ -55,6 +55,7 @@ pub fn explored<A: Simulated>(
     check_scope::<A>(test_scope::<A>(budget, scripts), wipes, test, effort)
 }
 
+/// Model-checks a scope in which up to `wipes` disks are lost. The result is that of [`explored`].
 pub(super) fn check_scope<A: Simulated>(
     mut scope: Scope<A::Node>,
     wipes: u8,
@@ -79,7 +80,7 @@ pub(super) fn check_scope<A: Simulated>(
         if let Some(found) = &checked.counterexample {
             // The test fails even if a replay cannot reproduce the violation, so only the counterexample is kept. Its report has no
             // length before shrinking, no notes and no saved file.
-            let found = counterexample_of::<A>(&scope, found).0;
+            let (found, _) = counterexample_of::<A>(&scope, found);
             return Err(report(subject::<A>(), &found, None, None, None, None));
         }
         // Only an exhaustive search of the test's own budget proves that a check never applies.

@@ -89,6 +89,7 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// A mixed run ignores `require.*`, and does not count in the summary's totals.
 #[derive(Clone, Debug)]
 pub struct Sweep {
+    /// The algorithm under test, with its type erased.
     subject: &'static Subject,
     /// Lists the steps of a run as text, for the reports of hangs and of nondeterminism.
     collect_steps: CollectSteps,
@@ -244,10 +245,11 @@ impl Sweep {
         }
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
+        // `hung::sweep` runs the seeds under a watchdog. `coverage` says how many seeds have checked each property.
         let (Swept { tally, refused }, coverage) =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
-                Err(seed) => return Err(self.hang_report(seed, &options)),
+                Err(hung_seed) => return Err(self.hang_report(hung_seed, &options)),
             };
         if let Some((seed, error)) = refused {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
@@ -271,7 +273,8 @@ impl Sweep {
         }
         notes.iter().for_each(|note| print_uncaptured(&format!("note: {}: {note}", self.test.name)));
         let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
-        let unchecked = Vec::from_iter(self.optional_properties.iter().filter(|it| is_unchecked(it.0)));
+        let unchecked =
+            Vec::from_iter(self.optional_properties.iter().filter(|&&(name, _)| is_unchecked(name)));
         if !unchecked.is_empty() {
             let names =
                 Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
@@ -364,22 +367,26 @@ impl Sweep {
         ));
         let limit = Limit::start(self.shrink_time_limit, print_uncaptured);
         let config = draw(subject, seed, &options.faults, &options.overrides);
-        let node = options.overrides.node(subject, &config).ok().flatten();
-        let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
-        let found = search::investigate(subject, &config, &node)
+        let node_settings = options.overrides.node(subject, &config).ok().flatten();
+        let node_settings = node_settings.unwrap_or_else(|| (subject.drawn_node)(&config));
+        // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
+        let found = search::investigate(subject, &config, &node_settings)
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
-            .or_else(|| search::investigate(subject, &options.mixed_config(subject, &config)?, &node));
-        let Some(search::Found { counterexample, before, effort }) = found else {
+            .or_else(|| {
+                search::investigate(subject, &options.mixed_config(subject, &config)?, &node_settings)
+            });
+        let Some(search::Found { counterexample, before: unshrunk_length, effort: shrink_effort }) = found
+        else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
             return determinism::report(seed, None);
         };
         let path = self.test.file(seed);
         let saved = save_failure(subject, &counterexample, &path);
-        let note = limit.note(SHRINK_SECONDS).or_else(|| effort.note());
+        let note = limit.note(SHRINK_SECONDS).or_else(|| shrink_effort.note());
         report(
             subject,
             &counterexample,
-            before,
+            unshrunk_length,
             self.notes(&counterexample, note),
             Some(self.command_for(seed)),
             Some((&path, saved)),

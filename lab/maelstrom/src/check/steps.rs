@@ -135,9 +135,9 @@ impl StepCache {
                 self.executed.push(input);
                 Some(outcome)
             }
-            Err((verdict, predicate)) => {
+            Err((verdict, what_it_did)) => {
                 self.failure =
-                    Some(Failure { input, verdict, sentence: self.describe_step(input, &predicate) });
+                    Some(Failure { input, verdict, sentence: self.describe_step(input, &what_it_did) });
                 None
             }
         }
@@ -157,31 +157,31 @@ impl StepCache {
                     format!("ended in the state {first:.300} in one process and in {second:.300} in another")
                 }
                 Ok(_) => "had other messages, timers or records in a second process".into(),
-                Err((_, predicate)) => format!("worked in one process, and in another it {predicate}"),
+                Err((_, what_it_did)) => format!("worked in one process, and in another it {what_it_did}"),
             };
             return Some(self.describe_step(input, &difference));
         }
         None
     }
 
-    fn describe_step(&self, input: Input, predicate: &str) -> String {
+    fn describe_step(&self, input: Input, what_it_did: &str) -> String {
         let node = &self.names[input.node];
         let message = self.value(input.message);
         let body = summarise_body(&message["body"]);
         let src = message["src"].as_str().unwrap_or_default();
-        format!("when it handled {body} from {src}, {node} {predicate}")
+        format!("when it handled {body} from {src}, {node} {what_it_did}")
     }
 
-    /// An error has the verdict of a [`Failure`], and the predicate of its sentence.
+    /// An error has the verdict of a [`Failure`], and the end of its sentence, which says what the node did.
     fn execute(&mut self, input: Input) -> Result<StepOutcome, (Verdict, String)> {
         let name = self.names[input.node].clone();
         let mut message = self.value(input.message);
         message["dest"] = name.as_str().into();
-        let clock = match input.boot {
+        let environment = match input.boot {
             Some((now, records)) => format!("\"now\":{now},\"seed\":0,\"records\":{}", self.text(records)),
             None => "\"now\":0".into(),
         };
-        let extra = format!("{clock},\"state\":{}", self.text(input.state));
+        let extra = format!("{environment},\"state\":{}", self.text(input.state));
         let mut step = (self.program)(&message.to_string(), &extra).map_err(|stopped| {
             let verdict =
                 if matches!(stopped, Stopped::Spins(_)) { Verdict::Unknown } else { Verdict::Broken };

@@ -37,6 +37,12 @@ fn call_and_attempt(fields: &Json) -> (CallId, Attempt) {
     (call, Attempt { packet: fields["packet"].as_u64().unwrap_or(0), via: of_caller("via") })
 }
 
+fn call_of(step: &Json) -> CallId {
+    let (_, fields) = kind_and_fields(step);
+    let (call, _) = call_and_attempt(fields);
+    call
+}
+
 impl CallOrder {
     /// Sees every step once before any is arranged.
     pub(super) fn scan(&mut self, step: &Json) {
@@ -50,10 +56,7 @@ impl CallOrder {
     pub(super) fn arrange(&mut self, step: Json) -> Vec<Json> {
         let (name @ ("called" | "returned"), fields) = kind_and_fields(&step) else { return vec![step] };
         let (call, attempt) = call_and_attempt(fields);
-        let is_open = self
-            .open
-            .get(&call.client)
-            .is_some_and(|open| call_and_attempt(kind_and_fields(open).1).0 == call);
+        let is_open = self.open.get(&call.client).is_some_and(|open| call_of(open) == call);
         let mut steps = Vec::new();
         if name == "called" {
             let attempts = self.attempts.get_mut(&call);
@@ -79,17 +82,12 @@ impl CallOrder {
 
     /// Returns a `called` step for each attempt of this call that the trace still lacks.
     fn late_attempts(&mut self, open: &Json) -> Vec<Json> {
-        let again = |Attempt { packet, via }: Attempt| {
+        let called_step = |Attempt { packet, via }: Attempt| {
             let mut step = open.clone();
             step["what"]["called"]["packet"] = json!(packet);
             step["what"]["called"]["caller"]["via"] = json!(via);
             step
         };
-        self.attempts
-            .remove(&call_and_attempt(kind_and_fields(open).1).0)
-            .into_iter()
-            .flatten()
-            .map(again)
-            .collect()
+        self.attempts.remove(&call_of(open)).into_iter().flatten().map(called_step).collect()
     }
 }

@@ -84,7 +84,7 @@ impl Folder for Disk {
             state.files.push(Content::default());
             state.files.len() - 1
         });
-        Ok(Box::new(OpenFile(self.clone(), file)))
+        Ok(Box::new(OpenFile { disk: self.clone(), index: file }))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -105,29 +105,32 @@ impl Folder for Disk {
     }
 }
 
-/// A disk, and an index into its `files`.
-struct OpenFile(Disk, usize);
+struct OpenFile {
+    disk: Disk,
+    /// The index in the disk's `files`.
+    index: usize,
+}
 
 impl File for OpenFile {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        let bytes = &self.0.state().files[self.1].bytes;
+        let bytes = &self.disk.state().files[self.index].bytes;
         Ok(bytes[range.start.min(bytes.len())..range.end.min(bytes.len())].to_vec().into())
     }
 
     fn write(&mut self, at: usize, new: &[u8]) -> io::Result<()> {
-        let bytes = &mut self.0.count_operation()?.files[self.1].bytes;
+        let bytes = &mut self.disk.count_operation()?.files[self.index].bytes;
         bytes.resize(bytes.len().max(at + new.len()), 0);
         bytes[at..at + new.len()].copy_from_slice(new);
         Ok(())
     }
 
     fn cut(&mut self, at: usize) -> io::Result<()> {
-        self.0.count_operation()?.files[self.1].bytes.truncate(at);
+        self.disk.count_operation()?.files[self.index].bytes.truncate(at);
         Ok(())
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        let Content { bytes, synced } = &mut self.0.count_operation()?.files[self.1];
+        let Content { bytes, synced } = &mut self.disk.count_operation()?.files[self.index];
         synced.clone_from(bytes);
         Ok(())
     }

@@ -23,10 +23,12 @@ pub(super) const MICROS: u64 = 1000;
 /// A reading by system call advances the clock by about the real time that its stop takes.
 const CLOCK_READ_NS: u64 = 10 * MICROS;
 
+/// Converts a time since the start of the test to a reading of the virtual clock.
 pub(super) fn from_test(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX).saturating_add(EPOCH)
 }
 
+/// Converts a reading of the virtual clock to the time since the start of the test.
 pub(super) fn to_test(time: u64) -> Duration {
     Duration::from_nanos(time.saturating_sub(EPOCH))
 }
