@@ -48,7 +48,8 @@ pub enum Action<N: Node> {
         node: NodeId,
         /// The number of lost records, which were all unsynced.
         lose: u32,
-        /// This is always 0 under [`Cursors::Records`](crate::Cursors::Records).
+        /// The number of outputs that are never sent. It is 0 if crashes choose only how many records are lost
+        /// ([`Cursors::Records`](crate::Cursors::Records)).
         unsent: u32,
     },
     /// A node restarts from its disk.
@@ -65,10 +66,10 @@ pub enum Action<N: Node> {
         /// One result for each choice, in the order in which the node asks.
         values: Vec<u32>,
     },
-    /// All nodes boot for the first time with these choices, and the opening follows. This is an action only if a node chooses in its
-    /// boot. `place` counts the combinations from 0.
+    /// All nodes boot for the first time with these choices, and the opening follows: the scripted steps, such as a first election,
+    /// that lead to the initial state. This is an action only if a node chooses in its boot.
     Start {
-        /// The index of this combination of choices.
+        /// The index of this combination of choices, from 0. It is unrelated to a [`Place`], which is an end of a link.
         place: usize,
         /// The results, for only those nodes that choose.
         chosen: Vec<(NodeId, Vec<u32>)>,
@@ -77,7 +78,7 @@ pub enum Action<N: Node> {
     },
 }
 
-/// Formats the packet as the Explorer lists it: `RequestVote n1 → n2`.
+/// Formats the packet as stateright's Explorer lists it: `RequestVote n1 → n2`.
 impl<N: Node> fmt::Display for Packet<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let shown: &dyn fmt::Debug = match &self.content {

@@ -28,7 +28,8 @@ pub enum Engine {
     /// stateright's depth-first search, which finds deep violations sooner, but not by a shortest path. With `symmetry`, states that differ
     /// only in node ids count once; no other engine supports that. It needs the feature `stateright`.
     Dfs {
-        /// This needs a cluster [with a symmetry](Cluster::with_symmetry), and [`Cursors::Records`].
+        /// This needs a cluster [with a symmetry](Cluster::with_symmetry), whose crashes choose only the lost records
+        /// ([`Cursors::Records`]).
         symmetry: bool,
     },
     /// Random walks from the initial state to a terminal one. They are never exhaustive.
@@ -300,11 +301,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
-        let goal_path = found.goal_paths.iter().find(|first| Some(first.bit) == bit);
-        let goal_path = goal_path.map(|first| with_opening(cluster.replay(&first.action_indices).0));
+        let goal_path = found.goal_paths.iter().find(|path| Some(path.bit) == bit);
+        let goal_path = goal_path.map(|path| with_opening(cluster.replay(&path.action_indices).0));
         let has_violation = found.path.is_some();
-        let (path, last) = cluster.replay(&found.path.unwrap_or_default());
-        let violation = last.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
+        let (path, last_state) = cluster.replay(&found.path.unwrap_or_default());
+        let violation = last_state.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
             return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
         }

@@ -45,7 +45,7 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 /// This is the failure of a node that is slow or frozen. A node that is down refuses the connection instead.
 const NO_ANSWER: &str = "it does not answer";
-/// The deadline that a try carries is this much later than its end, so that the client's own timer ends the try.
+/// The deadline that an attempt carries is this much later than its end, so that the client's own timer ends the attempt.
 const DEADLINE_MARGIN: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
@@ -69,6 +69,7 @@ pub(crate) const REFUSED_BY: &str = "node_id";
 #[derive(Clone)]
 struct CallMetadata {
     cluster: AsciiMetadataValue,
+    /// Whether the client follows redirects itself, so that no follower forwards its calls.
     follows_leader: bool,
     /// Whether a change of members is made even if it leaves no live majority.
     forces: bool,
@@ -120,6 +121,7 @@ impl CallError {
     }
 }
 
+/// One address of a node, and the channel to it.
 #[derive(Clone)]
 struct Target {
     id: NodeId,
@@ -152,6 +154,7 @@ impl Connections {
         Connections::to(config, None)
     }
 
+    /// Prepares the connections. With `only`, the client is pinned to that node.
     fn to(config: &Config, only: Option<NodeId>) -> Result<Connections, Error> {
         only.map(|id| config.require(id)).transpose()?;
         let tls = Tls::read(config, certs::CLIENT)?;
@@ -299,10 +302,14 @@ impl Connections {
     /// Any node can issue a session. So the client gives up early if all refuse the connection, but waits for one that may be slow.
     async fn open_session(&mut self, deadline: Instant) -> Result<Response<Session>, CallError> {
         let attempt = |channel, _| open(channel);
-        let soon = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
-        let mut opened = self.retry(soon, ATTEMPT_TIMEOUT, false, attempt).await;
-        if soon < deadline && matches!(&opened, Err(CallError::Unknown(_))) && !self.silent_nodes.is_empty() {
-            opened = self.retry(deadline, 2 * ATTEMPT_TIMEOUT, false, attempt).await;
+        let early_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
+        let may_write = false;
+        let mut opened = self.retry(early_deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
+        if early_deadline < deadline
+            && matches!(&opened, Err(CallError::Unknown(_)))
+            && !self.silent_nodes.is_empty()
+        {
+            opened = self.retry(deadline, 2 * ATTEMPT_TIMEOUT, may_write, attempt).await;
         }
         opened.map_err(|error| match error {
             CallError::Unknown(failures) => CallError::Unreachable(failures),
@@ -385,7 +392,7 @@ impl Connections {
             }
             if is_overload {
                 let wait = self.pacing.overload_delay();
-                // A last try that the deadline cuts short would turn a certain refusal into an unknown outcome.
+                // A last attempt that the deadline cuts short would turn a certain refusal into an unknown outcome.
                 if Instant::now() + wait + DEADLINE_MARGIN >= deadline {
                     break;
                 }
@@ -414,7 +421,7 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
         (_, Some(SessionOutdated)) => unknown(),
-        // A node gives these refusals without knowing the result of an earlier try. The store's own refusals are that result.
+        // A node gives these refusals without knowing the result of an earlier attempt. The store's own refusals are that result.
         (Code::Unimplemented, _)
         | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
             if may_have_written =>

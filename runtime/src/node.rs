@@ -228,12 +228,15 @@ fn run(
     let live_config =
         LiveConfig::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
     slots::check_descriptors(config.nodes.len() - 1)?;
-    let (channel, mut listens) = embedding.map(|it| (it.control, it.listens)).unzip();
+    // A program that embeds the node brings the control channel, and is told when the node has started. Otherwise signals stop the node.
+    let (channel, mut started_sender) = embedding.map(|it| (it.control, it.listens)).unzip();
     let (control, mut controls) = channel.unwrap_or_else(mpsc::unbounded_channel);
-    let _signals =
-        listens.is_none().then(|| signals::listen(control.clone(), options.ends_with_stdin)).transpose()?;
+    let _signals = started_sender
+        .is_none()
+        .then(|| signals::listen(control.clone(), options.ends_with_stdin))
+        .transpose()?;
     let runtime = crate::runtime()?;
-    let _inside = runtime.enter();
+    let _runtime_guard = runtime.enter();
     let bind = || {
         let metrics = member.metrics.as_deref();
         Ok::<_, Error>((listener::bind(&member.listen)?, metrics.map(listener::bind).transpose()?))
@@ -245,6 +248,7 @@ fn run(
     let folder = OsFolder::open(&member.data)
         .map_err(|source| LogError::Disk { path: member.data.clone(), source })?;
     let (folder, segment_bytes): (Arc<dyn Folder>, _) = match options.is_forgetful {
+        // This folder loses unsynced writes when the process is killed, as a disk does in a power failure.
         true => (Arc::new(Forgetful { folder, pause: Duration::from_millis(2) }), 64 << 10),
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
@@ -256,8 +260,8 @@ fn run(
     // The table remembers each peer's data folder, in order to refuse a peer that has lost its data.
     let peer_table = peer_table::PeerTable::read(data, &members)?;
     let greet = &|greeting: &_, time_limit| {
-        let now = live_config.get();
-        runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, time_limit))
+        let current = live_config.get();
+        runtime.block_on(outbound::greet(&current.config, current.tls.as_ref(), greeting, time_limit))
     };
     let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
     let start = Startup {
@@ -273,10 +277,10 @@ fn run(
         has_names: booting.has_names(),
     };
     let mut data_folder = start.open(&mut *booting)?;
-    let mut announce = || listens.take().into_iter().for_each(|listens| _ = listens.send(()));
+    let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
     if begins_with_all && data_folder.meta.first_members.is_none() {
         // The program that embeds this node may start its peers next.
-        announce();
+        announce_start();
     }
     // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
     if !runtime.block_on(start.wait_for_all(
@@ -288,6 +292,7 @@ fn run(
     }
     let OpenedFolder { opened, meta, greeting, session_numbers } = data_folder;
     let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
+    // An earlier release may have logged a user's types without field names. Such a log is replaced by a snapshot that has them.
     if let Some(parts) = booting.converted() {
         snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
     }
@@ -383,10 +388,10 @@ fn run(
         "{id} of {name}{LISTENS}{address} ({security}); boot {boots} has read {records} records{torn}"
     );
 
-    let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
+    let disk_thread = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
     let inputs = Inputs { peers: from_peers, clients: from_clients, controls };
-    let event_loop = EventLoop::new(info, machine, outputs, disk, peer_table, meta);
-    announce();
+    let event_loop = EventLoop::new(info, machine, outputs, disk_thread, peer_table, meta);
+    announce_start();
     runtime.block_on(event_loop.run(inputs, server))
 }
 

@@ -20,13 +20,13 @@ pub(crate) struct PendingCrash {
 }
 
 /// The point at which a crash interrupts a node. A crash keeps a prefix of the records and a prefix of the outputs (rule 2 of the
-/// contract), and each variant tests one of the two.
+/// contract of `Node`), and each variant tests one of the two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum CrashPoint {
     /// In a step that writes a record. Some of its outputs have left, and the record is lost or not.
     InAStep,
-    /// Between two outputs that waited for the same fsync. The records are durable, and some outputs have left.
+    /// In the release of the outputs that waited for an fsync, between two of them. The records are durable, and some outputs have left.
     InARelease,
 }
 
@@ -140,10 +140,10 @@ impl Engine<'_> {
             // A crash that was decided on while the node was down belongs to this incarnation.
             let pending = server.pending_crash.map(|_| CRASHES_WITHIN);
             let crash_loop = server.crash_loop.as_mut();
-            // This is the time until the next crash, if there is one.
-            let up = crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);
-            if let Some(up) = up {
-                self.queue.push(self.now.after(up), Event::Crash(id, server.incarnation));
+            let until_next_crash =
+                crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);
+            if let Some(until_next_crash) = until_next_crash {
+                self.queue.push(self.now.after(until_next_crash), Event::Crash(id, server.incarnation));
             }
         }
         if let Some(source) = source

@@ -1,7 +1,7 @@
 //! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `injection` executes its decisions.
 //!
 //! Each [`FaultSource`] has its own state and its own draws, so that one can be left out without moving the others. Some faults are aimed
-//! at the preferred targets that the algorithm names, such as its leader.
+//! at a favourite: a node that the algorithm names, such as its leader.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -20,10 +20,11 @@ use crate::scenario::{Action, Target, When, Who};
 /// The origin of an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultSource {
+    /// The schedule of one kind of fault. The settings call a kind a class.
     Class(FaultKind),
     /// A rule of the scenario, counted from 0.
     Rule(u16),
-    /// A fault among the deviations of the configuration, counted from 0.
+    /// A fault that a shrunk run lists with its time and victims, in `Config::deviations`. These are counted from 0.
     Deviation(u16),
 }
 
@@ -35,7 +36,7 @@ impl FaultSource {
             FaultSource::Class(FaultKind::OneWay) => 2,
             FaultSource::Class(FaultKind::Crash) => 3,
             FaultSource::Class(FaultKind::Disk) => 4,
-            FaultSource::Class(fault) => 100 + fault as u64,
+            FaultSource::Class(kind) => 100 + kind as u64,
             FaultSource::Rule(rule) => 10_000 + u64::from(rule),
             // A listed fault is fully specified, and needs no draws.
             FaultSource::Deviation(_) => 0,
@@ -75,7 +76,7 @@ pub(crate) enum Injection {
 pub(crate) struct Nemesis {
     /// How often and for how long each enabled kind of fault is injected.
     schedules: BTreeMap<FaultKind, Strikes>,
-    /// The targets that replace the `who` of actions, by the numbers of rule and action from 1.
+    /// The targets, such as a follower or a link, that replace the `who` of a scenario's actions, by rule and action from 1.
     targets: BTreeMap<(usize, usize), Target>,
     classes: Vec<SourceState>,
     rules: Vec<SourceState>,
@@ -117,7 +118,7 @@ impl Nemesis {
 
     fn state_of(&mut self, source: FaultSource) -> &mut SourceState {
         let (states, number) = match source {
-            FaultSource::Class(fault) => (&mut self.classes, fault as usize),
+            FaultSource::Class(kind) => (&mut self.classes, kind as usize),
             FaultSource::Rule(number) => (&mut self.rules, number.into()),
             FaultSource::Deviation(number) => (&mut self.deviations, number.into()),
         };
@@ -130,7 +131,7 @@ impl Nemesis {
     /// Plans the next fault of a source. Returns its time, unless there is none or it waits for a predicate.
     pub(crate) fn plan(&mut self, source: FaultSource, config: &Config, now: Time) -> Option<Time> {
         let when = match source {
-            FaultSource::Class(fault) => When::Every(self.schedules.get(&fault)?.pause.clone()),
+            FaultSource::Class(kind) => When::Every(self.schedules.get(&kind)?.pause.clone()),
             FaultSource::Rule(rule) => config.scenario.as_ref()?.rules.get(usize::from(rule))?.when.clone(),
             FaultSource::Deviation(_) => return None,
         };
@@ -223,21 +224,21 @@ impl Nemesis {
     /// Chooses the planned fault of a class. Returns `None` if it can never have a victim.
     pub(crate) fn draw_for_class(
         &mut self,
-        fault: FaultKind,
-        preferred_targets: &[NodeId],
+        kind: FaultKind,
+        favourites: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Injection> {
-        let lasts = &self.schedules.get(&fault)?.lasts.clone();
-        let mut draws = self.take_draws(FaultSource::Class(fault))?;
+        let lasts = &self.schedules.get(&kind)?.lasts.clone();
+        let mut draws = self.take_draws(FaultSource::Class(kind))?;
         let until = now.after(draws.within(lasts));
         let is_aimed = draws.chance(config.nemesis.at_favourite);
-        let aimed_at = draws.pick(preferred_targets).copied().filter(|_| is_aimed);
-        // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use `target`.
-        let target = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
-        let any_target = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
-        let cut = match fault {
-            FaultKind::Crash => return Some(draw_crash(config, target, lasts, draws)),
+        let aimed_at = draws.pick(favourites).copied().filter(|_| is_aimed);
+        // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use `aimed_victim`.
+        let aimed_victim = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
+        let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
+        let cut = match kind {
+            FaultKind::Crash => return Some(draw_crash(config, aimed_victim, lasts, draws)),
             FaultKind::PowerFailure => {
                 return Some(crash_together(
                     FaultKind::PowerFailure,
@@ -247,7 +248,7 @@ impl Nemesis {
                 ));
             }
             FaultKind::Wipe => {
-                let victim = target.or_else(|| any_target(&mut draws));
+                let victim = aimed_victim.or_else(|| any_victim(&mut draws));
                 return Some(Injection::Wipe { victim, down_for: nanos(draws.within(lasts)) });
             }
             FaultKind::Partition | FaultKind::Flapping => {
@@ -256,10 +257,10 @@ impl Nemesis {
             FaultKind::OneWay => partition::one_way(config.nodes, aimed_at, &mut draws),
             _ => None,
         };
-        let action = FaultAction::new(fault, cut)?;
+        let action = FaultAction::new(kind, cut)?;
         let victims = match action.is_cut() {
             true => Vec::new(),
-            false => vec![target.or_else(|| any_target(&mut draws))?],
+            false => vec![aimed_victim.or_else(|| any_victim(&mut draws))?],
         };
         Some(Injection::Fault { action, victims, until, draws })
     }
@@ -268,16 +269,16 @@ impl Nemesis {
 /// Crashes one node, a minority, or all nodes. Half of the single crashes wait for a crash point.
 fn draw_crash(
     config: &Config,
-    target: Option<NodeId>,
+    aimed_victim: Option<NodeId>,
     lasts: &Range<Duration>,
     mut draws: Draws,
 ) -> Injection {
     let mut nodes = config.nodes_that_may_fail();
     draws.shuffle(&mut nodes);
     let how_many = draws.below(4);
-    let is_soon = draws.chance(0.5);
-    let victims = match (target, how_many) {
-        (Some(target), _) => vec![target],
+    let waits_for_point = draws.chance(0.5);
+    let victims = match (aimed_victim, how_many) {
+        (Some(aimed_victim), _) => vec![aimed_victim],
         (None, 0) => nodes,
         // Crash the nodes beyond a majority. `min` is for an empty list, whose majority is 1.
         (None, 1) => nodes.split_off(majority(nodes.len()).min(nodes.len())),
@@ -286,8 +287,9 @@ fn draw_crash(
     if victims.is_empty() {
         return Injection::NoVictim;
     }
-    if victims.len() == 1 && is_soon {
+    if victims.len() == 1 && waits_for_point {
         let down_for = nanos(draws.within(lasts));
+        // The crash interrupts a step that writes, or the release of the outputs that waited for an fsync.
         let point = if draws.chance(0.5) { CrashPoint::InAStep } else { CrashPoint::InARelease };
         return Injection::CrashSoon { victims, down_for, point };
     }
@@ -315,7 +317,7 @@ impl Nemesis {
         &mut self,
         rule: u16,
         matching_node: Option<NodeId>,
-        preferred_targets: &[NodeId],
+        favourites: &[NodeId],
         running: &[NodeId],
         config: &Config,
         now: Time,
@@ -329,12 +331,12 @@ impl Nemesis {
                 let may_fail =
                     |id: &NodeId| action.does.is_of_links() || !config.tolerance.spared.contains(id);
                 let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
-                let victims = target.resolve(preferred_targets, &candidates, &mut draws);
+                let victims = target.resolve(favourites, &candidates, &mut draws);
                 let victims = victims.into_iter().flatten().filter(may_fail).collect();
                 injection_of_action(config.nodes, action, Some(target), victims, until, draws)
             }
             None => {
-                let victims = draw_victims(config, action, matching_node, preferred_targets, &mut draws);
+                let victims = draw_victims(config, action, matching_node, favourites, &mut draws);
                 injection_of_action(config.nodes, action, None, victims, until, draws)
             }
         };
@@ -396,7 +398,7 @@ fn draw_victims(
     config: &Config,
     action: &Action,
     matching_node: Option<NodeId>,
-    preferred_targets: &[NodeId],
+    favourites: &[NodeId],
     draws: &mut Draws,
 ) -> Vec<NodeId> {
     let mut nodes = match action.does.is_of_links() {
@@ -411,7 +413,7 @@ fn draw_victims(
         Who::All => nodes.len(),
         Who::Favourite | Who::It | Who::Node(_) => {
             let wanted = match action.who {
-                Who::Favourite => draws.pick(preferred_targets).copied(),
+                Who::Favourite => draws.pick(favourites).copied(),
                 Who::Node(id) => Some(id),
                 _ => matching_node,
             };

@@ -166,8 +166,8 @@ impl ByteStore {
             }
             // The zeros or noise after the torn part may happen to equal the missing bytes. The write must stay lost, so corrupt a byte
             // then.
-            let there = part[cut..].iter().chain(std::iter::repeat(&0));
-            if whole[cut..].iter().zip(there).all(|(lost, found)| lost == found) {
+            let bytes_after_cut = part[cut..].iter().chain(std::iter::repeat(&0));
+            if whole[cut..].iter().zip(bytes_after_cut).all(|(lost, found)| lost == found) {
                 part.truncate(cut);
                 part.push(!whole[cut]);
             }
@@ -242,7 +242,7 @@ impl ByteStore {
     /// boot, because the trace already says how many survived.
     pub(crate) fn can_be_damaged(&self) -> bool {
         self.end > FIRST_FRAME
-            && segment::promised(&self.device).is_ok_and(|promised| promised == self.records)
+            && segment::promised(&self.device).is_ok_and(|marked_records| marked_records == self.records)
     }
 
     /// Picks a sector to damage. Sector 0 with the first mark is spared, so that these faults never destroy both marks.

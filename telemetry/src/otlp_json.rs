@@ -56,7 +56,7 @@ fn end(line: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
     Ok(())
 }
 
-/// OTLP's JSON encodes 64-bit numbers as strings, and bytes in hexadecimal.
+/// OTLP's JSON encodes 64-bit numbers as strings, and bytes in hexadecimal. `Text` serializes its value as a string.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct OtlpSpan<'a> {

@@ -30,7 +30,7 @@ const ELECTIONS: &str = "";
 pub(crate) struct SummaryInput {
     /// The name of each message's request, by its span.
     pub(crate) request_kinds: HashMap<SpanId, &'static str>,
-    /// The receiver's reply, by the span of the receiving step.
+    /// The label that the algorithm gives a step's reply or event, such as a refused vote with its reason, by the step's span.
     pub(crate) reply_labels: HashMap<SpanId, Verdict>,
     /// The leadership changes, in order.
     pub(crate) role_changes: Vec<RoleChange>,
@@ -46,7 +46,7 @@ pub(crate) struct SummaryInput {
     pub(crate) calls: Vec<(String, usize)>,
     /// The intervals in which no step was recorded.
     pub(crate) skipped_intervals: Vec<(Time, Time)>,
-    /// The row service of each node.
+    /// The service name of each node in summary traces.
     pub(crate) nodes: BTreeMap<NodeId, String>,
 }
 
@@ -150,6 +150,9 @@ impl Row {
 /// The position of a message's or step's span: the index of its trace, and its index in that trace.
 type SpanIndex = (usize, usize);
 
+/// The index of the root among the spans of a trace.
+const ROOT_SPAN: usize = 0;
+
 /// The message traces of a finished run, indexed for building the summaries.
 struct MessageTraces<'a> {
     services: &'a [String],
@@ -213,16 +216,16 @@ impl<'a> MessageTraces<'a> {
     /// Fills `children` and `linked_messages` by reversing the spans' parent pointers and links.
     fn index(&mut self) {
         let steps = self.summary_input.rounds.values().flatten().map(|(_, _, step, _)| *step);
-        let roots = self.summary_input.calls.iter().map(|(_, trace)| (*trace, 0)).chain(steps);
-        let roots: HashSet<SpanId> = roots.map(|at| self.span(at).id).collect();
+        let roots = self.summary_input.calls.iter().map(|(_, trace)| (*trace, ROOT_SPAN)).chain(steps);
+        let roots: HashSet<SpanId> = roots.map(|position| self.span(position).id).collect();
         for (number, trace) in self.traces.iter().enumerate() {
             for (index, span) in trace.spans.iter().enumerate() {
-                let at = (number, index);
+                let position = (number, index);
                 if let Some(parent) = span.parent {
-                    self.children.entry(parent).or_default().push(at);
+                    self.children.entry(parent).or_default().push(position);
                 }
                 for link in span.links.iter().filter(|link| roots.contains(&link.span)) {
-                    self.linked_messages.entry(link.span).or_default().push(at);
+                    self.linked_messages.entry(link.span).or_default().push(position);
                 }
             }
         }
@@ -232,18 +235,18 @@ impl<'a> MessageTraces<'a> {
         &self.traces[trace].spans[index]
     }
 
-    fn link(&self, at: SpanIndex) -> Link {
-        Link { trace: self.traces[at.0].id, span: self.span(at).id }
+    fn link(&self, position: SpanIndex) -> Link {
+        Link { trace: self.traces[position.0].id, span: self.span(position).id }
     }
 
     /// Returns the children of a span.
-    fn children_of(&self, at: SpanIndex) -> impl Iterator<Item = SpanIndex> {
-        self.children.get(&self.span(at).id).into_iter().flatten().copied()
+    fn children_of(&self, position: SpanIndex) -> impl Iterator<Item = SpanIndex> {
+        self.children.get(&self.span(position).id).into_iter().flatten().copied()
     }
 
     /// Returns the step that received a packet, if any.
     fn receiving_step(&self, packet: SpanIndex) -> Option<SpanIndex> {
-        self.children_of(packet).find(|at| self.span(*at).kind == Kind::Consumer)
+        self.children_of(packet).find(|position| self.span(*position).kind == Kind::Consumer)
     }
 
     /// Returns the name of this span's service in summary traces.
@@ -254,14 +257,14 @@ impl<'a> MessageTraces<'a> {
 
     /// Returns the attribute that explains a summary's gaps, or `None` if no step of this interval was omitted.
     fn gap_attribute(&self, start: Time, end: Time) -> Option<Attribute> {
-        let is_in_it = |(from, to): &(Time, Time)| *from <= end && start <= *to;
+        let overlaps = |(from, to): &(Time, Time)| *from <= end && start <= *to;
         let why = "the run was long, and some of these steps were left out; --whole keeps them";
-        self.summary_input.skipped_intervals.iter().any(is_in_it).then(|| Attribute::new(key::LEFT_OUT, why))
+        self.summary_input.skipped_intervals.iter().any(overlaps).then(|| Attribute::new(key::LEFT_OUT, why))
     }
 
     /// Returns a link to the message trace with this key, if there is one.
     fn link_to_messages(&self, trace_key: &TraceKey) -> Option<Link> {
-        self.trace_index.get(&*trace_key.key()).map(|trace| self.link((*trace, 0)))
+        self.trace_index.get(&*trace_key.key()).map(|trace| self.link((*trace, ROOT_SPAN)))
     }
 
     /// Returns a link to the summary of a call, if it was recorded.

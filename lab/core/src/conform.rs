@@ -155,9 +155,9 @@ impl<'a, N: Node> Done<'a, N> {
 
     /// Returns the responses to clients that belong to the action of the event at index `at`.
     pub fn results(&self, at: usize) -> impl Iterator<Item = (Caller, &'a N::Response)> + use<'a, N> {
-        let is_its =
+        let is_in_same_action =
             |effect: &&Effect<N>| !matches!(effect, Effect::Event(event) if event.action().is_some());
-        self.effects.iter().skip(at + 1).take_while(is_its).filter_map(|effect| match effect {
+        self.effects.iter().skip(at + 1).take_while(is_in_same_action).filter_map(|effect| match effect {
             Effect::Reply(caller, Answer::Done(response)) => Some((*caller, response)),
             _ => None,
         })

@@ -118,6 +118,7 @@ impl Counterexample {
     fn describe(&self, before: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story: message } = &self.violation;
+        // Only a run that violates nothing has an origin, which says how it was made.
         let violation = match self.origin() {
             None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
             Some(origin) => format!("  {origin}; nothing was violated"),
@@ -175,6 +176,7 @@ impl Counterexample {
             Some(many) => parts.push(format!("{many} faults or timing changes{before}")),
         }
         parts.extend((!self.liars().is_empty()).then(|| "Byzantine faults".to_owned()));
+        // The settings are mixed if some node may boot with new values, as in a rolling change of the configuration.
         parts.extend(config.is_mixed().then(|| "mixed settings".to_owned()));
         parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
         if parts.is_empty() {

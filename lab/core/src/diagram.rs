@@ -55,6 +55,7 @@ pub struct Rows {
     /// Whether any client has received a response.
     is_answered: bool,
     rows: Vec<Row>,
+    /// Follows each output and the records of its step, to explain a message that outlives a record which a crash lost.
     pub(crate) unsynced: Unsynced,
     /// The node of the first crash that lost a record.
     pub(crate) first_to_lose_records: Option<NodeId>,
@@ -62,7 +63,7 @@ pub struct Rows {
     liveness_phase: Option<(usize, Vec<NodeId>)>,
     /// Whether the run fails because the healed nodes make no progress.
     pub(crate) is_stalled: bool,
-    /// The node whose old disk has the last lane.
+    /// The node whose replaced disk boots again beside its replacement. That old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
     /// This field is no part of the diagram. Only `data::compat` uses it, for `Replayed::verdicts`.
     pub(crate) replay_verdicts: Verdicts,
@@ -128,27 +129,27 @@ impl<A: Simulated> Diagram<A> {
         }
         let captions = captions.join("; ");
         let step = match what {
-            StepKind::Booted { records, .. } => NodeStep::Boot { records: *records },
+            StepKind::Booted { records, .. } => NodeStep::Boot { kept_records: *records },
             StepKind::Handled { input, .. } => match &**input {
                 Input::Timer(timer) => {
                     let timer = crate::readable(timer);
                     let kind = timer.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
                     let is_new = self.rows.is_new(id, kind);
-                    NodeStep::Step { from: None, text: format!("{timer} fires"), is_new, is_timer: true }
+                    NodeStep::Input { from: None, text: format!("{timer} fires"), is_new, is_timer: true }
                 }
                 Input::Message(from, message) => {
                     let is_new = self.rows.is_new(id, message.kind());
-                    NodeStep::Step { from: Some(*from), text: A::label(message), is_new, is_timer: false }
+                    NodeStep::Input { from: Some(*from), text: A::label(message), is_new, is_timer: false }
                 }
                 Input::Request(caller, request) => {
-                    let is_again = self.rows.is_retry(*caller);
-                    let again = if is_again { " again" } else { "" };
+                    let is_retry = self.rows.is_retry(*caller);
+                    let again = if is_retry { " again" } else { "" };
                     let text = format!("{} asks{again}: {}", caller.client, A::format_request(request));
                     // A repeated request counts as quiet: clients that get no answer ask again without end.
-                    NodeStep::Step { from: None, text, is_new: !is_again, is_timer: false }
+                    NodeStep::Input { from: None, text, is_new: !is_retry, is_timer: false }
                 }
             },
-            StepKind::Crashed { records } => NodeStep::Crash { records: *records },
+            StepKind::Crashed { records } => NodeStep::Crash { kept_records: *records },
             StepKind::Wiped => NodeStep::Wipe,
             StepKind::Ended { why } => NodeStep::End { why },
             _ => return,
@@ -190,9 +191,9 @@ impl<A: Simulated> Diagram<A> {
 
 /// The type-erased description of a node's step.
 enum NodeStep<'a> {
-    Boot { records: u64 },
-    Step { from: Option<NodeId>, text: String, is_new: bool, is_timer: bool },
-    Crash { records: u64 },
+    Boot { kept_records: u64 },
+    Input { from: Option<NodeId>, text: String, is_new: bool, is_timer: bool },
+    Crash { kept_records: u64 },
     Wipe,
     End { why: &'a str },
 }
@@ -321,7 +322,7 @@ impl Rows {
             false => format!("{}; {captions}", truncated(&text, MAX_INPUT)),
         };
         match step {
-            NodeStep::Boot { records: kept } => {
+            NodeStep::Boot { kept_records: kept } => {
                 // A node's first boot gets no row; only restarts do.
                 let is_first =
                     kept == 0 && self.written[slot] == 0 && !self.rows.iter().any(|row| row.at == Some(id));
@@ -337,7 +338,7 @@ impl Rows {
                 self.written[slot] = self.written[slot].max(kept);
                 self.is_up[slot] = true;
             }
-            NodeStep::Step { from, text, is_new, is_timer } => {
+            NodeStep::Input { from, text, is_new, is_timer } => {
                 self.add_row(Some(id), from, STEP, with_captions(text));
                 if let Some(row) = self.rows.last_mut() {
                     row.is_quiet = records == 0 && captions.is_empty() && !is_new;
@@ -345,7 +346,7 @@ impl Rows {
                     row.has_event = !captions.is_empty();
                 }
             }
-            NodeStep::Crash { records: kept } => {
+            NodeStep::Crash { kept_records: kept } => {
                 self.unsynced.crashed(id, kept, self.rows.len());
                 let lost = self.written[slot].saturating_sub(kept);
                 if lost > 0 {

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use synod_protocol::{Effect, Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
 use synod_simulator::Config;
 
-use crate::{commands::span, durations, readable};
+use crate::{commands::span as format_duration, durations, readable};
 
 /// Collects the timers that nodes set after the heal for less than a mean round trip.
 pub(crate) struct ShortTimers {
@@ -53,7 +53,11 @@ impl ShortTimers {
 }
 
 fn format_range(&Range { start, end }: &Range<Duration>) -> String {
-    if start == end { span(start) } else { format!("{}..{}", span(start), span(end)) }
+    if start == end {
+        format_duration(start)
+    } else {
+        format!("{}..{}", format_duration(start), format_duration(end))
+    }
 }
 
 impl<N: Node> Observer<N> for ShortTimers {

@@ -97,6 +97,7 @@ fn late_replies<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
     setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }
 
+/// Runs a race, in which rival nodes take turns to complete one round trip with the same voters.
 fn race<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
     let setup = Setup::<A>::for_walks(run, &mut Draws::new(run.seed, Site::Swarm, RACE_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());

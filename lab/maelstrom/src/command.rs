@@ -56,8 +56,8 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .try_get_matches_from(&words)
         .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
     let result = match parsed {
-        Ok((Command::Test(args), given)) => {
-            test(&args.with_models(&given), &|it| rerun_command(program, &words, it))
+        Ok((Command::Test(args), matches)) => {
+            test(&args.with_models(&matches), &|it| rerun_command(program, &words, it))
         }
         Ok((Command::Check(args), _)) => check::run(args),
         Err(error) => {
@@ -78,7 +78,7 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
 }
 
 /// Returns the command line for one test, with these options in place of its own.
-fn rerun_command(program: &str, words: &[OsString], more: &[&str]) -> String {
+fn rerun_command(program: &str, words: &[OsString], overrides: &[&str]) -> String {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
     let (options, arguments) =
         words.split_at(words.iter().position(|word| word == "--").unwrap_or(words.len()));
@@ -86,13 +86,13 @@ fn rerun_command(program: &str, words: &[OsString], more: &[&str]) -> String {
     let mut options = options.iter().map(AsRef::<str>::as_ref);
     while let Some(option) = options.next() {
         let (name, has_value) = option.split_once('=').map_or((option, false), |(name, _)| (name, true));
-        if name != "--test-count" && !(name.starts_with("--") && more.contains(&name)) {
+        if name != "--test-count" && !(name.starts_with("--") && overrides.contains(&name)) {
             kept.push(option);
         } else if !has_value {
             options.next();
         }
     }
-    kept.extend(more.iter().copied().chain(arguments.iter().map(AsRef::as_ref)));
+    kept.extend(overrides.iter().copied().chain(arguments.iter().map(AsRef::as_ref)));
     format!("{program} {}", shlex::try_join(kept).unwrap_or_default())
 }
 

@@ -70,7 +70,7 @@ pub(super) fn serve(
     clients: Services,
     shedder: Arc<Shedder>,
 ) -> Result<ServerHandle, Error> {
-    let (health, is_ready) = watch::channel(false);
+    let (ready_sender, is_ready) = watch::channel(false);
     let slots = clients.info.slots.clone();
     let live_config = clients.info.live_config.clone();
     let router = Arc::new(Router::new(peers, clients, shedder, is_ready)?);
@@ -84,7 +84,7 @@ pub(super) fn serve(
             tokio::spawn(serve_connection(connection, router.clone(), stopped.clone()));
         }
     });
-    Ok(ServerHandle { is_ready: health, accepting })
+    Ok(ServerHandle { is_ready: ready_sender, accepting })
 }
 
 /// The node uses hyper directly, because tonic's server clones its layers and sets a second timer for each call.
@@ -228,6 +228,7 @@ impl<T: AsyncRead + AsyncWrite + Send> Socket for T {}
 struct Connection {
     socket: Pin<Box<dyn Socket>>,
     remote: Remote,
+    /// Becomes ready when the node wants the connection closed, such as a guest that must make room.
     closed: oneshot::Receiver<()>,
 }
 

@@ -30,7 +30,7 @@ const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("restored", INSTALLED),
 ];
 
-/// A peer that this node reaches, with its last report. Earlier releases send none, and are assumed to be healthy.
+/// A peer that this node reaches, with the last standing that it sent. Earlier releases send none, and are assumed to be healthy.
 pub(super) type ReachablePeer = (NodeId, Option<Standing>);
 
 pub(super) struct Readiness {
@@ -39,7 +39,7 @@ pub(super) struct Readiness {
     members: Option<(Vec<NodeId>, Vec<NodeId>)>,
     /// `None`: the node is ready.
     pub(super) not_ready_reason: Option<String>,
-    /// The report for the peers.
+    /// What the node tells its peers: whether it is ready, whether it leads, and its commit index or its epoch in a chain.
     pub(super) standing: Standing,
     pub(super) is_stopping: bool,
     /// The last leader that the node knew, and its term.
@@ -114,12 +114,12 @@ impl Readiness {
     ) -> Result<(), String> {
         match need {
             Need::Leader { last_index } => self.check_replica(report, *last_index, peers, now),
-            Need::Peers { count, among, called } => {
+            Need::Peers { count, among, called: plural_noun } => {
                 let is_reached =
                     |node: &&NodeId| **node == self.id || peers.iter().any(|(peer, _)| peer == *node);
                 match among.iter().filter(is_reached).count() {
                     reached if reached < *count => {
-                        Err(format!("it reaches {reached} {called}, and needs {count}"))
+                        Err(format!("it reaches {reached} {plural_noun}, and needs {count}"))
                     }
                     _ => Ok(()),
                 }
@@ -178,19 +178,19 @@ impl Readiness {
             }
             None => return Err(format!("it does not reach its leader {leader}")),
             Some((_, None)) => last,
-            Some((_, Some(report))) if report.leads => report.commit_index,
+            Some((_, Some(standing))) if standing.leads => standing.commit_index,
             Some(_) => return Err(format!("its leader {leader} has not said yet what is committed")),
         };
-        let (goal, began) = *self.round.get_or_insert((target, now));
+        let (round_target, began) = *self.round.get_or_insert((target, now));
         let is_long = now - began > MAX_LAG;
-        if commit >= goal {
+        if commit >= round_target {
             self.is_caught_up = !is_long || commit >= target;
             self.round = None;
         } else if is_long {
             self.is_caught_up = false;
         }
         // Log a catch-up only if the node missed entries while it was away, or has been behind for more than one evaluation.
-        if !leads && (self.was_away && goal > caught_up_index || !self.is_caught_up && now > began) {
+        if !leads && (self.was_away && round_target > caught_up_index || !self.is_caught_up && now > began) {
             self.begin_catch_up(now);
         }
         if !self.is_caught_up {
@@ -223,17 +223,17 @@ impl Readiness {
         }
         self.end_catch_up(last, now);
         let count = |among: &[NodeId], holds: &dyn Fn(Standing) -> bool| {
-            peers.iter().filter(|(peer, report)| among.contains(peer) && report.is_none_or(holds)).count()
+            peers.iter().filter(|(peer, standing)| among.contains(peer) && standing.is_none_or(holds)).count()
         };
         if !leads && count(masters, &|it| it.leads) == 0 {
             return Err("it reaches no master that leads".into());
         }
-        if peers.iter().any(|(_, report)| report.is_some_and(|it| it.epoch > epoch)) {
+        if peers.iter().any(|(_, standing)| standing.is_some_and(|it| it.epoch > epoch)) {
             return Err("it has not heard of the chain's latest epoch".into());
         }
-        let servers = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
+        let length = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
         match min {
-            min if servers < min => Err(format!("the chain needs {min} servers, and has {servers}")),
+            min if length < min => Err(format!("the chain needs {min} servers, and has {length}")),
             _ => Ok(()),
         }
     }
@@ -313,7 +313,7 @@ mod tests {
         /// Evaluates the node a second later, and returns why it is not ready (or "ready") and its log lines.
         fn evaluate(&mut self, report: Report, peers: &[(u32, Option<Standing>)]) -> (String, String) {
             self.now += Duration::from_secs(1);
-            let peers: Vec<_> = peers.iter().map(|(id, report)| (NodeId(*id), *report)).collect();
+            let peers: Vec<_> = peers.iter().map(|(id, standing)| (NodeId(*id), *standing)).collect();
             let log_lines = self.readiness.evaluate(&report, &self.events, &peers, None, self.now).join("; ");
             (self.readiness.not_ready_reason.clone().unwrap_or("ready".into()), log_lines)
         }

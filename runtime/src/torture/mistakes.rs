@@ -48,7 +48,7 @@ impl Operator<'_> {
         let data = &*config.nodes[id.0 as usize - 1].data;
         let original = data.with_extension("right");
         let copy = data.with_extension("copy");
-        let failed = Error::file(data);
+        let file_error = Error::file(data);
         if fault == Fault::OtherCluster {
             return self.call_from_other_cluster().await;
         }
@@ -57,19 +57,19 @@ impl Operator<'_> {
         }
         let what = match fault {
             Fault::LostFolder => {
-                fs::rename(data, &original).map_err(&failed)?;
+                fs::rename(data, &original).map_err(&file_error)?;
                 self.must_exit(EXIT_FAILED, "without its data folder").await;
                 "an empty data folder"
             }
             Fault::OldCopy => {
                 self.kill();
-                copy_folder(data, &copy).map_err(&failed)?;
+                copy_folder(data, &copy).map_err(&file_error)?;
                 self.local.restart(id)?;
                 if !self.wait_until_peers_know_boot().await {
-                    return fs::remove_dir_all(&copy).map(|()| None).map_err(failed);
+                    return fs::remove_dir_all(&copy).map(|()| None).map_err(file_error);
                 }
                 self.kill();
-                fs::rename(data, &original).and_then(|()| fs::rename(&copy, data)).map_err(&failed)?;
+                fs::rename(data, &original).and_then(|()| fs::rename(&copy, data)).map_err(&file_error)?;
                 "an old copy of its data folder"
             }
             Fault::LostDisk => return self.lose_disk(data, &original).await,
@@ -77,7 +77,7 @@ impl Operator<'_> {
         };
         self.local.restart(id)?;
         self.must_exit(EXIT_REFUSED, &format!("with {what}")).await;
-        fs::remove_dir_all(data).and_then(|()| fs::rename(&original, data)).map_err(failed)?;
+        fs::remove_dir_all(data).and_then(|()| fs::rename(&original, data)).map_err(file_error)?;
         Ok(Some(format!("{id} was started with {what}")))
     }
 
@@ -128,15 +128,15 @@ impl Operator<'_> {
         aside: &Path,
     ) -> Result<Option<u64>, Error> {
         let disk = next_disk(self.config, self.id);
-        let failed = Error::file(data);
-        fs::rename(data, aside).map_err(&failed)?;
+        let file_error = Error::file(data);
+        fs::rename(data, aside).map_err(&file_error)?;
         self.local.restart_with_disk(self.id, Some(disk))?;
         let began = Instant::now();
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
             match self.local.exit_status(self.id) {
                 Some(status) if status.code() == Some(EXIT_REFUSED) => {
                     let _ = fs::remove_dir_all(data);
-                    return fs::rename(aside, data).map(|()| None).map_err(failed);
+                    return fs::rename(aside, data).map(|()| None).map_err(file_error);
                 }
                 Some(_) => break,
                 None => sleep(POLL_INTERVAL).await,
@@ -163,19 +163,19 @@ impl Operator<'_> {
     /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
     pub(super) async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
-        let mut expected = None;
+        let mut target_index = None;
         while began.elapsed() < RECOVERY_TIMEOUT {
             let statuses: Result<Vec<_>, _> = self.connections.statuses().await.into_iter().collect();
             if let Ok(statuses) = statuses {
-                expected = expected.or(statuses
+                target_index = target_index.or(statuses
                     .iter()
                     .filter_map(|it| it.commit_index)
                     .max()
-                    .filter(|expected| *expected > 0));
+                    .filter(|target_index| *target_index > 0));
                 let has_caught_up = |it: &StatusResponse| {
                     !it.voters.contains(&it.id)
                         || it.commit_index.is_none()
-                        || expected.is_some() && it.commit_index >= expected
+                        || target_index.is_some() && it.commit_index >= target_index
                 };
                 if statuses.iter().all(has_caught_up) && is_chain_whole(&statuses) {
                     return true;

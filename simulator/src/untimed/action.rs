@@ -29,7 +29,7 @@ pub enum Action<N: Node> {
         #[serde(default, skip_serializing_if = "is_default")]
         lose: u64,
     },
-    /// A crashed node restarts. At the place after the last node, the disk that was replaced last boots beside its replacement.
+    /// A crashed node restarts. With the id after the last node's, the most recently replaced disk boots beside its replacement.
     Boot {
         /// The node, which must be down.
         node: NodeId,

@@ -71,8 +71,9 @@ pub struct Walker {
     held: HeldMessages,
     /// The previous stimulus, and the node that took it.
     last: Option<(Stimulus, NodeId)>,
+    /// Coarse hashes of steps and states, by which a guided search tells new states from known ones.
     features: Features,
-    /// The first ticket of a packet that the walk has not seen.
+    /// Packets get rising tickets as they are sent. This is the first that the walk has not seen.
     first_unseen_ticket: u64,
 }
 
@@ -137,6 +138,7 @@ struct Walk<'a> {
     all_nodes: &'a [NodeId],
     style: Style,
     draws: Draws,
+    /// The faults that `after_step` has drawn in reaction to the nodes' latest steps.
     pending: network::PendingFaults,
 }
 
@@ -225,8 +227,8 @@ impl Walk<'_> {
             Stimulus::Retry => {
                 // A request that stays in flight may arrive after its client has made later calls.
                 let client = self.cluster.any_client(&mut self.draws);
-                let arrives = self.draws.chance(0.7);
-                self.cluster.retry(client, node, arrives);
+                let arrives_at_once = self.draws.chance(0.7);
+                self.cluster.retry(client, node, arrives_at_once);
                 self.after_step(node, &"retry");
             }
             Stimulus::OldMessage => return self.deliver_old(),
@@ -252,11 +254,11 @@ impl Walk<'_> {
         others.retain(|id| *id != node);
         let timers: Vec<_> = others.iter().flat_map(|id| self.cluster.timers(*id)).collect();
         if self.draws.chance(0.5)
-            && let Some(missed) = self.draws.pick(&timers)
+            && let Some(expired) = self.draws.pick(&timers)
         {
             for other in others {
-                self.cluster.fire(other, &|timer| timer.kind == missed.kind);
-                self.after_step(other, &missed.kind);
+                self.cluster.fire(other, &|timer| timer.kind == expired.kind);
+                self.after_step(other, &expired.kind);
             }
             self.hold_deliverable();
         }
@@ -281,7 +283,8 @@ impl Walk<'_> {
         self.after_step(node, &"call");
         let answer = self.walker.deliverable.last().filter(|it| it.address.to == Place::Client(client));
         let Some(hint) = answer.and_then(|it| self.cluster.redirect(&it.address)) else { return node };
-        self.cluster.retry(client, hint, true);
+        let arrives_at_once = true;
+        self.cluster.retry(client, hint, arrives_at_once);
         self.after_step(hint, &"call");
         hint
     }
@@ -306,7 +309,7 @@ impl Walk<'_> {
 
         // A node that is stuck in its recovery would block all further faults, so most styles leave the recovery alone.
         let is_network_healthy = self.style.healthy_recovery;
-        let outer =
+        let faults_of_move =
             mem::replace(&mut self.pending, network::PendingFaults::of_a_recovery(is_network_healthy));
         self.after_step(node, &("boot", wipes));
         let group = if is_network_healthy || self.draws.chance(0.5) {
@@ -322,7 +325,7 @@ impl Walk<'_> {
             self.fire_next(&group);
             self.deliver_within(&group);
         }
-        self.pending = outer;
+        self.pending = faults_of_move;
     }
 }
 

@@ -98,7 +98,9 @@ fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
         let mut during = clock_errors(&steps, node);
         during.retain(|(at, _)| (from..until).contains(at));
         for pair in during.windows(2).filter(|pair| pair[1].0 > pair[0].0) {
-            let rate = 1.0 + (pair[1].1 - pair[0].1) as f64 / (pair[1].0 - pair[0].0).as_nanos() as f64;
+            let (start, error_at_start) = pair[0];
+            let (end, error_at_end) = pair[1];
+            let rate = 1.0 + (error_at_end - error_at_start) as f64 / (end - start).as_nanos() as f64;
             assert!((0.1..8.1).contains(&rate), "{rate}");
             fast += u32::from(rate > 7.9);
             slow += u32::from(rate < 0.13);

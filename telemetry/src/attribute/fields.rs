@@ -27,6 +27,7 @@ impl Fields {
     fn add(&mut self, value: impl Into<Value>) -> fmt::Result {
         let mut name = match self.path.as_str() {
             "synod" => "synod.value".to_owned(),
+            // A field must not take the key of one of Synod's own attributes.
             path if key::OURS.contains(&path) => path.replacen("synod", "synod.field", 1),
             path => path.to_owned(),
         };

@@ -28,7 +28,9 @@ impl fmt::Display for ElectionNote {
                 write!(f, "answers {id} {} {}", *yes == Some(true), text.replace('\n', " "))
             }
             ElectionNote::Leads(root, start) => write!(f, "leads {} {} {start}", root.span, root.trace),
-            ElectionNote::Announces(row, start) => write!(f, "announces {} {} {start}", row.span, row.trace),
+            ElectionNote::Announces(parent, start) => {
+                write!(f, "announces {} {} {start}", parent.span, parent.trace)
+            }
         }
     }
 }

@@ -52,9 +52,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ) -> SpanIndex {
         let title = self.narrator.timer_title(timer);
         let name = format!("timer {}", generic_prefix(&title));
+        // The narrator calls a trace's key a story.
         let trace_key = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
-            let its_own = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));
-            its_own.titled(format!("timer {title} of {node}"))
+            let own_key = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));
+            own_key.titled(format!("timer {title} of {node}"))
         });
         let trace = self.find_or_begin_trace(trace_key);
         self.add_local_step(trace, node, name)
@@ -76,10 +77,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Records events on the step's span and on the roots of their milestones' traces, and queues outputs until they are sent.
     pub(super) fn record_effects(&mut self, node: NodeId, step: SpanIndex, effects: &[Effect<N>]) {
         let mut records = 0;
-        for (effect, number) in effects.iter().zip(0..) {
+        for (effect, effect_index) in effects.iter().zip(0..) {
             match effect {
-                Effect::Send(to, message) => self.queue_message(node, step, number, *to, message),
-                Effect::Reply(to, answer) => self.queue_answer(node, step, number, *to, answer),
+                Effect::Send(to, message) => self.queue_message(node, step, effect_index, *to, message),
+                Effect::Reply(to, answer) => self.queue_answer(node, step, effect_index, *to, answer),
                 Effect::Persist(_) => records += 1,
                 Effect::Event(event) => self.record_event(node, step, event),
                 Effect::SetTimer(..) | Effect::CancelTimer(_) => {}
@@ -129,7 +130,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         &mut self,
         node: NodeId,
         step: SpanIndex,
-        effect: u32,
+        effect_index: u32,
         to: NodeId,
         message: &N::Message,
     ) {
@@ -140,7 +141,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         }
         let mut attributes = Attribute::fields_of(message);
         attributes.push(self.receiver_attribute(to));
-        self.queue_output(node, step, effect, trace_keys, message.kind(), request_kind, attributes);
+        self.queue_output(node, step, effect_index, trace_keys, message.kind(), request_kind, attributes);
     }
 
     /// Queues a response in its call's trace, whichever trace the step belongs to.
@@ -148,7 +149,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         &mut self,
         node: NodeId,
         step: SpanIndex,
-        effect: u32,
+        effect_index: u32,
         to: Caller,
         answer: &Answer<N::Response>,
     ) {
@@ -166,7 +167,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         };
         let call = vec![TraceKey::call(to.client, to.number)];
         attributes.push(Attribute::new(key::TO, CLIENTS));
-        self.queue_output(node, step, effect, call, "answer", None, attributes);
+        self.queue_output(node, step, effect_index, call, "answer", None, attributes);
     }
 
     /// Queues an output until it is sent. Its span will go into the first of `trace_keys`, or else into the trace of `cause`, the step that
@@ -175,7 +176,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         &mut self,
         node: NodeId,
         cause: SpanIndex,
-        effect: u32,
+        effect_index: u32,
         trace_keys: Vec<TraceKey>,
         name: &str,
         request_kind: Option<&'static str>,
@@ -199,7 +200,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let parent = self.traces.id(parent);
         let name = name.to_owned();
         let output = Output { trace, parent, cause, name, attributes, links, request_kind };
-        self.outputs.entry(node).or_default().insert((self.number, effect), output);
+        self.outputs.entry(node).or_default().insert((self.number, effect_index), output);
     }
 
     /// Notes on a cause that it sent a message in another trace. Links lead only from a message to its causes, and this leads back.

@@ -132,7 +132,7 @@ fn the_collector_gets_exactly_the_spans_of_the_run() {
 fn a_run_that_is_exported_twice_is_two_runs_to_the_collector() {
     let (received, address) = grpc_collector(|_| Reply::Accepts);
     let spans = sample_spans();
-    let runs = [(); 2].map(|()| {
+    let [(first_run, first_ids), (second_run, second_ids)] = [(); 2].map(|()| {
         let before = received.requests().len();
         let delivery = deliver(&target_at(address), &spans).expect("it accepts");
         let requests = received.requests().split_off(before);
@@ -142,8 +142,8 @@ fn a_run_that_is_exported_twice_is_two_runs_to_the_collector() {
         }
         (delivery.run, assert_received_run(&spans, &requests))
     });
-    assert_ne!(runs[0].0, runs[1].0);
-    assert!(runs[0].1.iter().all(|(id, first)| runs[1].1[id] != *first && id != first));
+    assert_ne!(first_run, second_run);
+    assert!(first_ids.iter().all(|(id, first)| second_ids[id] != *first && id != first));
 }
 
 /// A collector behaves like this when its queue is full, or while it starts.

@@ -210,9 +210,11 @@ fn a_call_lasts_as_long_as_its_client_waited() {
         waits.into_values().map(|(from, to)| (from, to.unwrap_or(spans.end))).collect();
     intervals.sort();
     waits.sort();
-    for (intervals, waited) in intervals.iter().zip(&waits) {
-        let off = intervals.0.0.abs_diff(waited.0.0).max(intervals.1.0.abs_diff(waited.1.0));
-        assert!(off < TOLERANCE_NANOS, "{intervals:?} is told of {waited:?}");
+    for (interval, waited) in intervals.iter().zip(&waits) {
+        let (start, end) = interval;
+        let (called, returned) = waited;
+        let off = start.0.abs_diff(called.0).max(end.0.abs_diff(returned.0));
+        assert!(off < TOLERANCE_NANOS, "{interval:?} is told of {waited:?}");
     }
     for call in &calls {
         let messages = call.spans[0].links[0];

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The stack would grow until the memory is full, so recursion stops at this depth.
-const MAX_CALLS: usize = 1_000;
+const MAX_CALL_DEPTH: usize = 1_000;
 
 /// The shared expressions and recursive operators that the current expression may use.
 #[derive(Default)]
@@ -36,8 +36,9 @@ pub(super) struct Definitions {
 }
 
 struct Shared {
-    /// The slot for the value. The next slot has the machine's `version` at the time when that was computed.
+    /// The slot for the value. The next slot has the machine's `version` when that was computed, which each assignment changes.
     slot: usize,
+    /// The code for each context of a use, such as the initial predicate, with the slots and operators that its value depends on.
     code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
 }
 
@@ -83,6 +84,7 @@ impl Compiler {
         (slots, code)
     }
 
+    /// Compiles one use of a shared expression, which takes the cached value if that is still valid.
     pub(super) fn shared(&mut self, number: usize, expr: &Expr) -> Code {
         let Some(mut shared) = self.definitions.shared.remove(&number) else { return self.value(expr) };
         let compiled = shared.code.entry(self.mode);
@@ -107,10 +109,10 @@ impl Compiler {
     }
 
     /// Compiles a call of a recursive operator. With a position, the operator is an action.
-    pub(super) fn call(&mut self, expr: &Expr, at: Option<Position>) -> RecursiveCall {
+    pub(super) fn call(&mut self, expr: &Expr, position: Option<Position>) -> RecursiveCall {
         let Definitions { enabled_formulas, primed_calls, .. } = self.definitions;
         let (index, arguments) = match expr {
-            Expr::Recursive(operator, arguments) => (self.operator(operator, at), arguments),
+            Expr::Recursive(operator, arguments) => (self.operator(operator, position), arguments),
             Expr::Call(name, arguments) => {
                 let index = self.definitions.operators.iter().rposition(|(other, _)| other == name);
                 self.inputs.extend(index.map(Input::Operator));
@@ -129,7 +131,8 @@ impl Compiler {
         RecursiveCall { operator, arguments, is_outermost, may_rebind_argument }
     }
 
-    fn operator(&mut self, operator: &Operator, at: Option<Position>) -> usize {
+    /// Compiles the body of a recursive operator, and returns its index in `operators`.
+    fn operator(&mut self, operator: &Operator, position: Option<Position>) -> usize {
         let index = self.definitions.operators.len();
         let cell = Rc::new(OnceCell::new());
         self.definitions.operators.push((operator.name.clone(), cell.clone()));
@@ -137,8 +140,8 @@ impl Compiler {
         let mut own: Vec<_> = operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
         own.push(Input::Operator(index));
         let (body, inputs) = self.with_inputs(|it| {
-            it.in_uncertain_order(|it| match at {
-                Some(at) => Body::Action(it.relation(&operator.body, at)),
+            it.in_uncertain_order(|it| match position {
+                Some(position) => Body::Action(it.relation(&operator.body, position)),
                 None if operator.is_function => Body::Function(it.value(&operator.body), RefCell::default()),
                 None => Body::Value(it.value(&operator.body)),
             })
@@ -153,20 +156,20 @@ impl RecursiveCall {
     pub(super) fn value(&self, m: &mut Machine) -> EvalResult<Value> {
         let value = self.enter(m, |operator, m| match &operator.body {
             Body::Value(code) => code.run(m),
-            Body::Function(code, known) if self.is_outermost => {
-                let outer = known.take();
+            Body::Function(code, memo) if self.is_outermost => {
+                let outer = memo.take();
                 let result = m.with_memory_scope(|m| code.run(m));
-                known.replace(outer);
+                memo.replace(outer);
                 result
             }
-            Body::Function(code, known) => {
+            Body::Function(code, memo) => {
                 let Some(key) = m.slots[operator.frame.start].clone() else { return code.run(m) };
-                if let Some(value) = known.borrow().get(&key) {
+                if let Some(value) = memo.borrow().get(&key) {
                     return Ok(value.clone());
                 }
                 let value = code.run(m)?;
                 m.charge_memory(4 * size_of::<Value>() + value.own_bytes())?;
-                known.borrow_mut().insert(key, value.clone());
+                memo.borrow_mut().insert(key, value.clone());
                 Ok(value)
             }
             Body::Action(_) => fail(operator.at.refuse("a recursive action in the place of a value")),
@@ -180,12 +183,12 @@ impl RecursiveCall {
             unreachable!("an action calls only actions in this position")
         };
         // The conjuncts after the call run before it returns, and must see the caller's names.
-        let mut callers = m.slots[frame.clone()].to_vec();
+        let mut caller_slots = m.slots[frame.clone()].to_vec();
         self.enter(m, |_, m| {
             body.run(m, &mut |m| {
-                m.exchange(frame.start, &mut callers);
+                m.exchange(frame.start, &mut caller_slots);
                 let result = then(m);
-                m.exchange(frame.start, &mut callers);
+                m.exchange(frame.start, &mut caller_slots);
                 result
             })
         })
@@ -206,12 +209,13 @@ impl RecursiveCall {
         if self.may_rebind_argument {
             return fail(operator.at.refuse("ENABLED in a recursive operator with a primed argument"));
         }
-        if m.depth >= MAX_CALLS {
-            return fail(operator.at.refuse(format!("a recursion more than {MAX_CALLS} deep")));
+        if m.depth >= MAX_CALL_DEPTH {
+            return fail(operator.at.refuse(format!("a recursion more than {MAX_CALL_DEPTH} deep")));
         }
         m.meter.spend(2 + self.arguments.len())?;
         let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
         let mut values = Vec::with_capacity(parameters.len());
+        // A mistake is an error that TLC reports too, whereas a refusal names what only this engine cannot evaluate.
         let mut mistakes = Vec::new();
         for (slot, argument) in parameters.clone().zip(&self.arguments) {
             values.push(match argument.run(m) {

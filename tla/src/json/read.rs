@@ -42,7 +42,7 @@ pub(crate) fn stands_for(json: &Json, value: &Value) -> bool {
     }
 }
 
-/// The outermost part of a JSON value, with ITF's forms recognised.
+/// The outermost part of a JSON value, with the forms of the Informal Trace Format (ITF), such as `#set`, recognised.
 pub(crate) enum Form<'a> {
     Null,
     Bool(bool),
@@ -152,15 +152,15 @@ fn perfect_matching(all: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
 /// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the first JSON that gets none.
 pub(crate) fn match_elements<'a>(all: &[&'a Json], values: &[Value]) -> Result<Vec<Option<usize>>, &'a Json> {
     let unkeyed = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
-    let mut alike: HashMap<u64, Vec<usize>> = HashMap::new();
+    let mut values_by_hash: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, value) in values.iter().enumerate() {
-        alike.entry(hash_of_value(value, unkeyed)).or_default().push(index);
+        values_by_hash.entry(hash_of_value(value, unkeyed)).or_default().push(index);
     }
     let mut matching = Matching { all, values, partners: vec![None; values.len()] };
     for (index, json) in all.iter().enumerate() {
         if !matching.augment(
             index,
-            alike.get(&hash_of_json(json, unkeyed)).ok_or(*json)?,
+            values_by_hash.get(&hash_of_json(json, unkeyed)).ok_or(*json)?,
             &mut HashSet::new(),
         ) {
             return Err(json);
@@ -173,6 +173,7 @@ pub(crate) fn match_elements<'a>(all: &[&'a Json], values: &[Value]) -> Result<V
 struct Matching<'a> {
     all: &'a [&'a Json],
     values: &'a [Value],
+    /// For each value, the index of the JSON in `all` that it is matched with.
     partners: Vec<Option<usize>>,
 }
 

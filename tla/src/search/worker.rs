@@ -38,6 +38,7 @@ pub(super) struct Worker<'a> {
     pub(super) evaluator: Evaluator<'a>,
     pub(super) codec: Codec<'a>,
     pub(super) formulas: Formulas,
+    /// The compiled state predicates and actions that temporal formulas consist of.
     pub(super) atoms: Atoms,
     /// The rows of the successors of one state, one after another.
     successors: Vec<u32>,
@@ -65,6 +66,7 @@ pub(super) struct Failure {
     pub(super) successor: Option<Vec<u32>>,
 }
 
+/// The state that a step leads to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Target {
     Known(u32),
@@ -110,6 +112,7 @@ impl<'a> Worker<'a> {
                 action_properties: checks(&model.spec.action_properties),
             }
         });
+        // A site is an occurrence of an action in the spec. Its flag says whether any step has passed through it.
         shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
         let limits = &shared.budget.limits;
         let codec = Codec::new(&shared.store, &evaluator.compiler.literals, limits.memory / limits.threads);
@@ -175,7 +178,7 @@ impl<'a> Worker<'a> {
             if from.is_some() { &formulas.next } else { &formulas.init },
             from,
             &mut |m| {
-                let before = codec.added_bytes;
+                let bytes_before = codec.added_bytes;
                 for value in m.generated() {
                     successors.push(codec.encode(value)?);
                 }
@@ -184,8 +187,8 @@ impl<'a> Worker<'a> {
                 for flag in m.entered.iter().map(|site| &has_fired[*site]).filter(|it| !it.load(Relaxed)) {
                     flag.store(true, Relaxed);
                 }
-                m.meter.spend(VARIABLE_WORK * width + (codec.added_bytes - before) / 32)?;
-                m.charge_memory(row_bytes(width) + codec.added_bytes - before)
+                m.meter.spend(VARIABLE_WORK * width + (codec.added_bytes - bytes_before) / 32)?;
+                m.charge_memory(row_bytes(width) + codec.added_bytes - bytes_before)
             },
         )?;
         Ok(count)
@@ -222,12 +225,12 @@ impl<'a> Worker<'a> {
             first_false(checks, machine)
         };
         let before = from.map(|(_, state)| state);
-        let mut outside = if is_new { first_false(&formulas.constraints, None)? } else { None };
+        let mut failed_constraint = if is_new { first_false(&formulas.constraints, None)? } else { None };
         // TLC evaluates the constraints on a step only if its state is within the others.
-        if outside.is_none() && before.is_some() {
-            outside = first_false(&formulas.action_constraints, before)?;
+        if failed_constraint.is_none() && before.is_some() {
+            failed_constraint = first_false(&formulas.action_constraints, before)?;
         }
-        match outside {
+        match failed_constraint {
             None if is_new => {
                 target = Some(Target::New(chunk.new.add(row, hash) as u32));
                 chunk.origins.push((hash, from.map(|(number, _)| number as u32)));

@@ -18,6 +18,14 @@ use super::{
 /// The number of all paths grows exponentially, so the last phase gets only this many steps.
 const STEPS_FOR_ALL_PATHS: usize = 20_000;
 
+/// The routes that a breadth-first search extends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Routes {
+    OnePerNode,
+    All,
+}
+
+/// A path, and the way in which the code left the spec at its end.
 struct Failure {
     path: Vec<Move>,
     deviation: Deviation,
@@ -66,14 +74,16 @@ impl Walk<'_, '_> {
     fn shrink(&mut self, best: &mut Failure) -> Result<bool, TestError> {
         let steps = self.test.max_steps;
         self.cut(best, steps)?;
-        self.search(best, steps, true)?;
-        self.search(best, steps.min(STEPS_FOR_ALL_PATHS), false)
+        self.search(best, steps, Routes::OnePerNode)?;
+        self.search(best, steps.min(STEPS_FOR_ALL_PATHS), Routes::All)
     }
 
     /// Applies the actions of these edges to a fresh object, for as long as the spec enables them.
     fn attempt(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
+                // The results are the edges with the same action that leave the current node. After a cut, the planned edge may not be
+                // among them.
                 let Some(results) = walk.results(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
                 let similar = || {
@@ -113,7 +123,7 @@ impl Walk<'_, '_> {
     }
 
     /// Tries shorter paths in the order of their length, until one fails. Returns whether the steps sufficed.
-    fn search(&mut self, best: &mut Failure, steps: usize, merges_routes: bool) -> Result<bool, TestError> {
+    fn search(&mut self, best: &mut Failure, steps: usize, routes: Routes) -> Result<bool, TestError> {
         let limit = self.coverage.steps.saturating_add(steps);
         let mut level = vec![(ROOT, Vec::new())];
         let mut seen = BTreeSet::new();
@@ -128,7 +138,7 @@ impl Walk<'_, '_> {
                         *best = shorter;
                         return Ok(true);
                     }
-                    if !merges_routes || seen.insert(self.at) {
+                    if routes == Routes::All || seen.insert(self.at) {
                         level.push((self.at, path));
                     }
                 }

@@ -35,6 +35,7 @@ pub(super) enum Replacement {
 }
 
 impl Config {
+    /// Parses a cfg. A `mistake` is an error that TLC reports too, and `refuse` names a construct that this engine does not support.
     pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, SpecError> {
         let tokens = tokens::of_cfg(file, text)?;
         let mut parser = Parser::new(file, &tokens);

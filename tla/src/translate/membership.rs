@@ -42,18 +42,20 @@ impl Lowering<'_> {
     }
 
     /// Tests membership by the structure of the set, which may be infinite.
-    pub(super) fn member(&mut self, it: &Expr, set: Expr) -> Expr {
-        let is_in = |set: Expr| binary_op(Expr::In, it.clone(), set);
+    pub(super) fn member(&mut self, element: &Expr, set: Expr) -> Expr {
+        let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
-            Expr::Shared(_, inner) => self.member(it, (*inner).clone()),
-            Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(it, *inner).into()),
-            Expr::Implicit(_, set) => self.member_of_implicit(it, *set),
+            Expr::Shared(_, inner) => self.member(element, (*inner).clone()),
+            Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(element, *inner).into()),
+            Expr::Implicit(_, set) => self.member_of_implicit(element, *set),
             // TLC looks into an enumerated set first, so `None \in SUBSET S \cup {None}` has a value.
             Expr::Union(one, other) if !is_enumerated_eagerly(&one) && is_enumerated_eagerly(&other) => {
-                binary_op(Expr::Or, self.member(it, *other), self.member(it, *one))
+                binary_op(Expr::Or, self.member(element, *other), self.member(element, *one))
             }
-            Expr::Union(one, other) => binary_op(Expr::Or, self.member(it, *one), self.member(it, *other)),
+            Expr::Union(one, other) => {
+                binary_op(Expr::Or, self.member(element, *one), self.member(element, *other))
+            }
             // TLC looks up each element of an enumerated set in the other set.
             Expr::Intersect(enumerated, other) | Expr::Intersect(other, enumerated)
                 if self.mixes_kinds && is_enumerated_eagerly(&enumerated) =>
@@ -63,58 +65,60 @@ impl Lowering<'_> {
             Expr::SetMinus(enumerated, other) if self.mixes_kinds && is_enumerated_eagerly(&enumerated) => {
                 is_in(self.filtered(*enumerated, *other, false))
             }
-            Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
+            Expr::Intersect(one, other) => and([self.member(element, *one), self.member(element, *other)]),
             Expr::SetMinus(one, other) => {
-                and([self.member(it, *one), unary_op(Expr::Not, self.member(it, *other))])
+                and([self.member(element, *one), unary_op(Expr::Not, self.member(element, *other))])
             }
             Expr::SetFilter(name, base, test) => {
-                and([self.member(it, *base), Expr::Let(name, it.clone().into(), test)])
+                and([self.member(element, *base), Expr::Let(name, element.clone().into(), test)])
             }
             Expr::BigUnion(sets) => match *sets {
                 Expr::SetEnum(sets) => sets
                     .into_iter()
-                    .fold(truth(false), |any, set| binary_op(Expr::Or, any, self.member(it, set))),
-                Expr::SetMap(name, base, set) => Expr::Exists(name, base, self.member(it, *set).into()),
+                    .fold(truth(false), |any, set| binary_op(Expr::Or, any, self.member(element, set))),
+                Expr::SetMap(name, base, set) => Expr::Exists(name, base, self.member(element, *set).into()),
                 other => is_in(unary_op(Expr::BigUnion, other)),
             },
             other => is_in(other),
         }
     }
 
-    fn member_of_implicit(&mut self, it: &Expr, set: ImplicitSet) -> Expr {
-        let is = |shape: Shape| Expr::HasShape(it.clone().into(), shape);
-        let at = |key: Expr| binary_op(Expr::FnApp, it.clone(), key);
+    fn member_of_implicit(&mut self, element: &Expr, set: ImplicitSet) -> Expr {
+        let has_shape = |shape: Shape| Expr::HasShape(element.clone().into(), shape);
+        let value_at = |key: Expr| binary_op(Expr::FnApp, element.clone(), key);
         match set {
-            ImplicitSet::All(shape) => is(shape),
+            ImplicitSet::All(shape) => has_shape(shape),
             ImplicitSet::Range(low, high) => and([
-                is(Shape::Int),
-                binary_op(Expr::Le, low, it.clone()),
-                binary_op(Expr::Le, it.clone(), high),
+                has_shape(Shape::Int),
+                binary_op(Expr::Le, low, element.clone()),
+                binary_op(Expr::Le, element.clone(), high),
             ]),
-            ImplicitSet::Subsets(base) => {
-                and([self.shape_test(is(Shape::Set), truth(false), "SUBSET"), self.subset(it.clone(), base)])
-            }
+            ImplicitSet::Subsets(base) => and([
+                self.shape_test(has_shape(Shape::Set), truth(false), "SUBSET"),
+                self.subset(element.clone(), base),
+            ]),
             ImplicitSet::Sequences(values) => and([
-                self.shape_test(is(Shape::Sequence), is(Shape::Model), "Seq"),
-                self.has_values_in(it, values),
+                self.shape_test(has_shape(Shape::Sequence), has_shape(Shape::Model), "Seq"),
+                self.has_values_in(element, values),
             ]),
             ImplicitSet::Functions(keys, values) => {
-                and([is(Shape::Function(keys.into())), self.has_values_in(it, values)])
+                and([has_shape(Shape::Function(keys.into())), self.has_values_in(element, values)])
             }
             ImplicitSet::Tuples(sets) => {
-                let shape = is(Shape::Tuple(sets.len()));
-                let items = (1..).zip(sets).map(|(index, set)| self.member_once(at(int(index)), set));
+                let shape = has_shape(Shape::Tuple(sets.len()));
+                let items = (1..).zip(sets).map(|(index, set)| self.member_once(value_at(int(index)), set));
                 and([shape].into_iter().chain(items))
             }
             ImplicitSet::Records(mut fields) => {
-                let shape = is(Shape::Record(fields.iter().map(|(name, _)| name.clone()).collect()));
-                let is_comparable = binary_op(Expr::Or, is(Shape::AnyRecord), is(Shape::Model));
+                let shape = has_shape(Shape::Record(fields.iter().map(|(name, _)| name.clone()).collect()));
+                let is_comparable = binary_op(Expr::Or, has_shape(Shape::AnyRecord), has_shape(Shape::Model));
                 let shape = self.shape_test(shape, is_comparable, "a set of records");
                 if self.mixes_kinds {
+                    // The ranks are TLC's order of strings, in which it tests the fields.
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
-                    return after_evaluating(vec![shape], self.has_mixed_fields(it, fields));
+                    return after_evaluating(vec![shape], self.has_mixed_fields(element, fields));
                 }
-                let field = |(name, set)| self.member_once(at(Expr::Lit(Literal::Str(name))), set);
+                let field = |(name, set)| self.member_once(value_at(Expr::Lit(Literal::Str(name))), set);
                 and([shape].into_iter().chain(fields.into_iter().map(field)))
             }
         }
@@ -122,6 +126,7 @@ impl Lowering<'_> {
 
     /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
     fn shape_test(&mut self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
+        // TLC is known to evaluate the unchanged lines of Synod's own specs without an error, so those need no guard.
         if !self.purpose.is_model_check() || self.is_bundled_line() {
             return shape;
         }
@@ -129,11 +134,11 @@ impl Lowering<'_> {
         binary_op(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
     }
 
-    /// Builds `\A key \in DOMAIN it : it[key] \in values`.
-    fn has_values_in(&mut self, it: &Expr, values: Expr) -> Expr {
+    /// Builds `\A key \in DOMAIN element : element[key] \in values`.
+    fn has_values_in(&mut self, element: &Expr, values: Expr) -> Expr {
         let key = self.fresh("key");
-        let test = self.member_once(binary_op(Expr::FnApp, it.clone(), Expr::Var(key.clone())), values);
-        Expr::Forall(key, unary_op(Expr::Domain, it.clone()).into(), test.into())
+        let test = self.member_once(binary_op(Expr::FnApp, element.clone(), Expr::Var(key.clone())), values);
+        Expr::Forall(key, unary_op(Expr::Domain, element.clone()).into(), test.into())
     }
 
     /// Builds `{x \in enumerated : x \in other}`, or the same with `\notin` if `keeps_members` is false.
@@ -145,16 +150,16 @@ impl Lowering<'_> {
 
     /// TLC tests a record of the right size field by field, and stops at the first that does not fit. Only the fields up to that one can
     /// have a value of the wrong kind, so a tag guards those that follow it.
-    fn has_mixed_fields(&mut self, it: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
-        let names = || unary_op(Expr::Domain, it.clone());
-        let is_record = unary_op(Expr::Not, Expr::HasShape(it.clone().into(), Shape::Model));
+    fn has_mixed_fields(&mut self, element: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
+        let names = || unary_op(Expr::Domain, element.clone());
+        let is_record = unary_op(Expr::Not, Expr::HasShape(element.clone().into(), Shape::Model));
         let has_size = binary_op(Expr::Eq, unary_op(Expr::Cardinality, names()), int(fields.len() as i64));
         let is_ordered = fields.iter().all(|(name, _)| self.ranks.get(name).is_some());
         let test = |(name, set)| {
             let name = Expr::Lit(Literal::Str(name));
             and([
                 binary_op(Expr::In, name.clone(), names()),
-                self.member_once(binary_op(Expr::FnApp, it.clone(), name), set),
+                self.member_once(binary_op(Expr::FnApp, element.clone(), name), set),
             ])
         };
         let tests: Vec<_> = fields.into_iter().map(test).collect();

@@ -28,6 +28,7 @@ pub(super) struct Recursion {
 struct Specialisation {
     symbol: usize,
     is_primed: bool,
+    /// Whether the call is evaluated to a value, or generates states as a part of `Init` or `Next`.
     role: Role,
     is_in_enabled: bool,
     /// The symbols of the arguments that are operators.
@@ -80,6 +81,7 @@ impl<'a> Lowering<'a> {
         self.recurse(symbol, values, operators, cx)
     }
 
+    /// Lowers a call. The outermost call of a specialisation also lowers the body, and inner calls refer to that by name.
     fn recurse(
         &mut self,
         symbol: usize,
@@ -91,7 +93,7 @@ impl<'a> Lowering<'a> {
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        let finished = |call| if role == Role::Value { value_only(call) } else { call };
+        let in_role = |call| if role == Role::Value { value_only(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result = outer.result;
@@ -100,7 +102,7 @@ impl<'a> Lowering<'a> {
             if role == Role::Next {
                 self.level = self.level.max(Level::Action);
             }
-            return Ok((finished(call), result));
+            return Ok((in_role(call), result));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.symbols[symbol].meaning else {
             return Err(self.at.refuse("a name without a value"));
@@ -125,7 +127,7 @@ impl<'a> Lowering<'a> {
         self.recursions.pop();
         let is_function = definition.is_recursive_function;
         let operator = Operator { at, name, parameters, is_function, body: body.expr };
-        Ok((finished(Expr::Recursive(operator.into(), values)), result))
+        Ok((in_role(Expr::Recursive(operator.into(), values)), result))
     }
 
     /// Returns the names of the parameters that take values, and the body.
@@ -143,11 +145,11 @@ impl<'a> Lowering<'a> {
             self.unify(key, kinds[0]);
             let is_key = self.member(&Expr::Var(name.clone()), domain);
             let body = self.lower(body, cx.within(scope))?;
-            let outside = self.at.mistake(format!(
+            let domain_error = self.at.mistake(format!(
                 r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
                 definition.name
             ));
-            return Ok((vec![name], Term { expr: guarded(is_key, body.expr, &outside), ..body }));
+            return Ok((vec![name], Term { expr: guarded(is_key, body.expr, &domain_error), ..body }));
         }
         let (of_values, of_operators): (Vec<_>, Vec<_>) =
             definition.parameters.iter().partition(|it| it.arity == 0);

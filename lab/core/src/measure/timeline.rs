@@ -75,13 +75,14 @@ struct Sample {
 /// lack of progress after the faults.
 fn sample_of(run: Run) -> Sample {
     let stalled = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, &run.after_the_heal));
-    let broken = match &run.promise.1 {
+    let consistency = &run.promise.1;
+    let broken = match consistency {
         Judged::Broken(message) => {
             Some(Violation::new(run.property, message.lines().next().unwrap_or_default()))
         }
         _ => None,
     };
-    let is_undecided = matches!(run.promise.1, Judged::Undecided(_))
+    let is_undecided = matches!(consistency, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
         || run.reached_step_limit();
     Sample {

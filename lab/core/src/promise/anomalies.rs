@@ -103,6 +103,7 @@ pub(crate) fn with_verdict(history: &History, result: Judged) -> Result<History,
     Ok(History::Own(result, lines.map_err(|error| error.to_string())?))
 }
 
+/// Counts the anomalies that an isolation model forbids. The keys of `counts` are the names of the expected ones.
 struct Counter<'a> {
     model: Model,
     counts: &'a mut BTreeMap<&'static str, u64>,
@@ -115,7 +116,8 @@ impl Counter<'_> {
     /// Counts the expected anomalies, and describes the first other one.
     fn unexpected(&mut self, history: &TransactionHistory) -> Option<String> {
         let first_unexpected = |counter: &Self, part: &SubHistory| {
-            let anomaly = counter.anomalies(part).into_iter().find(|it| counter.name(it.kind).is_none())?;
+            let anomaly =
+                counter.anomalies(part).into_iter().find(|it| counter.expected_name(it.kind).is_none())?;
             let numbers: Vec<_> = anomaly.transactions.iter().map(|it| format!("T{}", part[*it].0)).collect();
             // The checker's explanation numbers transactions within the part, so it can be quoted only if the part is the whole history.
             Some(match part.len() == history.len() {
@@ -163,7 +165,7 @@ impl Counter<'_> {
         anomalies.sort_by_key(|anomaly| anomaly.kind != AnomalyKind::G1a);
         // An aborted read lists its writer second. For any other anomaly, the first transaction is removed.
         anomalies.iter().find_map(|Anomaly { kind, transactions, .. }| {
-            Some((self.name(*kind)?, *transactions.get(usize::from(*kind == AnomalyKind::G1a))?))
+            Some((self.expected_name(*kind)?, *transactions.get(usize::from(*kind == AnomalyKind::G1a))?))
         })
     }
 
@@ -176,7 +178,7 @@ impl Counter<'_> {
     }
 
     /// Returns the name under which a kind is expected. `G0` also stands for `G0-process` and `G0-realtime`.
-    fn name(&self, kind: AnomalyKind) -> Option<&'static str> {
+    fn expected_name(&self, kind: AnomalyKind) -> Option<&'static str> {
         let full = kind.name();
         let short = full.trim_end_matches("-process").trim_end_matches("-realtime");
         [&*full, short].into_iter().find_map(|name| Some(*self.counts.get_key_value(name)?.0))

@@ -30,12 +30,12 @@ impl Seeds {
     /// Returns the seeds of a shard, in ascending order.
     pub fn of(self, shard: Option<Shard>) -> impl Iterator<Item = u64> + Clone {
         let Shard { index, of } = shard.unwrap_or(Shard { index: 0, of: 1 });
-        let rest = self.from % of;
-        let ahead = if index >= rest { index - rest } else { of - (rest - index) };
+        let remainder = self.from % of;
+        let ahead = if index >= remainder { index - remainder } else { of - (remainder - index) };
         // A sum that overflows is outside the range.
         let first = self.from.checked_add(ahead);
-        let last = self.to;
-        std::iter::successors(first, move |seed| seed.checked_add(of)).take_while(move |seed| *seed < last)
+        let end = self.to;
+        std::iter::successors(first, move |seed| seed.checked_add(of)).take_while(move |seed| *seed < end)
     }
 
     /// Returns how many of the seeds belong to the shard, or how many there are if no shard is given.

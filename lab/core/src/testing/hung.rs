@@ -109,13 +109,13 @@ pub(super) fn last_step(
     let shared_lines = lines.clone();
     let context = context::current();
     thread::spawn(move || context::with(context, || collect_steps(&config, &shared_lines)));
-    let mut known = 0;
+    let mut previous_count = 0;
     let mut idle_polls = 0;
     // The run has reached the handler that hangs once its list of steps stops growing.
     while idle_polls < MAX_IDLE_POLLS / 10 {
         thread::park_timeout(poll_interval);
-        let now = lines.lock().ok()?.len();
-        (known, idle_polls) = (now, if now == known { idle_polls + 1 } else { 0 });
+        let count = lines.lock().ok()?.len();
+        (previous_count, idle_polls) = (count, if count == previous_count { idle_polls + 1 } else { 0 });
     }
     let last = lines.lock().ok()?.pop()?;
     Some(last.input)

@@ -95,7 +95,7 @@ struct Consumer {
     /// The highest acknowledged offset of each log in which the final polls have not come that far.
     ends: Map<String, Value>,
     /// How many immediate retries are left for the current batch of logs.
-    retries: usize,
+    retries_left: usize,
     retries_per_batch: usize,
 }
 
@@ -121,10 +121,10 @@ impl Consumer {
     }
 
     fn drain_next(&mut self) -> Option<Value> {
-        let (left, _) = self.draining.as_mut().filter(|(left, _)| !left.is_empty())?;
-        let keys = left.split_off(left.len().saturating_sub(LOGS_PER_POLL));
+        let (unread_keys, _) = self.draining.as_mut().filter(|(unread_keys, _)| !unread_keys.is_empty())?;
+        let keys = unread_keys.split_off(unread_keys.len().saturating_sub(LOGS_PER_POLL));
         self.offsets.clear();
-        self.retries = self.retries_per_batch;
+        self.retries_left = self.retries_per_batch;
         self.assign(&keys);
         Some(self.poll())
     }
@@ -180,14 +180,14 @@ impl Session for Consumer {
         }
         match &mut self.draining {
             None => (!read.is_empty()).then(|| json!({"type": "commit_offsets", "offsets": read})),
-            Some((_, polls)) => {
-                *polls = polls.checked_sub(1)?;
+            Some((_, polls_left)) => {
+                *polls_left = polls_left.checked_sub(1)?;
                 if read.is_empty() {
                     let is_behind = self.offsets.iter().any(|(key, _)| self.ends.contains_key(key));
-                    if !is_behind || self.retries == 0 {
+                    if !is_behind || self.retries_left == 0 {
                         return self.drain_next();
                     }
-                    self.retries -= 1;
+                    self.retries_left -= 1;
                 }
                 Some(self.poll())
             }

@@ -133,11 +133,11 @@ impl Services {
 
     pub(super) async fn member_list(&self) -> Result<MemberList, Status> {
         let report = self.report().await?;
-        let now = self.info.live_config.get();
+        let current = self.info.live_config.get();
         let roles = |voters, learners| Roles { voters: numbers(voters), learners: numbers(learners) };
         let pending =
             report.pending.iter().flat_map(|(voters, learners)| voters.iter().chain(learners)).copied();
-        let nodes = members(&report).chain(pending).filter_map(|id| now.config.member(id));
+        let nodes = members(&report).chain(pending).filter_map(|id| current.config.member(id));
         // Peers compare the setting as text, so its order has to be kept.
         let first_members = Vec::deserialize(&self.info.node_config["members"]).unwrap_or_default();
         Ok(MemberList {
@@ -171,6 +171,7 @@ impl Services {
         rpc: &Request<impl SessionRequest>,
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
+        // `reached` lists the peers to which this node has a stream.
         let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
         let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
@@ -192,10 +193,11 @@ impl Services {
         let may_be_up =
             |node: &NodeId| reached.contains(node) || edit.addresses.iter().any(|(it, _)| it == node);
         let peers: Vec<_> = involved.iter().copied().filter(may_be_up).collect();
-        let now = self.info.live_config.get();
+        let current = self.info.live_config.get();
         let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
         let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT);
-        let answers = outbound::probe(&config, now.tls.as_ref(), &self.info.greeting, &peers, limit).await;
+        let answers =
+            outbound::probe(&config, current.tls.as_ref(), &self.info.greeting, &peers, limit).await;
         let answers = answers.map_err(|error| Status::internal(error.to_string()))?;
         let is_up =
             |node: &NodeId| *node == id || answers.iter().any(|(peer, it)| peer == node && it.is_ok());
@@ -321,18 +323,19 @@ impl Services {
         report: &Report,
         involved: &BTreeSet<NodeId>,
     ) -> Result<(), Status> {
-        let peer_with = |reads| {
+        // The table says whether a peer's release can read addresses in the log, or `None` if the peer was never seen.
+        let peer_with_support = |support| {
             involved
                 .iter()
-                .find(|it| **it != self.info.id && self.shared.peer_table.reads_addresses(**it) == reads)
+                .find(|it| **it != self.info.id && self.shared.peer_table.reads_addresses(**it) == support)
         };
-        let Some(old) = peer_with(Some(false)) else {
+        let Some(old_peer) = peer_with_support(Some(false)) else {
             // A node that was never seen may have an earlier release too, so it must not meet addresses that nobody has asked for.
             let is_outside_file = |node: &NodeId| self.info.config.member(*node).is_none();
             let are_needed = !edit.addresses.is_empty()
                 || !report.addresses.is_empty()
                 || involved.iter().any(is_outside_file);
-            if are_needed || peer_with(None).is_none() {
+            if are_needed || peer_with_support(None).is_none() {
                 let nodes = involved.iter().filter_map(|id| config.member(*id));
                 edit.default_addresses = nodes.map(|node| (node.id, node.address.clone())).collect();
             }
@@ -346,9 +349,9 @@ impl Services {
             return Ok(());
         }
         let why = format!(
-            "{old} was last seen with a release that takes addresses only from its file; upgrade {old}, or go on without it"
+            "{old_peer} was last seen with a release that takes addresses only from its file; upgrade {old_peer}, or go on without it"
         );
-        Err(Reason::NotUpgraded.status(why, [("node_id", old.0.to_string())]))
+        Err(Reason::NotUpgraded.status(why, [("node_id", old_peer.0.to_string())]))
     }
 }
 

@@ -66,8 +66,9 @@ impl TracedProgram {
         Ok(Decision::Answer(file))
     }
 
+    /// Emulates `timerfd_settime` and `timerfd_gettime`. Both write the previous setting to an `itimerspec`, unless its address is null.
     pub(super) fn set_or_get_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let [_, flags, new, old, ..] = call.arguments;
+        let [_, flags, new_address, old_address, ..] = call.arguments;
         let memory = &call.memory;
         let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else {
             return Ok(Decision::Pass);
@@ -75,20 +76,21 @@ impl TracedProgram {
         let index =
             self.timers.iter().position(|timer| timer.identity == identity(&file)).ok_or(Errno::EINVAL)?;
         let Timer { next, interval, .. } = self.timers[index];
-        let old = if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old };
+        let old_address =
+            if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old_address };
         if call.number == libc::SYS_timerfd_settime {
-            let interval = memory.time(new, NANOS)?.ok_or(Errno::EFAULT)?;
-            let value = memory.time(new + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
+            let interval = memory.time(new_address, NANOS)?.ok_or(Errno::EFAULT)?;
+            let value = memory.time(new_address + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
             let next = self.deadline(value, flags as i32 & libc::TFD_TIMER_ABSTIME != 0);
             let timer = &mut self.timers[index];
             timer.take_unread()?;
             timer.next = next;
             timer.interval = interval;
         }
-        if old != 0 {
-            memory.write_time(old, NANOS, interval)?;
+        if old_address != 0 {
+            memory.write_time(old_address, NANOS, interval)?;
             memory.write_time(
-                old + OFFSET_OF_VALUE,
+                old_address + OFFSET_OF_VALUE,
                 NANOS,
                 next.map_or(0, |next| next.saturating_sub(self.now).max(1)),
             )?;
