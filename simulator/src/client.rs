@@ -35,7 +35,7 @@ pub(crate) struct Clients {
     /// How many calls were begun and how many ended in the safety phase.
     begun: u64,
     ended: u64,
-    /// Present if the safety phase has an open loop.
+    /// Present if the safety phase has an open loop, in which calls arrive at a set rate, whether or not earlier ones have ended.
     arrivals: Option<Arrivals>,
     /// The slots of the clients that make the calls of a scenario.
     scripted: Range<u32>,
@@ -293,6 +293,7 @@ impl Engine<'_> {
     /// Sends the request of the open call to a node.
     fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
+        // Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely.
         // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
         let overtime_timeout = self.overtime_timeout().filter(|_| self.retries_for_ever_at(slot).is_some());
         let try_for = overtime_timeout.unwrap_or(self.config.client.try_for);
@@ -370,6 +371,7 @@ impl Engine<'_> {
         self.counts.ok += 1;
         self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
+            // The first success ends the time that the cluster is allowed for starting up.
             self.activate_requirements();
         }
         self.count_ended_call();
@@ -399,6 +401,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Gives the slot to a client with a new id, and so with a new session.
     fn replace_client(&mut self, slot: u32) {
         let next = ClientId(self.clients.slot_of.len() as u32 + 1);
         let client = &mut self.clients.slots[slot as usize];

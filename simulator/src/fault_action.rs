@@ -115,14 +115,14 @@ impl FaultAction {
     }
 
     /// Returns whether the fault changes a node until its end. If several overlap, the node is changed until the last one ends.
-    fn is_lasting(&self) -> bool {
+    fn is_lasting_at_node(&self) -> bool {
         self.kind().timing() == Timing::Interval && !self.is_cut() && !matches!(self, FaultAction::Filter(_))
     }
 
     /// Describes the fault at these nodes, for the report of a shrunk run.
     pub(crate) fn describe(&self, targets: &str) -> String {
         match self {
-            FaultAction::Cut(_) | FaultAction::Flap { .. } => self.announcement(&[]).to_string(),
+            FaultAction::Cut(_) | FaultAction::Flap { .. } => self.to_injected_fault(&[]).to_string(),
             FaultAction::SlowDisk => format!("the disk of {targets} is slow"),
             FaultAction::FullDisk => format!("the disk of {targets} is full"),
             FaultAction::FailedSync => format!("the next sync of {targets} fails"),
@@ -143,7 +143,7 @@ impl FaultAction {
     }
 
     /// Returns the fault at these nodes, as observers see it.
-    fn announcement(&self, victims: &[NodeId]) -> InjectedFault {
+    fn to_injected_fault(&self, victims: &[NodeId]) -> InjectedFault {
         let mut fault = InjectedFault::new(self.kind(), victims);
         match self {
             FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } => {
@@ -198,6 +198,7 @@ pub(crate) struct OngoingFault {
 }
 
 impl OngoingFault {
+    /// Returns whether the fault has hit any node or link.
     pub(crate) fn has_victim(&self) -> bool {
         match &self.action {
             FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } => !cut.links.is_empty(),
@@ -236,8 +237,9 @@ impl Engine<'_> {
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             action.count(&mut self.counts);
             self.links.cuts.cut(&cut.links);
-            self.announce(FaultEvent::Began(action.announcement(&[])));
+            self.announce(FaultEvent::Began(action.to_injected_fault(&[])));
         }
+        // A filter that names no kind of message draws one of those that were sent so far.
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
         }
@@ -253,7 +255,7 @@ impl Engine<'_> {
             if let Some(store) = &mut disk.store {
                 action.damage(store, &mut draws);
             }
-            let mut fault = action.announcement(&[victim]);
+            let mut fault = action.to_injected_fault(&[victim]);
             match &action {
                 FaultAction::Clog => {
                     self.traffic.iter_mut().for_each(|traffic| traffic.clog(victim, until));
@@ -306,12 +308,12 @@ impl Engine<'_> {
             if !matches!(action, FaultAction::Flap { is_cut: false, .. }) {
                 self.links.cuts.heal(&cut.links);
             }
-            self.announce(FaultEvent::Ended(action.announcement(&[])));
+            self.announce(FaultEvent::Ended(action.to_injected_fault(&[])));
         }
         for victim in victims {
             // Recompute the node's state from the faults that are still active. Another one of this kind may outlast this one.
             self.refresh_fault_effects(victim);
-            if action.is_lasting() && self.has_fault(victim, action.kind()) {
+            if action.is_lasting_at_node() && self.has_fault(victim, action.kind()) {
                 continue;
             }
             match &action {
@@ -331,8 +333,8 @@ impl Engine<'_> {
                 }
                 _ => {}
             }
-            if action.is_lasting() || matches!(action, FaultAction::Filter(Some(_))) {
-                self.announce(FaultEvent::Ended(action.announcement(&[victim])));
+            if action.is_lasting_at_node() || matches!(action, FaultAction::Filter(Some(_))) {
+                self.announce(FaultEvent::Ended(action.to_injected_fault(&[victim])));
             }
             // The pause may have delayed the node's boot.
             if action == FaultAction::Pause && !self.is_up(victim) {

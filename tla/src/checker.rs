@@ -87,6 +87,7 @@ fn fall_back_to_tlc(
             let spec_error = match why {
                 Unfinished::SpecError(spec_error) => spec_error,
                 Unfinished::Limit(_, states, at) => {
+                    // A refusal says what the built-in engine does not support, and so why TLC took over.
                     at.refuse(format!("a model this large: it stopped after {states} states"))
                 }
             };

@@ -60,6 +60,7 @@ fn validate(
 ) -> Result<LogReport, LogError> {
     with_a_deep_stack(&module.tla, || {
         let warnings = pluscal::warnings(&module.tla)?;
+        // Quotes are the source texts of conditions. Only the explanation of a rejection needs them.
         let model = translate(&module.tla, &module.cfg, Purpose::Log { has_quotes: false })?;
         let mut report = verdict::validate_lines(module, &model, input::Objects::new(log)?, options)?;
         report.warnings.extend(warnings);

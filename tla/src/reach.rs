@@ -138,30 +138,30 @@ fn definitions_to_probe<'a>(
         let uses = |name: &str| scope[name].1.token_texts().filter(|word| scope.contains_key(word));
 
         // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or uses an action.
-        let mut steps = BTreeSet::new();
+        let mut actions = BTreeSet::new();
         loop {
-            let is_step = |name: &&str| {
+            let is_action = |name: &&str| {
                 let definition = scope[name].1;
                 !definition.is_temporal()
                     && (definition.has_primes()
-                        || definition.token_texts_outside_enabled().any(|it| steps.contains(it)))
+                        || definition.token_texts_outside_enabled().any(|it| actions.contains(it)))
             };
-            let found: BTreeSet<_> = scope.keys().copied().filter(is_step).collect();
-            if found == steps {
+            let found: BTreeSet<_> = scope.keys().copied().filter(is_action).collect();
+            if found == actions {
                 break;
             }
-            steps = found;
+            actions = found;
         }
         // `Next`, `ElectionNext` and so on only list actions, and models have lists of their own.
-        let is_list = |name: &str| name.ends_with("Next") && steps.contains(name);
+        let is_list = |name: &str| name.ends_with("Next") && actions.contains(name);
         let replacing = cfg::replacements(cfg).filter(|name| scope.contains_key(name));
-        let mut to_visit: Vec<_> = steps.iter().copied().chain(replacing).collect();
+        let mut to_visit: Vec<_> = actions.iter().copied().chain(replacing).collect();
         let mut seen = BTreeSet::new();
         while let Some(name) = to_visit.pop() {
             if seen.insert(name) {
                 to_visit.extend(uses(name));
                 if !is_list(name) {
-                    chosen.entry(scope[name].0).or_default().insert(name, steps.contains(name));
+                    chosen.entry(scope[name].0).or_default().insert(name, actions.contains(name));
                 }
             }
         }

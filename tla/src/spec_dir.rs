@@ -206,8 +206,9 @@ impl SpecDir {
             when: When::Test,
             engines: Vec::new(),
         };
-        let is_packed =
-            |name: String, text: &str| PACKED.iter().any(|(packed, same)| *packed == name && *same == text);
+        let is_packed = |name: String, text: &str| {
+            PACKED.iter().any(|(packed, packed_text)| *packed == name && *packed_text == text)
+        };
         let are_packed = |modules: BTreeMap<String, String>| {
             modules.iter().all(|(name, text)| is_packed(format!("{}/{name}.tla", model.algorithm()), text))
         };
@@ -226,9 +227,8 @@ impl SpecDir {
         let mut modules = BTreeMap::new();
         let mut to_read = vec![model.module().to_owned()];
         while let Some(module) = to_read.pop() {
-            let path_of_it = path(&module);
-            let text = fs::read_to_string(&path_of_it)
-                .map_err(|source| TlaError::Files { path: path_of_it, source })?;
+            let file = path(&module);
+            let text = fs::read_to_string(&file).map_err(|source| TlaError::Files { path: file, source })?;
             let lines = text.lines().filter(|line| line.contains("EXTENDS ") || line.contains("INSTANCE "));
             let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric()));
             to_read.extend(words.filter(|word| path(word).is_file()).map(str::to_owned));
@@ -242,8 +242,8 @@ impl SpecDir {
 /// Returns for each line of a file whether it also occurs in the bundled spec of the same folder and name.
 pub(crate) fn bundled_line_flags(file: &Path) -> Vec<bool> {
     let whole = std::path::absolute(file).unwrap_or_default();
-    let is_it = |name: &str| name.ends_with(".tla") && whole.ends_with(name);
-    let Some((_, packed)) = PACKED.iter().find(|(name, _)| is_it(name)) else { return Vec::new() };
+    let is_this_file = |name: &str| name.ends_with(".tla") && whole.ends_with(name);
+    let Some((_, packed)) = PACKED.iter().find(|(name, _)| is_this_file(name)) else { return Vec::new() };
     let packed: BTreeSet<&str> = packed.lines().collect();
     fs::read_to_string(file).unwrap_or_default().lines().map(|line| packed.contains(line)).collect()
 }

@@ -78,6 +78,13 @@ pub enum Unordered {
     Gap,
 }
 
+/// The best known path from an event to the later of two steps.
+struct PathToEnd {
+    messages: usize,
+    /// The index of the next event on the path.
+    next: usize,
+}
+
 impl Causality {
     /// # Errors
     /// Fails if the trace cannot be read, or contains impossible steps.
@@ -154,26 +161,25 @@ impl Causality {
     /// Finds the path with the fewest messages. The search goes back from the end, and a step to an earlier one at the same place
     /// costs nothing.
     fn path(&self, from: usize, to: usize) -> Option<(Vec<usize>, usize)> {
-        // For each event that was reached, how many messages are after it, and the event that follows it on the path.
-        let mut reached: BTreeMap<usize, (usize, usize)> = BTreeMap::from([(to, (0, to))]);
-        let mut next = VecDeque::from([(to, 0)]);
-        while let Some((step, messages)) = next.pop_front() {
-            if step == from {
+        let mut reached = BTreeMap::from([(to, PathToEnd { messages: 0, next: to })]);
+        let mut queue = VecDeque::from([(to, 0)]);
+        while let Some((index, messages)) = queue.pop_front() {
+            if index == from {
                 return Some((self.path_steps(from, to, &reached), messages));
             }
-            if reached[&step].0 < messages {
+            if reached[&index].messages < messages {
                 continue;
             }
-            let event = &self.events[step];
+            let event = &self.events[index];
             let causes = [(event.previous, messages), (event.sent_by, messages + 1)];
             for (cause, count) in causes.into_iter().filter_map(|(cause, count)| Some((cause?, count))) {
-                if cause < from || reached.get(&cause).is_some_and(|(known, _)| *known <= count) {
+                if cause < from || reached.get(&cause).is_some_and(|known| known.messages <= count) {
                     continue;
                 }
-                reached.insert(cause, (count, step));
+                reached.insert(cause, PathToEnd { messages: count, next: index });
                 match count == messages {
-                    true => next.push_front((cause, count)),
-                    false => next.push_back((cause, count)),
+                    true => queue.push_front((cause, count)),
+                    false => queue.push_back((cause, count)),
                 }
             }
         }
@@ -182,15 +188,15 @@ impl Causality {
 
     /// Returns the numbers of the first and the last step of the path, and of each pair of steps at which a message leads from one place to
     /// another.
-    fn path_steps(&self, from: usize, to: usize, reached: &BTreeMap<usize, (usize, usize)>) -> Vec<usize> {
+    fn path_steps(&self, from: usize, to: usize, reached: &BTreeMap<usize, PathToEnd>) -> Vec<usize> {
         let mut path = vec![from];
-        let mut step = from;
-        while step != to {
-            let next = reached[&step].1;
-            if self.events[next].sent_by == Some(step) {
-                path.extend([step, next]);
+        let mut index = from;
+        while index != to {
+            let next = reached[&index].next;
+            if self.events[next].sent_by == Some(index) {
+                path.extend([index, next]);
             }
-            step = next;
+            index = next;
         }
         path.push(to);
         path.dedup();
@@ -270,6 +276,7 @@ enum UntypedKind {
 #[derive(Default)]
 struct EventBuilder {
     events: Vec<Event>,
+    /// The index of the latest event of each node and client.
     latest: BTreeMap<Place, usize>,
     packets: BTreeMap<PacketId, Packet>,
     /// The descriptions of queued outputs that are not yet sent, by step number and index of the effect.

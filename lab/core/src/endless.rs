@@ -17,7 +17,7 @@ const MAX_IN_FLIGHT: u64 = 1_000_000;
 
 /// Each request without an answer raises both limits on packets in flight by this number. A backlog of requests causes many packets, and
 /// does come to an end.
-const FOR_EACH_REQUEST: u64 = 8;
+const PACKETS_PER_REQUEST: u64 = 8;
 
 /// Counts the packets in flight, and the length of each chain of messages that a node sends itself.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ pub(crate) struct MessageLoopCheck {
     /// For each message from a node to itself that is in flight, how many such messages led to it.
     to_itself: BTreeMap<PacketId, usize>,
     /// The step in which such a message arrived last, and how many led to it.
-    last: Option<(u64, usize)>,
+    last_to_itself: Option<(u64, usize)>,
 }
 
 impl MessageLoopCheck {
@@ -39,24 +39,31 @@ impl MessageLoopCheck {
 
     /// Returns whether `packets` exceeds a limit, not counting those that the backlog of requests explains.
     fn exceeds(&self, packets: u64, max: u64) -> bool {
-        packets > max + FOR_EACH_REQUEST * self.unanswered
+        packets > max + PACKETS_PER_REQUEST * self.unanswered
     }
 
     /// Notes that a packet was delivered or dropped. If a node had sent it to itself, that chain of messages grows by one.
     fn arrived(&mut self, packet: PacketId, step: u64) {
         self.in_flight = self.in_flight.saturating_sub(1);
         if !self.to_itself.is_empty() {
-            self.last = self.to_itself.remove(&packet).map(|before| (step, before + 1)).or(self.last);
+            self.last_to_itself = self
+                .to_itself
+                .remove(&packet)
+                .map(|chain_length| (step, chain_length + 1))
+                .or(self.last_to_itself);
         }
     }
 
     /// Records a message from a node to itself. `cause` is the step that sent it.
     fn sent_itself(&mut self, node: NodeId, packet: PacketId, cause: u64) -> Result<(), Violation> {
-        let before = self.last.filter(|(step, _)| *step == cause).map_or(0, |(_, before)| before);
-        self.to_itself.insert(packet, before);
-        let message = if before >= MAX_TO_ITSELF {
+        let chain_length = self
+            .last_to_itself
+            .filter(|(step, _)| *step == cause)
+            .map_or(0, |(_, chain_length)| chain_length);
+        self.to_itself.insert(packet, chain_length);
+        let message = if chain_length >= MAX_TO_ITSELF {
             format!(
-                "{node} sends itself one message after the other, {before} so far, each because of the one before"
+                "{node} sends itself one message after the other, {chain_length} so far, each because of the one before"
             )
         } else if self.exceeds(self.to_itself.len() as u64, MAX_TO_ITSELF as u64) {
             format!("{node} has sent itself more than {MAX_TO_ITSELF} messages that have not arrived yet")
@@ -89,7 +96,7 @@ impl<N: Node> Observer<N> for MessageLoopCheck {
                 self.unanswered = self.unanswered.saturating_sub(1);
                 // A busy node may keep messaging itself to learn when its writes are synced. An answer to a client shows progress, so it
                 // ends the chain.
-                self.last = None;
+                self.last_to_itself = None;
             }
             StepKind::Dropped { packet, .. } => self.arrived(*packet, step.number),
             _ => {}

@@ -23,8 +23,8 @@ pub struct Real {
     pub node: fn(u32) -> Json,
     /// The settings of simulated runs, whose limits are small enough that a short run reaches them.
     pub node_for_tests: fn(u32) -> Json,
-    /// Prepares a node with settings that were validated, and with spans if they are wanted. OpenTelemetry's variables give the
-    /// [`Rules`] for the spans.
+    /// Prepares a node that has yet to read its log and boot, with validated settings, and with spans if they are wanted.
+    /// OpenTelemetry's variables give the [`Rules`] for the spans.
     pub unbooted: fn(&Json, Option<spans::Settings>) -> Box<dyn Unbooted>,
     /// Whether the nodes need keys to sign with.
     pub signs: bool,
@@ -76,7 +76,7 @@ impl Real {
 pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>) -> Box<dyn Unbooted> {
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
-    let tracer = span_builder.map(|span_builder| Box::new(Spans(span_builder)) as _);
+    let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
     let setup = Setup::<A::Node> { config: node_config_from_json::<A>(node), leads: A::is_favourite, tracer };
     let deployment = A::deployment().or(A::Node::default_deployment());
     if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }
@@ -116,9 +116,9 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
 }
 
 /// Connects the runtime to the span builder, since neither depends on the other.
-struct Spans<N>(NodeSpans<N>);
+struct SpanTracer<N>(NodeSpans<N>);
 
-impl<N: Node> Tracer<N> for Spans<N> {
+impl<N: Node> Tracer<N> for SpanTracer<N> {
     /// Passes a step to the span builder, and converts the trace context and its headers between the two crates' equivalent types.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
         let headers = parent.and_then(Context::headers);

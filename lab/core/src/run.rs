@@ -118,6 +118,7 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
     let node = node_knobs::turned(subject, config, set)?;
+    // A run may restart nodes with changed settings. This validates those.
     subject.table().mixing.new_settings(config, &node)?;
     config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));
     Ok(node)
@@ -166,16 +167,17 @@ pub fn run<A: Simulated>(
     let outage = simulation.longest_outage();
     let finished = simulation.finish();
     let outcome = &finished.outcome;
-    let ((WithFirstEvents { collector, .. }, (mut counting, counter)), (causes, (invariants, _))) =
+    let ((WithFirstEvents { collector, .. }, (mut coverage, time_series)), (causes, (invariants, _))) =
         observers.into_inner();
     let (fault_periods, short_timers) = causes;
-    let (events_summary, algorithm) = collector.finish(outcome.end, counter.builder.finish(outcome.end));
+    let (events_summary, algorithm_summary) =
+        collector.finish(outcome.end, time_series.builder.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
     let promise = A::promise();
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
     let (result, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
-    anomalies.tally(&mut counting.tally);
+    anomalies.tally(&mut coverage.tally);
     let findings = RunFindings {
         verdicts: properties
             .verdicts(&RunEnd::of(config, &finished), Some(&result), &|name| invariants.not_checked(name)),
@@ -189,8 +191,8 @@ pub fn run<A: Simulated>(
     }
     let run = Run {
         story: events_summary,
-        summary: algorithm.summary(),
-        summary_line: algorithm.in_a_line(),
+        summary: algorithm_summary.summary(),
+        summary_line: algorithm_summary.in_a_line(),
         violation: outcome.violation,
         after_the_heal,
         liveness: outcome.liveness,
@@ -199,7 +201,7 @@ pub fn run<A: Simulated>(
         history,
         counts: outcome.counts,
         waits,
-        sometimes: counting.tally,
+        sometimes: coverage.tally,
         idle_rules: outcome.idle_rules,
         trace_hash: outcome.trace_hash,
         end: outcome.end,

@@ -176,12 +176,11 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node: &Json) -> Option<C
     let observer: DynObserver<'_, A::Node> = &invariants;
     let load = simulated::load::<A>(config);
     let node = node_config_from_json::<A>(node);
-    let new = new_config::<A>(config, &node).ok()?;
-    Some(
-        deviations::record_deviations(config, node, load, observer, |run| {
-            with_hooks::<A>(run).mixed_with(new)
-        })
-        .ok()?
-        .0,
-    )
+    // Some boots of the run may get changed node settings.
+    let changed_settings = new_config::<A>(config, &node).ok()?;
+    let (with_deviations, _) = deviations::record_deviations(config, node, load, observer, |run| {
+        with_hooks::<A>(run).mixed_with(changed_settings)
+    })
+    .ok()?;
+    Some(with_deviations)
 }

@@ -24,6 +24,7 @@ use crate::{
     trace::{CallLabels, SpanNames, Trace},
 };
 
+/// The subfolder for the files of the shrunk run.
 pub(crate) const SHRUNK: &str = "shrunk";
 pub(crate) const SCRATCH: &str = ".synod-scratch";
 pub(crate) const LOGS: &str = "node-logs";
@@ -148,7 +149,8 @@ pub(crate) fn write(
         film =
             violated(film, Violation { property: finding.kind.clone().into(), story: finding.text.clone() });
     }
-    let film = film.with_chart(String::from_utf8_lossy(&svg).into(), false);
+    let is_above_timeline = false;
+    let film = film.with_chart(String::from_utf8_lossy(&svg).into(), is_above_timeline);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
     let mut builder = SpanBuilder::new(&header, SpanNames(&trace.names));
     for step in &trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)] {

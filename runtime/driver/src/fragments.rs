@@ -31,6 +31,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// A fragment begins with a frame of this: the message's sequence, kind, `traceparent` and length, and the fragment's offset.
 type FragmentHeader = (u64, String, String, u64, usize);
 
+/// The sender's incarnation, the message's sequence, and the number of bytes received.
+type Receipt = (u64, u64, usize);
+
 /// The transfers by peer, each with the time of its last progress.
 #[derive(Default)]
 pub(crate) struct Fragments {
@@ -139,13 +142,13 @@ impl Fragments {
         Ok(None)
     }
 
-    fn acknowledge(&mut self, to: NodeId, receipt: (u64, u64, usize)) {
+    fn acknowledge(&mut self, to: NodeId, receipt: Receipt) {
         let mut payload = Vec::new();
         codec::write_compact(&mut payload, &receipt);
         self.due.push((to, RECEIPT, payload));
     }
 
-    fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): (u64, u64, usize)) {
+    fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): Receipt) {
         let Some((last_progress, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else {
             return;
         };

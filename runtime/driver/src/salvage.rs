@@ -72,6 +72,7 @@ pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage
 type Finish<N> = fn(<N as Node>::Durable) -> Result<Salvaged, String>;
 
 struct Salvaging<N: Node> {
+    /// The durable state so far. `Named` is the encoding that identifies fields by name.
     log: Replaying<N, Named>,
     finish: Finish<N>,
 }

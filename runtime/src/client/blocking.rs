@@ -79,7 +79,8 @@ impl Client {
                 };
                 Ok(KvClient::new(channel).list(request).await?.into_inner())
             };
-            self.connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, false, list).await
+            let may_write = false;
+            self.connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, list).await
         })
     }
 

@@ -19,7 +19,11 @@ use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 enum Job {
-    Write { frames: Vec<u8>, records: u64 },
+    /// `records` is the length of the whole log after these frames.
+    Write {
+        frames: Vec<u8>,
+        records: u64,
+    },
     Snapshot(EncodeParts),
 }
 
@@ -37,16 +41,18 @@ pub(super) type SnapshotWaiter = oneshot::Sender<Result<SnapshotResponse, String
 pub(super) struct Disk {
     jobs: mpsc::Sender<Job>,
     thread: JoinHandle<Result<(), LogError>>,
+    /// The number of durable records.
     pub(super) records: u64,
     pub(super) unsynced_bytes: u64,
     /// The bytes of the records since the last snapshot was begun, and those of the last snapshot.
     pub(super) log_bytes: u64,
     pub(super) snapshot_bytes: u64,
     min_bytes_between_snapshots: u64,
+    /// The durations of the fsyncs.
     pub(super) syncs: Histogram,
     /// The requests for the next snapshot, and those for the one that is being written.
     snapshot_waiters: Vec<SnapshotWaiter>,
-    writing: Option<Vec<SnapshotWaiter>>,
+    snapshot_in_progress: Option<Vec<SnapshotWaiter>>,
 }
 
 impl Disk {
@@ -74,7 +80,7 @@ impl Disk {
             min_bytes_between_snapshots,
             syncs: Histogram::default(),
             snapshot_waiters: Vec::new(),
-            writing: None,
+            snapshot_in_progress: None,
         })
     }
 
@@ -90,7 +96,7 @@ impl Disk {
     /// A snapshot is due when the log outweighs the last one, so that snapshots take time in proportion to what is written.
     pub(super) fn wants_snapshot(&self) -> bool {
         let is_due = self.log_bytes > self.min_bytes_between_snapshots.max(self.snapshot_bytes);
-        self.writing.is_none() && (is_due || !self.snapshot_waiters.is_empty())
+        self.snapshot_in_progress.is_none() && (is_due || !self.snapshot_waiters.is_empty())
     }
 
     pub(super) fn ask_for_snapshot(&mut self, waiter: SnapshotWaiter) {
@@ -99,7 +105,7 @@ impl Disk {
 
     /// The state must be that of exactly the records that were passed to [`Disk::write`].
     pub(super) fn snapshot(&mut self, state: EncodeParts) {
-        self.writing = Some(std::mem::take(&mut self.snapshot_waiters));
+        self.snapshot_in_progress = Some(std::mem::take(&mut self.snapshot_waiters));
         self.log_bytes = 0;
         let _ = self.jobs.send(Job::Snapshot(state));
     }
@@ -118,7 +124,7 @@ impl Disk {
                     Ok(snapshot) => self.snapshot_bytes = snapshot.bytes,
                     Err(why) => warn(&format!("no snapshot was written, and the log is kept: {why}")),
                 }
-                self.writing
+                self.snapshot_in_progress
                     .take()
                     .into_iter()
                     .flatten()

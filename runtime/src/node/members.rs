@@ -12,7 +12,7 @@ use tonic::{Status, metadata::MetadataMap};
 use super::{meta::Meta, peer_table::identity};
 use crate::{Config, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin};
 
-/// A greeting has the fixed settings in this metadata.
+/// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
 pub(super) const FIXED: &str = "synod-fixed-bin";
 
 /// The settings that name the first members. Released nodes store and compare these and those of [`LAYOUT`], so they are fixed for any
@@ -157,8 +157,15 @@ impl FirstMembers {
     }
 
     /// Formats the error for two sources that disagree on the first members.
-    pub(super) fn mismatch_message(&self, (one, its): (&str, &str), (other, others): (&str, &str)) -> String {
-        format!("{MEMBERS_DIFFER}: {one} has `{its}`, and {other} has `{others}`. {}", self.growth_advice)
+    pub(super) fn mismatch_message(
+        &self,
+        (one, members): (&str, &str),
+        (other, other_members): (&str, &str),
+    ) -> String {
+        format!(
+            "{MEMBERS_DIFFER}: {one} has `{members}`, and {other} has `{other_members}`. {}",
+            self.growth_advice
+        )
     }
 }
 

@@ -35,7 +35,10 @@ pub(crate) struct CurrentConfig {
 
 /// A cheap handle to the current addresses and certificates.
 #[derive(Clone)]
-pub(crate) struct LiveConfig(watch::Receiver<Arc<CurrentConfig>>, watch::Sender<Arc<CurrentConfig>>);
+pub(crate) struct LiveConfig {
+    receiver: watch::Receiver<Arc<CurrentConfig>>,
+    sender: watch::Sender<Arc<CurrentConfig>>,
+}
 
 impl LiveConfig {
     /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read again.
@@ -54,7 +57,7 @@ impl LiveConfig {
             ignores_certificates: false,
         };
         let (sender, receiver) = watch::channel(Arc::new(current));
-        let live_config = LiveConfig(receiver, sender.clone());
+        let live_config = LiveConfig { receiver, sender: sender.clone() };
         let thread = thread::Builder::new()
             .name("reload".into())
             .spawn(move || poll(id, file, nodes_may_change, &sender));
@@ -63,7 +66,7 @@ impl LiveConfig {
     }
 
     pub(crate) fn get(&self) -> Arc<CurrentConfig> {
-        self.0.borrow().clone()
+        self.receiver.borrow().clone()
     }
 
     /// Returns the address at which clients reach this node, or an empty text if the config has no such node.
@@ -72,11 +75,11 @@ impl LiveConfig {
     }
 
     pub(super) fn edit_addresses(&self, edit: impl FnOnce(&mut Addresses)) {
-        update(&self.1, |current| edit(&mut current.addresses));
+        update(&self.sender, |current| edit(&mut current.addresses));
     }
 
     pub(super) async fn changed(&mut self) {
-        if self.0.changed().await.is_err() {
+        if self.receiver.changed().await.is_err() {
             std::future::pending::<()>().await;
         }
     }
@@ -138,38 +141,37 @@ fn ignore_if_invalid<T>(read: Result<Option<T>, String>, failed: &mut bool, what
     }
 }
 
+/// Returns the config if the file has changed, or an error if the change needs a restart.
 fn reread_config(
     id: NodeId,
-    first: &ConfigFile,
+    at_start: &ConfigFile,
     old: &Config,
     nodes_may_change: bool,
 ) -> Result<Option<Config>, String> {
     let ConfigFile { path, config: new, store_limit, .. } =
-        ConfigFile::read(&first.path).map_err(|error| error.to_string())?;
-    if new == *old && store_limit == first.store_limit {
+        ConfigFile::read(&at_start.path).map_err(|error| error.to_string())?;
+    if new == *old && store_limit == at_start.store_limit {
         return Ok(None);
     }
     let own = |config: &Config| {
         config.member(id).map(|own| (own.data.clone(), own.listen.clone(), own.metrics.clone()))
     };
+    let skips_an_id = new.gap().is_some();
     let fixed = [
         ("`name`", new.name != old.name),
         ("`algorithm`", new.algorithm != old.algorithm),
         ("`certs`", new.certs != old.certs),
-        (
-            "the number of nodes",
-            !nodes_may_change && (new.nodes.len() != old.nodes.len() || new.gap().is_some()),
-        ),
+        ("the number of nodes", !nodes_may_change && (new.nodes.len() != old.nodes.len() || skips_an_id)),
         ("this node's entry", own(&new).is_none()),
-        ("`store_limit`", store_limit != first.store_limit),
+        ("`store_limit`", store_limit != at_start.store_limit),
         ("a setting", new.settings != old.settings),
-        ("this node's `data`", own(&new).map(|it| it.0) != own(old).map(|it| it.0)),
+        ("this node's `data`", own(&new).map(|(data, ..)| data) != own(old).map(|(data, ..)| data)),
     ];
     if let Some((what, _)) = fixed.iter().find(|(_, has_changed)| *has_changed) {
         return Err(format!("{} is ignored until a restart, because {what} has changed", path.display()));
     }
     tracing::info!("{id} has read new addresses from {}", path.display());
-    if own(&new) != own(&first.config) {
+    if own(&new) != own(&at_start.config) {
         tracing::warn!("{id} keeps its ports until a restart, although {} names others", path.display());
     }
     Ok(Some(new))

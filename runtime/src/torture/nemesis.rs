@@ -126,7 +126,9 @@ impl Fault {
 
 pub(super) struct Nemesis<'a> {
     plan: &'a Plan,
+    /// The command that starts a node.
     launch: Launch,
+    /// The nodes' processes.
     local: Local,
     links: Links,
     connections: &'a Connections,
@@ -201,7 +203,7 @@ impl<'a> Nemesis<'a> {
                 if !Fault::ALL.contains(&fault) {
                     match has_injected {
                         true => self.remaining_faults.push(fault),
-                        false => self.make_mistake(fault, leader, report, log).await?,
+                        false => self.inject_alone(fault, leader, report, log).await?,
                     }
                     break;
                 }
@@ -221,7 +223,7 @@ impl<'a> Nemesis<'a> {
                 wait(Duration::from_millis(100)).await;
             }
             if has_injected {
-                self.repair(report)?;
+                self.heal(report)?;
                 self.announce(&FaultEvent::AllEnded, "healed", log);
             }
             match self.members.finish().await {
@@ -237,7 +239,7 @@ impl<'a> Nemesis<'a> {
             let (_, text) = self.inject(Fault::Crash, &self.all_nodes(), report);
             log(&text);
         }
-        self.repair(report)
+        self.heal(report)
     }
 
     /// Begins a change of members, or restarts some nodes with the next settings.
@@ -270,8 +272,8 @@ impl<'a> Nemesis<'a> {
         Ok(())
     }
 
-    /// Makes an operator's mistake, at the leader two times out of three, and starts the node again.
-    async fn make_mistake(
+    /// Injects an operator's mistake or a machine fault, at the leader two times out of three, and starts the node again.
+    async fn inject_alone(
         &mut self,
         fault: Fault,
         leader: Option<NodeId>,
@@ -299,12 +301,12 @@ impl<'a> Nemesis<'a> {
             *report.faults.entry(fault).or_default() += 1;
             log(&what);
         }
-        self.repair(report)
+        self.heal(report)
     }
 
     /// Records the state of the nodes, and returns one that believes that it leads.
     pub(super) async fn observe(&mut self, report: &mut Report) -> Option<NodeId> {
-        self.note_ended(report);
+        self.report_unexpected_exits(report);
         let statuses = self.connections.statuses().await;
         let up = || statuses.iter().flatten();
         self.torn.extend(up().filter(|status| status.log_was_torn).map(|status| (status.id, status.boots)));
@@ -312,7 +314,7 @@ impl<'a> Nemesis<'a> {
         up().filter(|status| status.leads).max_by_key(|status| status.term).map(|status| NodeId(status.id))
     }
 
-    fn note_ended(&mut self, report: &mut Report) {
+    fn report_unexpected_exits(&mut self, report: &mut Report) {
         for (id, status) in self.local.ended() {
             report
                 .missing
@@ -360,7 +362,7 @@ impl<'a> Nemesis<'a> {
         let rest = names(&others);
         match fault {
             Fault::Crash => {
-                self.note_ended(report);
+                self.report_unexpected_exits(report);
                 report.kills += victims.iter().filter_map(|id| self.local.pid(*id)).count() as u64;
                 self.local.kill(victims);
                 (InjectedFault::new(FaultKind::Crash, victims), format!("{hit} killed"))
@@ -403,9 +405,10 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    fn repair(&mut self, report: &mut Report) -> Result<(), Error> {
+    /// Heals all links, resumes the paused nodes, and starts those that are down.
+    fn heal(&mut self, report: &mut Report) -> Result<(), Error> {
         self.links.heal();
-        self.note_ended(report);
+        self.report_unexpected_exits(report);
         self.all_nodes().into_iter().try_for_each(|id| {
             self.local.resume(id);
             self.local.restart(id)

@@ -18,25 +18,25 @@ use synod_protocol::Time;
 /// 4. All other keys are in `far`. Cancelled ones stay there, but the first one is never cancelled.
 #[derive(Clone)]
 struct Keys {
-    /// A key is the time, then a running number, then the slot of the event in the slab, so that one comparison of 16 bytes
+    /// A key is the time, then a running number, then the index of the event in the slab, so that one comparison of 16 bytes
     /// orders events.
     due: Vec<u128>,
     hand: u64,
     /// For each slot the first of a doubly linked list of keys, so that a run needs no allocation for each slot, and any key
     /// can be removed.
     ring: Box<[u32; RING as usize]>,
-    marks: [u64; MARKS],
+    marks: [u64; MARK_WORDS],
     /// The list heads for turns of the wheel.
     turns: Box<[u32; RING as usize]>,
-    turn_marks: [u64; MARKS],
+    turn_marks: [u64; MARK_WORDS],
     /// The first tick of the first marked turn, or [`NEVER`].
     next_turn: u64,
     far: BinaryHeap<Reverse<u128>>,
     /// The tick of the first key in `far`, or [`NEVER`].
     far_tick: u64,
-    /// For each slot of the slab, the key of its event. 0 if the event was cancelled and its key is still in `far`.
+    /// For each entry of the slab, the key of its event. 0 if the event was cancelled and its key is still in `far`.
     links: Vec<Link>,
-    /// The first free slot of the slab. Each free slot names the next one.
+    /// The first free entry of the slab. Each free entry names the next one.
     free: u32,
     pushed: u64,
 }
@@ -45,21 +45,22 @@ struct Keys {
 struct Link {
     key: u128,
     next: u32,
-    before: u32,
+    previous: u32,
 }
 
-/// Ends a list. No event has this slot of the slab, so that links to it may be written without a check.
+/// Ends a list. No event has this entry of the slab, so that links to it may be written without a check.
 const NONE: u32 = 0;
 /// After all ticks.
 const NEVER: u64 = u64::MAX;
 
-const SLOT_BITS: u32 = 26;
-const SLOT_MASK: u128 = (1 << SLOT_BITS) - 1;
+/// The lowest bits of a key hold the event's index in the slab.
+const INDEX_BITS: u32 = 26;
+const INDEX_MASK: u128 = (1 << INDEX_BITS) - 1;
 
 /// A tick is 262 µs and the ring 67 ms. So most messages and heartbeats are in the ring, and it stays in the L1 cache.
 const TICK_BITS: u32 = 18;
 const RING: u64 = 256;
-const MARKS: usize = RING as usize / 64;
+const MARK_WORDS: usize = RING as usize / 64;
 
 fn tick(key: u128) -> u64 {
     (key >> (64 + TICK_BITS)) as u64
@@ -77,6 +78,7 @@ impl<E> Wheel<E> {
         Wheel { keys: Keys::new(), slab: vec![None] }
     }
 
+    /// Queues an event, and returns its `order`: the lower half of its key, which `cancel` needs.
     #[inline(always)]
     pub(crate) fn push(&mut self, at: Time, event: impl FnOnce() -> E) -> u64 {
         let mut index = self.keys.free;
@@ -85,9 +87,9 @@ impl<E> Wheel<E> {
             self.slab.push(None);
         }
         self.keys.free = self.keys.links[index as usize].next;
-        // The slot is empty, so there is no event to drop. Checking that at run time would take time for each event.
+        // The entry is empty, so there is no event to drop. Checking that at run time would take time for each event.
         mem::forget(self.slab[index as usize].replace(event()));
-        let order = self.keys.pushed << SLOT_BITS | u64::from(index);
+        let order = self.keys.pushed << INDEX_BITS | u64::from(index);
         self.keys.pushed += 1;
         self.keys.push(u128::from(at.0) << 64 | u128::from(order));
         order
@@ -101,7 +103,7 @@ impl<E> Wheel<E> {
     #[inline(always)]
     pub(crate) fn pop(&mut self) -> (Time, Option<E>) {
         let Some(key) = self.keys.pop() else { return (Time(NEVER), None) };
-        let index = (key.get() & SLOT_MASK) as u32;
+        let index = (key.get() & INDEX_MASK) as u32;
         self.keys.set_free(index);
         (Time((key.get() >> 64) as u64), self.slab[index as usize].take())
     }
@@ -118,13 +120,13 @@ impl Keys {
             due: Vec::new(),
             hand: 0,
             ring: Box::new([NONE; RING as usize]),
-            marks: [0; MARKS],
+            marks: [0; MARK_WORDS],
             turns: Box::new([NONE; RING as usize]),
-            turn_marks: [0; MARKS],
+            turn_marks: [0; MARK_WORDS],
             next_turn: NEVER,
             far: BinaryHeap::new(),
             far_tick: NEVER,
-            links: vec![Link { key: 0, next: NONE, before: NONE }],
+            links: vec![Link { key: 0, next: NONE, previous: NONE }],
             free: NONE,
             // Keys begin at 1: 0 stands for none.
             pushed: 1,
@@ -133,7 +135,7 @@ impl Keys {
 
     fn push(&mut self, key: u128) {
         let tick = tick(key);
-        let index = (key & SLOT_MASK) as u32;
+        let index = (key & INDEX_MASK) as u32;
         if (1..=RING).contains(&tick.wrapping_sub(self.hand)) {
             let slot = (tick % RING) as usize;
             let next = mem::replace(&mut self.ring[slot], index);
@@ -149,7 +151,7 @@ impl Keys {
             self.turn_marks[slot / 64] |= 1 << (slot % 64);
             self.next_turn = self.next_turn.min(tick / RING * RING);
         } else {
-            self.links[index as usize] = Link { key, next: NONE, before: NONE };
+            self.links[index as usize] = Link { key, next: NONE, previous: NONE };
             self.far.push(Reverse(key));
             self.far_tick = self.far_tick.min(tick);
         }
@@ -158,22 +160,22 @@ impl Keys {
     /// Puts a key at the front of a list.
     #[inline(always)]
     fn link(&mut self, index: u32, key: u128, next: u32) {
-        self.links[index as usize] = Link { key, next, before: NONE };
+        self.links[index as usize] = Link { key, next, previous: NONE };
         // This is written even if there is no next one, because the processor could not predict the branch.
-        self.links[next as usize].before = index;
+        self.links[next as usize].previous = index;
     }
 
-    /// Removes the key of an event that waits, and returns the event's slot.
+    /// Removes the key of an event that waits, and returns the event's index in the slab.
     fn cancel(&mut self, at: Time, order: u64) -> u32 {
         let key = u128::from(at.0) << 64 | u128::from(order);
-        let index = (key & SLOT_MASK) as u32;
+        let index = (key & INDEX_MASK) as u32;
         let tick = tick(key);
         if tick <= self.hand {
             let at = self.due.partition_point(|other| *other > key);
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
-            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its slot when it reaches the front.
+            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its entry when it reaches the front.
             self.links[index as usize].key = 0;
             self.refresh_far();
             return index;
@@ -191,7 +193,7 @@ impl Keys {
     /// Removes cancelled keys from the front of `far`, and notes the tick of the first one that is left.
     fn refresh_far(&mut self) {
         while let Some(Reverse(key)) = self.far.peek()
-            && let index = (key & SLOT_MASK) as u32
+            && let index = (key & INDEX_MASK) as u32
             && self.links[index as usize].key == 0
         {
             self.set_free(index);
@@ -202,11 +204,11 @@ impl Keys {
 
     /// Removes a key from its list. `false`: it is in none. A turn that is left without keys keeps its mark, which does no harm.
     fn unlink(&mut self, index: u32, tick: u64) -> bool {
-        let Link { next, before, .. } = self.links[index as usize];
+        let Link { next, previous, .. } = self.links[index as usize];
         let slot = (tick % RING) as usize;
         let turn = (tick / RING % RING) as usize;
-        if before != NONE {
-            self.links[before as usize].next = next;
+        if previous != NONE {
+            self.links[previous as usize].next = next;
         } else if self.ring[slot] == index {
             self.ring[slot] = next;
             if next == NONE {
@@ -217,17 +219,17 @@ impl Keys {
         } else {
             return false;
         }
-        self.links[next as usize].before = before;
+        self.links[next as usize].previous = previous;
         true
     }
 
-    /// Adds a free slot.
+    /// Adds a free entry for the slab, and returns its index.
     #[cold]
     fn grow(&mut self) -> u32 {
-        let slot = self.links.len();
-        assert!(slot < 1 << SLOT_BITS, "fewer than 2^{SLOT_BITS} events are queued");
-        self.links.push(Link { key: 0, next: NONE, before: NONE });
-        slot as u32
+        let index = self.links.len();
+        assert!(index < 1 << INDEX_BITS, "fewer than 2^{INDEX_BITS} events are queued");
+        self.links.push(Link { key: 0, next: NONE, previous: NONE });
+        index as u32
     }
 
     #[inline]
@@ -329,7 +331,7 @@ impl Keys {
 
 /// Returns the next tick after this one whose slot is marked, or [`NEVER`].
 #[inline]
-fn next_mark(marks: &[u64; MARKS], hand: u64) -> u64 {
+fn next_mark(marks: &[u64; MARK_WORDS], hand: u64) -> u64 {
     let from = (hand + 1) % RING;
     let word = (from / 64) as usize;
     let bit = from % 64;
@@ -338,10 +340,10 @@ fn next_mark(marks: &[u64; MARKS], hand: u64) -> u64 {
         return hand + 1 + u64::from(upper.trailing_zeros());
     }
     // The first word comes again at the end, for its lower part.
-    for turn in 1..=MARKS {
-        let marks = marks[(word + turn) % MARKS];
+    for words_ahead in 1..=MARK_WORDS {
+        let marks = marks[(word + words_ahead) % MARK_WORDS];
         if marks != 0 {
-            return hand + 1 - bit + 64 * turn as u64 + u64::from(marks.trailing_zeros());
+            return hand + 1 - bit + 64 * words_ahead as u64 + u64::from(marks.trailing_zeros());
         }
     }
     NEVER

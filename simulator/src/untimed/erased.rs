@@ -35,6 +35,7 @@ pub(super) trait ErasedCluster {
     fn is_spared(&self, node: NodeId) -> bool;
     fn has_joined(&self, node: NodeId) -> bool;
     fn may_wipe(&self, node: NodeId) -> bool;
+    /// Returns whether the run has violated a property.
     fn has_failed(&self) -> bool;
     /// Returns whether a delivery can leave a copy in flight.
     fn can_duplicate(&self) -> bool;
@@ -61,12 +62,13 @@ pub(super) trait ErasedCluster {
     fn retry(&mut self, client: ClientId, via: NodeId, arrives: bool);
     /// Returns the node that this answer names, if it is a redirect.
     fn redirect(&self, answer: &Address) -> Option<NodeId>;
+    /// Crashes the node, which loses up to `lose` unsynced records.
     fn crash(&mut self, node: NodeId, lose: u64);
     fn wipe(&mut self, node: NodeId);
     fn boot(&mut self, node: NodeId);
-    /// Occasionally breaks a connection of this node. Draws nothing if links are ordinary.
+    /// Occasionally breaks a connection of this node. Draws nothing unless links are like TCP.
     fn perhaps_disconnect(&mut self, node: NodeId, draws: &mut Draws);
-    /// Breaks the connection between two nodes, and tells the first one. Does nothing if links are ordinary.
+    /// Breaks the connection between two nodes, and tells the first one. Does nothing unless links are like TCP.
     fn disconnect(&mut self, node: NodeId, peer: NodeId);
 }
 
@@ -88,6 +90,7 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         repeats: Option<Repeat<N>>,
         lost_disks: Option<&'a LostDisks<'a, N>>,
     ) -> Self {
+        // The list begins with the random choices of the nodes' first boots.
         let executed = cluster.first_choices();
         ActionRecorder { cluster, options, repeats, lost_disks, first_unseen_ticket: 0, executed }
     }

@@ -14,7 +14,7 @@ pub(super) enum ActionRole<'a> {
     Neither,
 }
 
-/// Removes calls with their rounds, and then rounds alone.
+/// Removes calls with their rounds, and then rounds alone. `list` has the indices of a failing run's actions.
 pub(super) fn remove_rounds<'a>(
     mut list: Vec<u32>,
     role_of: &dyn Fn(u32) -> ActionRole<'a>,
@@ -40,6 +40,7 @@ pub(super) fn remove_rounds<'a>(
             removed.sort_unstable();
             let is_left = |index: &u32| removed.binary_search(index).is_err();
             let without: Vec<u32> = list.iter().copied().filter(is_left).collect();
+            // If the run still fails, the trial returns the actions that it executed.
             fewer = trial.fails(&without);
         }
         match fewer {
@@ -56,16 +57,16 @@ fn one_of_each_burst<'a>(
     role_of: &dyn Fn(u32) -> ActionRole<'a>,
     call: Option<u32>,
 ) -> Vec<[u32; 2]> {
-    let mut between: BTreeMap<_, Vec<(u32, &Address)>> = BTreeMap::new();
+    let mut deliveries_by_ends: BTreeMap<_, Vec<(u32, &Address)>> = BTreeMap::new();
     for &index in list {
         if let ActionRole::Delivery(address) = role_of(index) {
             let ends = (address.from.min(address.to), address.from.max(address.to));
-            between.entry(ends).or_default().push((index, address));
+            deliveries_by_ends.entry(ends).or_default().push((index, address));
         }
     }
     let is_same = |one: &Address, other: &Address| one.from == other.from && one.kind == other.kind;
     let mut found = Vec::new();
-    for deliveries in between.values() {
+    for deliveries in deliveries_by_ends.values() {
         let mut at = 0;
         while at + 3 < deliveries.len() {
             let request = deliveries[at].1;

@@ -46,7 +46,7 @@ pub(super) struct OpenSpans {
     pub(super) settings: Settings,
     pub(super) rules: Rules,
     /// A hash of the cluster's name, from which all nodes derive the same trace id for a call.
-    cluster: u64,
+    cluster_hash: u64,
     /// The time at which the node's clock read zero, and the current time, in nanoseconds since 1970.
     epoch: u64,
     pub(super) now: u64,
@@ -55,7 +55,7 @@ pub(super) struct OpenSpans {
     /// When the batch was last handed to the exporter.
     sent_at: u64,
     open_roots: HashMap<TraceName, OpenRoot, FastHasher>,
-    /// The method of the next call.
+    /// The gRPC method of the next call.
     pub(super) method: Option<Method>,
     /// The unsent outputs, by step number and effect index.
     outputs: BTreeMap<(u64, u32), PendingOutput>,
@@ -94,12 +94,14 @@ struct OpenRoot {
     /// The step that answered this call, and when it did.
     answered: Option<(Context, u64)>,
     method: Option<Method>,
-    /// A call that is redirected has none, because the server may still forward it.
+    /// The gRPC status code. A call that is redirected has none, because the server may still forward it.
     status: Option<&'static str>,
 }
 
+/// The time, the name and the attributes of a span's event.
 type Event = (u64, &'static str, Vec<Attribute>);
 
+/// The span of a packet that a step has queued.
 pub(super) struct PendingOutput {
     pub(super) scope: SpanScope,
     parent: u64,
@@ -107,6 +109,7 @@ pub(super) struct PendingOutput {
     to: NodeId,
     start: u64,
     pub(super) attributes: Vec<Attribute>,
+    /// The packet's part in an election, which travels in a header to the receiver's span builder.
     pub(super) note: Option<ElectionNote>,
     /// The name of the announcement that the message belongs to, such as `new view`.
     pub(super) announces: Option<&'static str>,
@@ -137,7 +140,7 @@ impl OpenSpans {
     pub(super) fn new(settings: Settings) -> OpenSpans {
         let seed = hash(settings.node.0.into(), &format!("{:?}", SystemTime::now()));
         OpenSpans {
-            cluster: hash(0, &settings.cluster),
+            cluster_hash: hash(0, &settings.cluster),
             ids: SpanIds::new(settings.node, mix(seed)),
             elections: Elections::new(settings.node, seed),
             settings,
@@ -247,7 +250,7 @@ impl OpenSpans {
     ) -> Context {
         let headers = inherited(headers.map(|headers| headers.sanitized(&self.rules)));
         let parent = parent.filter(|_| self.rules.takes_trace_context);
-        let high = mix(mix(self.cluster ^ u64::from(caller.client.0)) ^ caller.number);
+        let high = mix(mix(self.cluster_hash ^ u64::from(caller.client.0)) ^ caller.number);
         let trace = parent.map_or(u128::from(high) << 64 | u128::from(mix(high) << 8), |parent| parent.trace);
         let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
         let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
@@ -273,6 +276,7 @@ impl OpenSpans {
         }
     }
 
+    /// Records an event on the root span of its trace. A milestone with an outcome also ends the trace.
     pub(super) fn record_milestone(
         &mut self,
         Milestone { story: trace_key, outcome }: Milestone,
@@ -328,8 +332,8 @@ impl OpenSpans {
         let context = scope.context;
         let tracestate = scope.tracestate();
         // A call whose client has gone ends with its answer.
-        let unheard = root.answered.filter(|_| outcome == Some(UNKNOWN)).map(|(_, at)| at);
-        let end = unheard.unwrap_or(self.now);
+        let answered_at = root.answered.filter(|_| outcome == Some(UNKNOWN)).map(|(_, at)| at);
+        let end = answered_at.unwrap_or(self.now);
         self.batch.add(
             &Head { service, context, tracestate, parent, name: &name, kind, start, end },
             |span| {
@@ -365,7 +369,7 @@ impl OpenSpans {
     /// Adds an output to the first of these traces that is open here, or else to the trace of its step.
     pub(super) fn queue_output(
         &mut self,
-        at: (u64, u32),
+        step_and_effect: (u64, u32),
         step: &SpanScope,
         trace_keys: Vec<TraceKey>,
         name: &'static str,
@@ -404,14 +408,14 @@ impl OpenSpans {
             announces: None,
             links,
         };
-        self.outputs.entry(at).or_insert(output)
+        self.outputs.entry(step_and_effect).or_insert(output)
     }
 
     /// Records a response to a client of this node. It ends the call's span, and has no span of its own.
-    pub(super) fn record_reply(&mut self, at: (u64, u32), step: &SpanScope, caller: Caller) {
+    pub(super) fn record_reply(&mut self, step_and_effect: (u64, u32), step: &SpanScope, caller: Caller) {
         if caller.via != self.settings.node {
             self.queue_output(
-                at,
+                step_and_effect,
                 step,
                 vec![TraceKey::call(caller.client, caller.number)],
                 "answer",
@@ -451,8 +455,8 @@ impl OpenSpans {
         let context = output.scope.context;
         let tracestate = output.scope.tracestate();
         let start = output.start;
-        if let Some(ElectionNote::Asks(question)) = output.note {
-            self.elections.record_request_sent(question, context, end, loss);
+        if let Some(ElectionNote::Asks(request_id)) = output.note {
+            self.elections.record_request_sent(request_id, context, end, loss);
         }
         let service = Service::Node;
         let parent = Some(output.parent);

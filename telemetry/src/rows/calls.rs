@@ -22,8 +22,9 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, leader_changes: &[Row]) ->
 
 fn summary(recorded: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> Row {
     let (call, trace) = &recorded.summary_input.calls[nth];
-    let at = (*trace, 0);
-    let root = recorded.span(at);
+    // A `SpanIndex` is a trace and a position in it, and the root comes first.
+    let root_index = (*trace, 0);
+    let root = recorded.span(root_index);
     let is_last = |event: &&Event| ["returned", "gave_up"].contains(&&*event.name);
     // Without such an event, the call was still open when the run ended.
     let end = root.events.iter().find(is_last).map_or(recorded.end, |event| event.at);
@@ -33,9 +34,10 @@ fn summary(recorded: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> 
     };
     let mut row = Row::new(recorded.service(root), name, root.start, end);
     row.attributes = root.attributes.clone();
+    // If the recording omits steps during the call, an attribute says so.
     row.attributes.extend(recorded.gap_attribute(root.start, end));
     row.error = root.error.clone();
-    row.links.push(recorded.link(at));
+    row.links.push(recorded.link(root_index));
     // The call waited for each election that overlaps it.
     let waited = leader_changes.iter().enumerate().filter(|(_, it)| it.start < end && root.start < it.end);
     for (nth, change) in waited {
@@ -44,32 +46,35 @@ fn summary(recorded: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> 
             row.attributes.push(Attribute::new(key::CAUSE, change.name.clone()));
         }
     }
-    let is_attempt = |at: &SpanIndex| {
-        let span = recorded.span(*at);
+    let is_attempt = |index: &SpanIndex| {
+        let span = recorded.span(*index);
         let is_copy = span.attributes.iter().any(|attribute| attribute.key == key::DUPLICATE);
         span.kind == Kind::Producer && span.name == "request" && !is_copy && span.start < end
     };
-    let attempts: Vec<SpanIndex> = recorded.children_of(at).filter(is_attempt).collect();
-    let next = |nth: usize| attempts.get(nth + 1).map_or(end, |next| recorded.span(*next).start);
+    let attempts: Vec<SpanIndex> = recorded.children_of(root_index).filter(is_attempt).collect();
+    let end_of_attempt = |nth: usize| attempts.get(nth + 1).map_or(end, |next| recorded.span(*next).start);
     row.children = attempts
         .iter()
         .enumerate()
-        .map(|(nth, at)| attempt_row(recorded, *at, &root.events, next(nth)))
+        .map(|(nth, index)| attempt_row(recorded, *index, &root.events, end_of_attempt(nth)))
         .collect();
+    // A phase is the name of a round, which is also the kind of its requests.
     let (phases, rounds): (Vec<_>, Vec<_>) = recorded.round_rows(call).unzip();
     // Each of these rows goes under the last attempt that began before it.
-    for child in indirect_work(recorded, at, call, end).into_iter().chain(rounds) {
+    for child in indirect_work(recorded, root_index, call, end).into_iter().chain(rounds) {
         match row.children.iter_mut().rfind(|attempt| attempt.start <= child.start) {
             Some(attempt) => attempt.children.push(child),
             None => row.children.push(child),
         }
     }
-    for (attempt, at) in row.children.iter_mut().zip(&attempts) {
+    for (attempt, index) in row.children.iter_mut().zip(&attempts) {
         remove_phases(&mut attempt.children, &phases);
         attempt.children.sort_by_key(|row| row.start);
         // The node waited for no peer, but its response still waits until its records are durable.
-        let step =
-            recorded.receiving_step(*at).map(|at| recorded.span(at)).filter(|step| step.end > step.start);
+        let step = recorded
+            .receiving_step(*index)
+            .map(|index| recorded.span(index))
+            .filter(|step| step.end > step.start);
         if let Some(step) = step.filter(|_| attempt.children.is_empty()) {
             attempt.children.push(Row::new(
                 recorded.service(step),
@@ -91,22 +96,24 @@ fn remove_phases(rows: &mut Vec<Row>, phases: &[&str]) {
 }
 
 /// Returns the rows of work that steps of other traces did for this call: in a batch, as a retransmission, or after a timeout.
-fn indirect_work(recorded: &MessageTraces<'_>, at: SpanIndex, call: &str, until: Time) -> Vec<Row> {
+fn indirect_work(recorded: &MessageTraces<'_>, root_index: SpanIndex, call: &str, until: Time) -> Vec<Row> {
     let mut rows = tasks::of_call(recorded, call);
-    let is_timer =
-        |at: &SpanIndex| recorded.span(*at).kind == Kind::Internal && recorded.span(*at).start < until;
+    let is_timer = |index: &SpanIndex| {
+        recorded.span(*index).kind == Kind::Internal && recorded.span(*index).start < until
+    };
+    // `reply_labels` also has the outcomes that a step reports as events, so a timer's step can have a label.
     let has_outcome =
-        |at: &SpanIndex| recorded.summary_input.reply_labels.contains_key(&recorded.span(*at).id);
+        |index: &SpanIndex| recorded.summary_input.reply_labels.contains_key(&recorded.span(*index).id);
     let (outcomes, timers): (Vec<SpanIndex>, Vec<SpanIndex>) =
-        recorded.children_of(at).filter(is_timer).partition(has_outcome);
+        recorded.children_of(root_index).filter(is_timer).partition(has_outcome);
     // A call that runs as tasks, such as a MapReduce job, already has its requests under their rows.
     if rows.is_empty() {
         // These messages serve this call but belong to another trace.
         let linked_messages =
-            recorded.linked_messages.get(&recorded.span(at).id).into_iter().flatten().copied();
+            recorded.linked_messages.get(&recorded.span(root_index).id).into_iter().flatten().copied();
         let after_timers = timers.into_iter().flat_map(|timer| recorded.children_of(timer));
         rows = recorded.rows_of_caused_requests(
-            recorded.children_of(at).chain(linked_messages).chain(after_timers),
+            recorded.children_of(root_index).chain(linked_messages).chain(after_timers),
             None,
             until,
         );
@@ -127,19 +134,20 @@ fn timeout_row(recorded: &MessageTraces<'_>, timer: SpanIndex, until: Time) -> R
 }
 
 /// Returns the row of one attempt, in which the client sends a request to a server and waits for the response or a timeout.
-fn attempt_row(recorded: &MessageTraces<'_>, at: SpanIndex, events: &[Event], next: Time) -> Row {
-    let request = recorded.span(at);
+fn attempt_row(recorded: &MessageTraces<'_>, request_index: SpanIndex, events: &[Event], until: Time) -> Row {
+    let request = recorded.span(request_index);
     let is_answer = |event: &&Event| ["returned", "redirected"].contains(&&*event.name);
-    let answer = events.iter().filter(is_answer).find(|event| event.at > request.start && event.at <= next);
+    let answer = events.iter().filter(is_answer).find(|event| event.at > request.start && event.at <= until);
     let to = text_attribute(request, key::TO).unwrap_or_default();
-    let mut row = Row::new(to, "", request.start, answer.map_or(next, |event| event.at));
-    row.links.push(recorded.link(at));
-    let receiving_step = recorded.receiving_step(at);
+    let mut row = Row::new(to, "", request.start, answer.map_or(until, |event| event.at));
+    row.links.push(recorded.link(request_index));
+    let receiving_step = recorded.receiving_step(request_index);
     let is_its_answer = |span: &&Span| {
-        let is_in_time = request.start < span.start && span.start <= next;
+        let is_in_time = request.start < span.start && span.start <= until;
         span.kind == Kind::Producer && span.name == "answer" && recorded.service(span) == to && is_in_time
     };
-    let lost_answer = || recorded.traces[at.0].spans.iter().filter(is_its_answer).find_map(loss_reason);
+    let (trace, _) = request_index;
+    let lost_answer = || recorded.traces[trace].spans.iter().filter(is_its_answer).find_map(loss_reason);
     row.name = match answer {
         Some(event) if event.name == "returned" => "answers".to_owned(),
         Some(event) => match event.attributes.first().map(|hint| &hint.value) {

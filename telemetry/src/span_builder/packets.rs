@@ -30,6 +30,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ) -> Result<(), TellError> {
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
         let unknown = TellError::UnknownOutput { step: self.number, cause, effect };
+        // A long recording skips steps, so placeholders stand in for the outputs and packets of those.
         let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
         self.traces.extend(output.cause, self.now);
         let producer = self.begin_packet_span(

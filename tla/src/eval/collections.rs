@@ -118,6 +118,7 @@ impl BindingSet {
             }
             BindingSet::Set(set) => {
                 let set = set.run(m)?;
+                // This fails unless the value is a finite set.
                 elements(&set)?;
                 Elements::Explicit(set)
             }
@@ -152,6 +153,7 @@ impl Compiler {
     }
 
     /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
+    /// The order is marked as uncertain, because TLC may visit the elements in another one.
     pub(super) fn compile_binder(
         &mut self,
         name: &Name,
@@ -183,6 +185,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles an operator on sets, and passes any other expression on to the compiler of functions.
     pub(super) fn collection(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::SetEnum(items) => {
@@ -229,6 +232,7 @@ impl Compiler {
         }
     }
 
+    /// Compiles the enumeration of a set such as `1..n` or `SUBSET S`, which a test of membership would not have to build.
     fn implicit(&mut self, at: Location, set: &ImplicitSet) -> Code {
         match set {
             ImplicitSet::All(_) | ImplicitSet::Sequences(_) => {
@@ -247,13 +251,18 @@ impl Compiler {
                 Code::new(move |m| {
                     let base = base.run(m)?;
                     let count = elements(&base)?.len();
-                    check_allocation(&at, 2_usize.saturating_pow(count as u32), row_bytes(count / 2), m)?;
+                    check_allocation(
+                        &at,
+                        2_usize.saturating_pow(count as u32),
+                        collection_bytes(count / 2),
+                        m,
+                    )?;
                     Ok(values::subsets(base.items()))
                 })
             }
             ImplicitSet::Functions(keys, range) => self.binary(keys, range, move |keys, range, m| {
                 elements(&range)?;
-                product(&at, &vec![range; elements(&keys)?.len()], &|row| Value::function(&keys, row), m)
+                product(&at, &vec![range; elements(&keys)?.len()], &|items| Value::function(&keys, items), m)
             }),
             ImplicitSet::Tuples(sets) => {
                 let sets = self.compile_all(sets);
@@ -261,7 +270,9 @@ impl Compiler {
             }
             ImplicitSet::Records(fields) => {
                 let (keys, sets) = self.fields(fields);
-                Code::new(move |m| product(&at, &run_all(&sets, m)?, &|row| Value::function(&keys, row), m))
+                Code::new(move |m| {
+                    product(&at, &run_all(&sets, m)?, &|items| Value::function(&keys, items), m)
+                })
             }
         }
     }
@@ -290,7 +301,8 @@ fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
     set_of(sets.concat(), m)
 }
 
-fn row_bytes(width: usize) -> usize {
+/// Estimates the size of a set, tuple or function with this many items.
+fn collection_bytes(width: usize) -> usize {
     NODE_BYTES + width * size_of::<Value>()
 }
 
@@ -311,7 +323,7 @@ fn product(
 ) -> EvalResult<Value> {
     let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
     let count = sets.iter().fold(1, |count, set| set.len().saturating_mul(count));
-    check_allocation(at, count, row_bytes(sets.len()), m)?;
+    check_allocation(at, count, collection_bytes(sets.len()), m)?;
     // The digits of a combination's number, in the mixed base of the sizes, select its elements.
     let combination = |number: usize| {
         let mut weight = count;

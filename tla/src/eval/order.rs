@@ -86,12 +86,13 @@ fn doubt(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Doubt> {
         {
             None
         }
-        (Set(_, a), Set(_, b)) => {
-            doubt_in_parts(iter::zip(a, b).collect(), is_sorted(a.iter()) && is_sorted(b.iter()))
-        }
+        (Set(_, a), Set(_, b)) => doubt_in_parts(
+            iter::zip(a, b).collect(),
+            has_certain_order(a.iter()) && has_certain_order(b.iter()),
+        ),
         (Record(_, a), Record(_, b)) | (Function(_, a), Function(_, b)) => {
             let [own, others] = [a, b].map(|pairs| pairs.iter().map(|(from, _)| from));
-            let are_sorted = is_sorted(own.clone()) && is_sorted(others.clone());
+            let are_sorted = has_certain_order(own.clone()) && has_certain_order(others.clone());
             let parts = iter::zip(a, b).flat_map(|(a, b)| [(&a.0, &b.0), (&a.1, &b.1)]);
             // TLC 2.15 compares each key with its value, and later versions compare all keys first.
             let versions_differ = own.clone().cmp(others.clone()) == one.cmp(other).reverse();
@@ -112,7 +113,7 @@ fn doubt_in_parts(mut pairs: Vec<(&SortKey<'_>, &SortKey<'_>)>, are_sorted: bool
 }
 
 /// Returns whether TLC is certain to have these sorted keys in the same order.
-fn is_sorted<'a>(keys: impl Iterator<Item = &'a SortKey<'a>> + Clone) -> bool {
+fn has_certain_order<'a>(keys: impl Iterator<Item = &'a SortKey<'a>> + Clone) -> bool {
     iter::zip(keys.clone(), keys.skip(1)).all(|(one, next)| doubt(one, next).is_none())
 }
 
@@ -145,7 +146,7 @@ impl Order {
         }
     }
 
-    fn keys<'a>(&self, values: impl IntoIterator<Item = &'a Value>) -> Vec<(SortKey<'a>, &'a Value)> {
+    fn sorted_keys<'a>(&self, values: impl IntoIterator<Item = &'a Value>) -> Vec<(SortKey<'a>, &'a Value)> {
         let mut keys: Vec<_> = values.into_iter().map(|it| (SortKey::of(it, &self.ranks), it)).collect();
         keys.sort_unstable();
         keys
@@ -170,20 +171,20 @@ impl Order {
             Elements::Explicit(set) if !self.is_sorted(elements) => set,
             _ => return Some(elements.clone()),
         };
-        let known = &mut self.sorted.borrow_mut()[set.digest() as usize % SORTED_SETS];
-        if let Some((_, sorted)) = known.as_ref().filter(|(other, _)| other == set) {
+        let cached = &mut self.sorted.borrow_mut()[set.digest() as usize % SORTED_SETS];
+        if let Some((_, sorted)) = cached.as_ref().filter(|(other, _)| other == set) {
             return sorted.clone();
         }
-        let keys = self.keys(set.items());
-        let sorted = is_sorted(keys.iter().map(|(key, _)| key))
+        let keys = self.sorted_keys(set.items());
+        let sorted = has_certain_order(keys.iter().map(|(key, _)| key))
             .then(|| Elements::Explicit(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
-        *known = (set.parts() < 10_000).then(|| (set.clone(), sorted.clone()));
+        *cached = (set.parts() < 10_000).then(|| (set.clone(), sorted.clone()));
         sorted
     }
 
     /// Returns the value that TLC chooses among these, or `None` if that is not certain.
     pub(super) fn least(&self, candidates: &[Value]) -> Option<Value> {
-        let keys = self.keys(candidates);
+        let keys = self.sorted_keys(candidates);
         let (min, value) = keys.first()?;
         keys.iter().all(|(other, _)| doubt(min, other).is_none()).then(|| (*value).clone())
     }
@@ -201,27 +202,31 @@ impl Order {
             return Ok(());
         }
         if some.len().min(others.len()) > 1 && some.len().saturating_mul(others.len()) > MAX_PAIRS {
-            return self.compare_all(&mut some.iter().chain(others));
+            return self.check_kinds_of_all(&mut some.iter().chain(others));
         }
-        some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.compare(one, other)))
+        some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.check_kinds(one, other)))
     }
 
-    fn compare(&self, one: &Value, other: &Value) -> EvalResult<()> {
+    fn check_kinds(&self, one: &Value, other: &Value) -> EvalResult<()> {
         if one.as_int().is_some() && other.as_int().is_some() {
             return Ok(());
         }
         let hash = mix(mix(0, one.digest()), other.digest());
-        let known = &self.compared[hash as usize % COMPARED_PAIRS];
-        if known.get() != hash && !has_same_kinds(one, other) {
-            self.compare_all(&mut [one, other].into_iter())?;
+        let cached = &self.compared[hash as usize % COMPARED_PAIRS];
+        if cached.get() != hash && !has_same_kinds(one, other) {
+            self.check_kinds_of_all(&mut [one, other].into_iter())?;
         }
-        known.set(hash);
+        cached.set(hash);
         Ok(())
     }
 
     /// The order is lexicographic, so if any two values differ in kind, two neighbours do.
-    fn compare_all(&self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
-        match self.keys(values).windows(2).find(|pair| doubt(&pair[0].0, &pair[1].0) == Some(Doubt::Kinds)) {
+    fn check_kinds_of_all(&self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
+        match self
+            .sorted_keys(values)
+            .windows(2)
+            .find(|pair| doubt(&pair[0].0, &pair[1].0) == Some(Doubt::Kinds))
+        {
             Some(pair) => incomparable(pair[0].1, &pair[1].1.to_string()),
             None => Ok(()),
         }
@@ -231,7 +236,7 @@ impl Order {
     pub(super) fn equal(&self, one: &Value, other: &Value) -> EvalResult<bool> {
         let is_equal = one == other;
         if self.mixes_kinds && !is_equal {
-            self.compare(one, other)?;
+            self.check_kinds(one, other)?;
         }
         Ok(is_equal)
     }

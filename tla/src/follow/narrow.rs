@@ -10,20 +10,21 @@ pub(super) fn narrowed(formula: &Expr, action: &str) -> Expr {
     unless_false(formula, action).unwrap_or(Expr::Lit(Literal::Bool(false)))
 }
 
+/// Narrows the formula, or returns `None` if it is false for this action.
 fn unless_false(formula: &Expr, action: &str) -> Option<Expr> {
-    let of = |part: &Expr| unless_false(part, action).map(Box::new);
+    let narrow = |part: &Expr| unless_false(part, action).map(Box::new);
     Some(match formula {
-        Expr::And(left, right) => Expr::And(of(left)?, of(right)?),
-        Expr::Or(left, right) => match (of(left), of(right)) {
+        Expr::And(left, right) => Expr::And(narrow(left)?, narrow(right)?),
+        Expr::Or(left, right) => match (narrow(left), narrow(right)) {
             (Some(left), Some(right)) => Expr::Or(left, right),
             (left, right) => *left.or(right)?,
         },
         Expr::If(condition, then, otherwise) => {
             Expr::If(condition.clone(), narrowed(then, action).into(), narrowed(otherwise, action).into())
         }
-        Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), of(body)?),
-        Expr::Scope(numbers, body) => Expr::Scope(numbers.clone(), of(body)?),
-        Expr::Action(label, body) => Expr::Action(label.clone(), of(body)?),
+        Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), narrow(body)?),
+        Expr::Scope(numbers, body) => Expr::Scope(numbers.clone(), narrow(body)?),
+        Expr::Action(label, body) => Expr::Action(label.clone(), narrow(body)?),
         Expr::Eq(left, right)
             if let (true, Expr::Lit(Literal::Str(name))) = (is_the_action(left), &**right) =>
         {

@@ -72,7 +72,9 @@ impl StateSet {
 
 pub(super) struct Stepper<'a> {
     pub(super) evaluator: Evaluator<'a>,
+    /// The compiled relations read the current line through these queries.
     pub(super) queries: Rc<LogQueries>,
+    /// The next-state relation, narrowed to each action. The key `None` has the initial predicate.
     relations: BTreeMap<Option<String>, Relation>,
     properties: Vec<(&'a Name, Test, PropertyKind)>,
     max_states: usize,
@@ -165,6 +167,7 @@ impl<'a> Stepper<'a> {
 
     /// Returns the actions of the spec that no logged step can have taken.
     pub(super) fn never_taken(&self) -> Vec<String> {
+        // A site is one use of an action in the next-state relation.
         // The sites of the narrowed actions are only a part of the spec's, so the whole relation is compiled apart from them.
         let model = self.evaluator.model;
         let mut whole = Evaluator::new(model, self.evaluator.machine.meter.budget.clone()).compiler;
@@ -210,6 +213,7 @@ impl<'a> Stepper<'a> {
         let mut all = BTreeSet::new();
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();
+            // Each variable that the line logs must have the logged value.
             if line.state.iter().all(|(index, json)| stands_for(json, &state[*index])) {
                 m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
                 all.insert(state);
@@ -233,7 +237,7 @@ impl<'a> Stepper<'a> {
             }
             Err(stop) => {
                 let remedy = match &stop {
-                    Stop::Failed(spec_error) if !spec_error.is_mistake && from.is_none() => LOG_INIT,
+                    Stop::Failed(spec_error) if !spec_error.is_mistake && from.is_none() => LOG_INIT_REMEDY,
                     Stop::Failed(spec_error) if !spec_error.is_mistake => {
                         ". If the step chooses a value, log it in `args` or `state`"
                     }
@@ -282,11 +286,11 @@ impl<'a> Stepper<'a> {
     fn too_many_states_error(&self, line: &LogLine, all: &[PossibleState]) -> LogError {
         let differs = |index: &usize| all.iter().any(|it| it.state[*index] != all[0].state[*index]);
         let variables = &self.evaluator.model.spec.vars;
-        let open: Vec<_> = (0..variables.len()).filter(differs).map(|it| &*variables[it]).collect();
+        let differing: Vec<_> = (0..variables.len()).filter(differs).map(|it| &*variables[it]).collect();
         let remedy = if line.action.is_some() {
             ". Log the variables, arguments or actions that decide this"
         } else {
-            LOG_INIT
+            LOG_INIT_REMEDY
         };
         let (count, flag) = match all.len() > self.max_states {
             true => (format!("more than {} states", self.max_states), ", or raise --max-states"),
@@ -294,13 +298,13 @@ impl<'a> Stepper<'a> {
         };
         let why = format!(
             "{count} are possible after {line}, and they differ in {}{remedy}{flag}",
-            open.join(", ")
+            differing.join(", ")
         );
         LogError::Limit { line: line.number, why }
     }
 }
 
-const LOG_INIT: &str = r#". Begin the log with {"action": "Init", "state": {…}}"#;
+const LOG_INIT_REMEDY: &str = r#". Begin the log with {"action": "Init", "state": {…}}"#;
 
 /// Writes an evaluation error with its own place, or else with this one.
 fn error_text(stop: Stop, at: &Location) -> String {

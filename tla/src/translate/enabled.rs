@@ -69,6 +69,7 @@ impl<'a> Lowering<'a> {
     /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
     pub(super) fn context_for_symbol(&self, symbol: usize, mut cx: Context) -> Context {
         if let Some(enabled_scope) = &mut cx.enabled_scope {
+            // Symbols are numbered as they are made, and the first `module_symbols` are the modules' own.
             enabled_scope.is_from_outside |=
                 (self.module_symbols..enabled_scope.first_symbol).contains(&symbol);
         }
@@ -81,7 +82,8 @@ impl<'a> Lowering<'a> {
         let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
             return self.call(value, &[], cx);
         };
-        // The order of `ENABLED` and a substitution does not matter if that changes nothing.
+        // The order of `ENABLED` and a substitution does not matter if that changes nothing. An instance keeps its variables if each
+        // stands for the root module's variable of the same name.
         if self.names.is_within(instance, enabled_scope.instance)
             || self.names.keeps_variables(Some(instance))
         {

@@ -2,6 +2,7 @@
 //! turns the syntax of each formula into an expression, and infers its type, or kind.
 //!
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
+//! Of the errors, `mistake` is for what TLC rejects too, and `refuse` for what this engine does not support.
 use std::{mem, sync::Arc};
 
 use super::{
@@ -61,7 +62,8 @@ fn translate_once(
     match (&config.specification, &config.init, &config.next) {
         (Some(node), None, None) => {
             let formula = lowering.formula(node, cx.with(Role::Init))?;
-            split_specification(&mut model.spec, formula).ok_or_else(|| node.at.refuse(NO_SPECIFICATION))?;
+            split_specification(&mut model.spec, formula)
+                .ok_or_else(|| node.at.refuse(UNSUPPORTED_SPECIFICATION))?;
         }
         (None, Some(init), Some(next)) => {
             model.spec.init = Some(lowering.formula_up_to(Level::State, init, cx.with(Role::Init))?);
@@ -76,14 +78,14 @@ fn translate_once(
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
     // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
     // together.
-    let own = mem::take(&mut lowering.primed_bodies);
-    let properties_using_actions = |lowering: &mut Lowering<'_>, node| {
-        (!mem::take(&mut lowering.primed_bodies).is_disjoint(&own)).then(|| name_of(node).into())
+    let spec_actions = mem::take(&mut lowering.primed_bodies);
+    let name_if_it_shares_an_action = |lowering: &mut Lowering<'_>, node| {
+        (!mem::take(&mut lowering.primed_bodies).is_disjoint(&spec_actions)).then(|| name_of(node).into())
     };
     for node in &config.invariants {
         let name = name_of(node);
         let invariant = lowering.formula_up_to(Level::State, node, cx);
-        model.properties_using_actions.extend(properties_using_actions(&mut lowering, node));
+        model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.symbols[it].level_info.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
             return Err(node.at.mistake(format!(
@@ -111,7 +113,7 @@ fn translate_once(
     for node in &config.properties {
         lowering.primed_bodies.clear();
         let formula = lowering.formula(node, cx)?;
-        model.properties_using_actions.extend(properties_using_actions(&mut lowering, node));
+        model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         if !is_property(&formula) {
             return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
         }
@@ -123,6 +125,7 @@ fn translate_once(
         }
         add_property(&mut model.spec, name_of(node).into(), formula);
     }
+    // Trace validation asks for further definitions by name.
     if let Purpose::Trace { wanted, .. } = purpose {
         for name in wanted {
             let Some(symbol) = lowering.names.lookup(scope, name) else { continue };
@@ -162,7 +165,8 @@ fn translate_once(
     Ok(TranslatedModel { mixes_kinds: lowering.mixes_kinds, ranks: lowering.ranks, ..model })
 }
 
-const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
+const UNSUPPORTED_SPECIFICATION: &str =
+    r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
 
 impl<'a> Lowering<'a> {
     /// Translates a formula whose TLA+ level (constant, state, action or temporal) may be at most `level`.
@@ -186,12 +190,14 @@ fn replacements<'a>(
     config: &'a Config,
     purpose: Purpose<'_>,
 ) -> Result<Vec<(usize, &'a Replacement)>, SpecError> {
+    // Trace validation supplies these constants itself.
     let given = if let Purpose::Trace { given, .. } = purpose { given } else { &[] };
     let is_set = |name: &str| given.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name);
     if let Some((at, name)) = names.constants.iter().find(|(_, name)| !is_set(name)) {
-        let strays = config.constants.iter().filter(|(_, it, _)| names.lookup(scope, it).is_none());
-        let misspelled =
-            strays.map(|(at, it, _)| (at, it, did_you_mean(it, [*name]))).find(|(.., hint)| !hint.is_empty());
+        let undeclared = config.constants.iter().filter(|(_, it, _)| names.lookup(scope, it).is_none());
+        let misspelled = undeclared
+            .map(|(at, it, _)| (at, it, did_you_mean(it, [*name])))
+            .find(|(.., hint)| !hint.is_empty());
         return Err(match misspelled {
             Some((at, it, hint)) => at.mistake(format!("there is no constant `{it}`{hint}")),
             None => at.mistake(format!(

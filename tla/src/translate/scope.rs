@@ -1,7 +1,8 @@
 //! Name resolution: the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
-//! rejects these also where the model does not use the definition.
+//! rejects these also where the model does not use the definition. Such an error is a `mistake`, whereas `refuse` reports what this
+//! engine does not support. A level says whether an expression is constant, or depends on a state, a step or a behaviour.
 use std::{collections::HashMap, iter};
 
 use super::{
@@ -124,6 +125,8 @@ impl<'a> SymbolTable<'a> {
         Ok((names, scope))
     }
 
+    /// Resolves a module, and returns the scope at its end and its exports. `module_group` has the root module or `INSTANCE` that it
+    /// belongs to, in which each extended module is read only once.
     fn module(
         &mut self,
         module: &'a Module,
@@ -131,8 +134,8 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<(Scope, Exports<'a>), SpecError> {
         let first = self.symbols.len();
         let instance = module_group.instance.map(|(number, ..)| number);
-        let everywhere = self.standard(&[PREDEFINED]);
-        let mut scope = self.import(&module.at, Scope::default(), &everywhere)?;
+        let predefined = self.standard(&[PREDEFINED]);
+        let mut scope = self.import(&module.at, Scope::default(), &predefined)?;
         let mut exports = Vec::new();
         for unit in &module.units {
             let new = match &unit.what {
@@ -233,7 +236,7 @@ impl<'a> SymbolTable<'a> {
         Ok(scope)
     }
 
-    /// Adds a definition, or the announcement of a recursive one, to a scope.
+    /// Adds a definition, or the forward declaration of a recursive one, to a scope.
     pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, SpecError> {
         let (name, arities, definition) = match &unit.what {
             UnitKind::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
@@ -242,17 +245,18 @@ impl<'a> SymbolTable<'a> {
             }
             _ => return Ok(outer),
         };
-        let is_announced = |it: &usize| {
+        let is_forward_declared = |it: &usize| {
             matches!(self.symbols[*it].meaning, Meaning::ForwardDeclared)
                 && self.symbols[*it].arities.len() == arities.len()
         };
-        let announced = self.lookup(outer, name).filter(is_announced);
-        let symbol = announced.unwrap_or_else(|| self.add_symbol(Meaning::ForwardDeclared, Vec::new()));
+        let forward_declared = self.lookup(outer, name).filter(is_forward_declared);
+        let symbol =
+            forward_declared.unwrap_or_else(|| self.add_symbol(Meaning::ForwardDeclared, Vec::new()));
         // `RECURSIVE` does not say which parameters are operators.
         self.symbols[symbol].arities = arities;
         let inner = self.import(&unit.at, outer, &[(name, symbol)])?;
         if let Some(definition) = definition {
-            let is_recursive = announced.is_some() || definition.is_recursive_function;
+            let is_recursive = forward_declared.is_some() || definition.is_recursive_function;
             let scope = if is_recursive { inner } else { outer };
             self.symbols[symbol].meaning = Meaning::Defined { definition, scope, is_recursive };
         }
@@ -276,7 +280,7 @@ impl<'a> SymbolTable<'a> {
 
     /// Checks the names in an expression, and returns its level.
     fn check(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
-        let mut parts = Vec::new();
+        let mut levels = Vec::new();
         match &node.form {
             Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::default()),
             Form::Call(path, arguments) => {
@@ -299,34 +303,34 @@ impl<'a> SymbolTable<'a> {
                 }
                 let arities = arities.clone();
                 for (argument, arity) in iter::zip(arguments, arities) {
-                    parts.push(self.check_argument(argument, arity, scope)?);
+                    levels.push(self.check_argument(argument, arity, scope)?);
                 }
-                self.level_of_call(&node.at, symbol, &parts)
+                self.level_of_call(&node.at, symbol, &levels)
             }
-            Form::Builtin(sign, operands) => {
+            Form::Builtin(operator, operands) => {
                 for operand in operands {
-                    parts.push(self.check(operand, scope)?);
+                    levels.push(self.check(operand, scope)?);
                 }
-                self.level_of_builtin(&node.at, sign, operands, &parts)
+                self.level_of_builtin(&node.at, operator, operands, &levels)
             }
             Form::Record(_, fields) => {
                 for (index, (name, value)) in fields.iter().enumerate() {
                     if fields[..index].iter().any(|(other, _)| other == name) {
                         return Err(node.at.mistake(format!("this record has the field {name} twice")));
                     }
-                    parts.push(self.check(value, scope)?);
+                    levels.push(self.check(value, scope)?);
                 }
-                self.require_level(&node.at, &parts, Level::Action)
+                self.require_level(&node.at, &levels, Level::Action)
             }
-            Form::Binding(sign, binders, body) => {
+            Form::Binding(operator, binders, body) => {
                 for set in binders.iter().flat_map(|it| &it.set) {
-                    parts.push(self.check(set, scope)?);
+                    levels.push(self.check(set, scope)?);
                 }
-                self.require_level(&node.at, &parts, Level::Action)?;
+                self.require_level(&node.at, &levels, Level::Action)?;
                 let names = binders.iter().flat_map(|it| &it.names).map(|name| (&**name, 0));
                 let inner = self.formals(&node.at, scope, names)?;
-                parts.push(self.check(body, inner)?);
-                self.level_of_builtin(&node.at, sign, &[], &parts)
+                levels.push(self.check(body, inner)?);
+                self.level_of_builtin(&node.at, operator, &[], &levels)
             }
             Form::Let(units, body) => {
                 let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
@@ -334,15 +338,15 @@ impl<'a> SymbolTable<'a> {
             }
             Form::Lambda(..) => Err(node.at.refuse("a LAMBDA where a value is needed")),
             Form::Except(function, updates) => {
-                parts.push(self.check(function, scope)?);
+                levels.push(self.check(function, scope)?);
                 let inner = self.bind(scope, "@", Meaning::Formal);
                 for (path, value) in updates {
                     for key in path {
-                        parts.push(self.check(key, scope)?);
+                        levels.push(self.check(key, scope)?);
                     }
-                    parts.push(self.check(value, inner)?);
+                    levels.push(self.check(value, inner)?);
                 }
-                self.require_level(&node.at, &parts, Level::Action)
+                self.require_level(&node.at, &levels, Level::Action)
             }
         }
     }
@@ -385,6 +389,7 @@ impl<'a> SymbolTable<'a> {
         self.import(at, scope, &names)
     }
 
+    /// Returns the symbol of a path such as `I!Op`.
     pub(super) fn resolve(
         &self,
         at: &Location,

@@ -180,7 +180,7 @@ impl<A: Conforms> Actions<A> {
             StepKind::Sent { cause, effect, .. } => {
                 self.nodes.entry(id).or_default().sent.insert((*cause, *effect as usize));
             }
-            StepKind::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
+            StepKind::Synced { records } if A::TELLS_SYNCS => self.push_sync(step.number, id, *records),
             StepKind::Crashed { records } => self.on_crash(step.number, id, *records),
             StepKind::Wiped => {
                 self.nodes.remove(&id);
@@ -198,18 +198,18 @@ impl<A: Conforms> Actions<A> {
     pub fn finish(self) -> Vec<(u64, Json)> {
         let mut actions = A::arranged(self.list.into_iter().flatten().collect());
         // This is the earliest fault that the algorithm does not tolerate, with its step.
-        let beyond = self.wiped.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
-        let (from, fault) = beyond.unwrap_or((u64::MAX, String::new()));
+        let untolerated = self.wiped.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
+        let (fault_step, fault) = untolerated.unwrap_or((u64::MAX, String::new()));
         if let Some(AuditFailure { step, action: breach, is_excusable }) = self.breach {
             if !is_excusable {
                 // The run is wrong whatever the spec says of the actions after the fault.
-                actions.retain(|(step, _)| *step < from);
+                actions.retain(|(step, _)| *step < fault_step);
                 actions.push((step, breach));
                 return actions;
             }
             actions.push((step, breach));
         }
-        for (_, action) in actions.iter_mut().filter(|(step, _)| *step >= from) {
+        for (_, action) in actions.iter_mut().filter(|(step, _)| *step >= fault_step) {
             action["beyond"] = json!(fault);
         }
         actions
@@ -217,9 +217,9 @@ impl<A: Conforms> Actions<A> {
 
     /// Handles a crash in step `number`, after which the node has only its first `survived` records.
     fn on_crash(&mut self, number: u64, id: NodeId, survived: u64) {
-        let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|taken| taken.index);
+        let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
         if A::TELLS_SYNCS {
-            self.synced(number, id, survived);
+            self.push_sync(number, id, survived);
         } else {
             self.undo_lost_actions(id, survived);
         }
@@ -240,6 +240,7 @@ impl<A: Conforms> Actions<A> {
         effects: &[Effect<A::Node>],
     ) {
         let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
+        // Each action comes with the index of the effect at which it happens.
         let mut actions = A::actions(&Done { node: id, input, effects, before }).into_iter().peekable();
         // A boot begins with the action `Restart`.
         let mut may_own_record = input.is_none();
@@ -295,9 +296,9 @@ impl<A: Conforms> Actions<A> {
         }
         let incarnation = self.nodes.entry(id).or_default();
         let before = incarnation.view.replace(view.clone());
-        let last = incarnation.actions.last().map(|taken| taken.index);
+        let last = incarnation.actions.last().map(|undoable| undoable.index);
         match last.and_then(|index| self.list[index].as_mut()) {
-            Some((of, action)) if *of == number => action["post"] = post,
+            Some((step, action)) if *step == number => action["post"] = post,
             _ if before.is_some_and(|before| before == *view || A::post(&before) == post) => {}
             _ => {
                 self.push(number, id, json!({ "action": "Look", "post": post }));
@@ -306,7 +307,7 @@ impl<A: Conforms> Actions<A> {
     }
 
     /// Reports to the spec that the node's first records are durable. A record that survives a crash without a sync is durable too.
-    fn synced(&mut self, number: u64, id: NodeId, durable: u64) {
+    fn push_sync(&mut self, number: u64, id: NodeId, durable: u64) {
         let incarnation = self.nodes.entry(id).or_default();
         if durable > incarnation.synced {
             let action = json!({ "action": "Sync", "records": durable - incarnation.synced });
@@ -324,25 +325,25 @@ impl<A: Conforms> Actions<A> {
         let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
             return;
         };
-        let has_left = |taken: &UndoableAction| taken.in_memory_at.is_some_and(|at| sent.contains(&at));
-        let is_revealed =
-            |taken: &UndoableAction| taken.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
+        let was_sent = |undoable: &UndoableAction| undoable.in_memory_at.is_some_and(|at| sent.contains(&at));
+        let precedes_a_send =
+            |undoable: &UndoableAction| undoable.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
         let mut has_undone = false;
-        for (position, taken) in actions
+        for (position, undoable) in actions
             .iter()
             .enumerate()
-            .skip_while(|(_, taken)| taken.records <= survived || is_revealed(taken))
+            .skip_while(|(_, undoable)| undoable.records <= survived || precedes_a_send(undoable))
         {
             let stays = match position {
                 // The first action is `Restart`, without which the node could not send.
-                0 => actions.iter().any(has_left),
-                _ if has_undone => has_left(taken),
-                _ => is_revealed(taken),
+                0 => actions.iter().any(was_sent),
+                _ if has_undone => was_sent(undoable),
+                _ => precedes_a_send(undoable),
             };
             if !stays {
-                self.list[taken.index] = None;
+                self.list[undoable.index] = None;
                 has_undone = true;
-            } else if let Some((_, Json::Object(action))) = &mut self.list[taken.index] {
+            } else if let Some((_, Json::Object(action))) = &mut self.list[undoable.index] {
                 // The recorded state includes what the crash has lost.
                 action.remove("post");
                 action.insert("after_lost_record".to_owned(), json!(true));

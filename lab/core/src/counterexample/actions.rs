@@ -81,7 +81,7 @@ fn line<N: Node>(action: &Action<N>) -> Line {
     }
 }
 
-/// Reads lines of a replay file. An error has the index of the line.
+/// Parses lines of a replay file into typed actions. An error has the index of the line.
 pub(crate) fn parse_lines<'l, N: Node>(
     lines: impl IntoIterator<Item = &'l str>,
 ) -> Result<Vec<Scheduled<N>>, (usize, serde_json::Error)> {
@@ -105,7 +105,7 @@ pub(crate) fn from_lines<N: Node>(lines: &[Line]) -> Vec<Scheduled<N>> {
         .unwrap_or_else(|(index, error)| panic!("action {}: {error}", index + 1))
 }
 
-/// Reads the lines of a replay file. An error has the index of the line.
+/// Validates the lines of a replay file, and gives each its readable text. An error has the index of the line.
 pub(crate) fn read_lines<N: Node>(lines: &[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)> {
     Ok(parse_lines::<N>(lines.iter().copied())?.iter().map(Scheduled::line).collect())
 }

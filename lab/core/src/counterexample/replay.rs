@@ -58,17 +58,17 @@ fn replay_actions<A: Simulated>(
     let list = actions::from_lines(lines);
     let mut cluster =
         untimed::Judge::world(&checker, counterexample.nodes, &observers, actions::random_choices(&list));
-    let max = until.row.unwrap_or(usize::MAX);
+    let max_rows = until.row.unwrap_or(usize::MAX);
     let mut stopped = false;
     // This is the first action that cannot be performed, with its number.
     let mut skipped = None;
     for ((scheduled, line), number) in list.iter().zip(lines).zip(1..) {
         let action = &scheduled.action;
-        stopped = diagram().len() >= max;
+        stopped = diagram().len() >= max_rows;
         if stopped || cluster.violation().is_some() {
             break;
         }
-        let rows = diagram().len();
+        let rows_before = diagram().len();
         let content = describe_delivery::<A, _>(&cluster, action);
         let packet = if let Action::Deliver(address) = action { cluster.packet_at(address) } else { None };
         if !scheduled.execute(&mut cluster) {
@@ -78,11 +78,11 @@ fn replay_actions<A: Simulated>(
         let extra_row = extra_row::<A, _>(&cluster, action, content);
         let is_failure = cluster.violation().is_some();
         let drawn = &mut observers.borrow_mut().0.rows;
-        if drawn.len() == rows {
+        if drawn.len() == rows_before {
             drawn.add_extra(extra_row, is_failure);
             // A message that makes its receiver panic has arrived, although no step reports that.
             if is_failure && let Some(packet) = packet {
-                drawn.unsynced.arrived(packet, rows);
+                drawn.unsynced.arrived(packet, rows_before);
             }
         }
     }
@@ -91,7 +91,7 @@ fn replay_actions<A: Simulated>(
     let mut rows = diagram().clone();
     let violation =
         if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
-    if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max {
+    if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max_rows {
         let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
         unfinished_work_rows::<A>(cluster.nodes())
             .into_iter()
@@ -133,6 +133,7 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     let text = content.unwrap_or_else(|| action.to_string());
     match action {
         Action::Deliver(address) => {
+            // Once a replaced disk has booted beside its successor, a receiver may refuse (fence) a message, and then takes no step.
             let is_fenced = cluster.nodes().old_disk().is_some() && cluster.violation().is_none();
             let text = if is_fenced { format!("{text}; is fenced") } else { text };
             ExtraRow { at: node(address.to), from: node(address.from), text }
@@ -174,9 +175,9 @@ fn replay_timed<A: Simulated>(
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let mut simulation =
         simulation::<A>(config, node_config_from_json::<A>(&counterexample.node), &observers)?;
-    let max = until.row.unwrap_or(usize::MAX);
+    let max_rows = until.row.unwrap_or(usize::MAX);
     let mut should_continue = true;
-    while should_continue && diagram().len() < max {
+    while should_continue && diagram().len() < max_rows {
         should_continue = simulation.step();
     }
     let state = until.state.map(|id| node_state(simulation.nodes(), id));
@@ -207,7 +208,7 @@ fn replay_timed<A: Simulated>(
         let kind = checked.failure.as_ref().map(Failure::kind);
         rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
-        if rows.len() < max {
+        if rows.len() < max_rows {
             if let Some(ViolationKind::Panic(panic)) = kind {
                 rows.add_panic(panic);
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
@@ -251,7 +252,8 @@ pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>>
 }
 
 fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
-    let counterexample = Counterexample::read(subject, text, false)?;
+    let accepts_edits = false;
+    let counterexample = Counterexample::read(subject, text, accepts_edits)?;
     let _printing = step_log::print_if_asked();
     let violation = step_log::logged(counterexample.seed, "replay", || {
         (subject.replay)(&counterexample, Until::default())

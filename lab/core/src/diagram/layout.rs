@@ -20,7 +20,7 @@ const MARGIN: usize = 4;
 const MIN_TEXT_WIDTH: usize = 43;
 
 /// The minimum number of consecutive quiet timers that are folded into one line.
-const FOLDED_FROM: usize = 6;
+const MIN_FOLDED_TIMERS: usize = 6;
 
 /// A run that was not shrunk may have thousands of events. A report shows this many of those before its last rows.
 const MAX_EARLIER_EVENTS: usize = 200;
@@ -39,21 +39,24 @@ impl Rows {
     /// without records or events is folded to its first and last.
     pub fn end(&self, max: usize) -> Vec<String> {
         let pinned = self.pinned_rows();
-        let is_tick = |index: &usize| {
+        let is_quiet_timer = |index: &usize| {
             self.rows[*index].is_quiet && self.rows[*index].is_timer && !pinned.contains(index)
         };
         // Each line stands for a range of rows.
         let mut ranges = Vec::new();
         let mut start = 0;
-        for run in Vec::from_iter(0..self.len()).chunk_by(|one, next| is_tick(one) && is_tick(next)) {
+        for run in
+            Vec::from_iter(0..self.len()).chunk_by(|one, next| is_quiet_timer(one) && is_quiet_timer(next))
+        {
             let end = start + run.len();
-            match run.len() >= FOLDED_FROM {
+            match run.len() >= MIN_FOLDED_TIMERS {
                 true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
                 false => ranges.extend((start..end).map(|index| index..index + 1)),
             }
             start = end;
         }
         let last = ranges.split_off(ranges.len().saturating_sub(max));
+        // `STEP` is the symbol of an ordinary step. Other rows, such as crashes, have their own.
         let is_event = |index: usize| self.rows[index].has_event || self.rows[index].mark != STEP;
         ranges.retain(|rows| is_event(rows.start) || pinned.contains(&rows.start));
         let earlier = ranges.split_off(ranges.len().saturating_sub(MAX_EARLIER_EVENTS));
@@ -71,7 +74,7 @@ impl Rows {
             }
             match end - start {
                 1 => lines.extend(self.row_lines(start)),
-                ticks => lines.push(gap_line(ticks, "in which only timers fire")),
+                timers => lines.push(gap_line(timers, "in which only timers fire")),
             }
             next = end;
         }
@@ -136,6 +139,7 @@ impl Rows {
     /// Returns the rows that even a shortened diagram shows, because the notes above it refer to them.
     fn pinned_rows(&self) -> Vec<usize> {
         let mut rows = Vec::new();
+        // A premature output arrived although a crash lost a record that it may rely on.
         for premature in self.unsynced.examples() {
             rows.extend(premature.output.row);
             rows.extend([premature.crash_row, premature.arrival_row]);
@@ -149,6 +153,7 @@ impl Rows {
         rows
     }
 
+    /// Returns the width of a lane, which is the column of one node.
     fn lane_width(&self) -> usize {
         ((WIDTH - MARGIN - 1 - MIN_TEXT_WIDTH) / self.is_up.len().max(1)).clamp(4, 12)
     }

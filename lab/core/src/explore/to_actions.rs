@@ -46,13 +46,15 @@ pub(crate) fn run_to_goal<A: Simulated>(
     path: &[Action<A::Node>],
     goal: &str,
 ) -> Counterexample {
-    unshrunk(scope, &translate_path::<A>(scope, path), nothing(format!("until {goal}")))
+    let no_violation = nothing(format!("until {goal}"));
+    unshrunk(scope, &translate_path::<A>(scope, path), no_violation)
 }
 
 fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: Violation) -> Counterexample {
+    // The nodes' settings also carry the plan of the Byzantine nodes.
     let node = with_plan(to_json(&scope.config).unwrap_or_default(), &scope.liars);
-    let course = Schedule::Actions(actions::to_lines(list));
-    Counterexample { seed: None, nodes: scope.nodes, node, violation, course }
+    let schedule = Schedule::Actions(actions::to_lines(list));
+    Counterexample { seed: None, nodes: scope.nodes, node, violation, course: schedule }
 }
 
 /// Builds a judge that checks safety only: with `has_liveness_phase: false`, the run does not continue for a liveness check.
@@ -99,7 +101,7 @@ impl Translator {
         // An untimed cluster has other clocks, so a message that may hold a clock reading cannot be matched by content.
         let address = |packet: &Packet<N>| match N::clock_bound(&scope.config) {
             Some(_) => Address::new(packet.from, packet.to, packet.kind()),
-            None => address(packet),
+            None => address_by_content(packet),
         };
         let action = match action {
             Action::Choosing { action, node, values } => {
@@ -107,6 +109,7 @@ impl Translator {
                 return self.add(scope, action, list);
             }
             Action::Start { chosen, opening, .. } => {
+                // The start consists of the random choices of the first boots, and the scope's scripted opening steps.
                 for (node, values) in chosen {
                     list.push(untimed::Action::ChooseAtStart { node: *node, values: values.clone() });
                 }
@@ -153,7 +156,7 @@ fn client(index: usize) -> ClientId {
 }
 
 /// Identifies a packet in flight by its link, its kind and its content.
-fn address<N: Node>(packet: &Packet<N>) -> Address {
+fn address_by_content<N: Node>(packet: &Packet<N>) -> Address {
     let address = Address::new(packet.from, packet.to, packet.kind());
     match &packet.content {
         Content::Input(input) => address.saying(input),

@@ -41,7 +41,9 @@ impl fmt::Display for LongestOutage {
 pub(crate) struct FaultPeriods {
     /// Tracks which faults overlap and share their end.
     lasting: Outages,
+    /// The active faults, each with its start.
     open: Vec<(InjectedFault, Time)>,
+    /// The faults that are over, each with its start and end.
     closed: Vec<(InjectedFault, Time, Time)>,
     /// The end of fault injection.
     healed_at: Option<Time>,

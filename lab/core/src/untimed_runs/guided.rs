@@ -26,8 +26,10 @@ const DEFAULT_MEMORY: u64 = 64;
 /// Cloning a cluster costs about as much as this many steps. The charge also ends the search of a cluster that takes no steps.
 const STEPS_PER_BRANCH: u64 = 100;
 
+/// Searches until a walk fails, the budget of steps is spent, or `progress` returns false.
 pub(super) fn search<A: Simulated>(run: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
-    let default_size = DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == run.seed % 1_000).map(|it| it.1);
+    let default_size =
+        DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == run.seed % 1_000).map(|(_, nodes)| *nodes);
     let settings = run.extra();
     let budget = settings.search_steps.or(default_size.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
     let memory = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY).saturating_mul(1 << 20);

@@ -6,6 +6,8 @@
 //!   kinds of its effects, and a summary of the node's past.
 //! - A cluster after a move, which is one stimulus with its deliveries: the roles of its nodes, and in which numbers each lags
 //!   behind another node.
+//!
+//! The enum variants in a node's view stand for its role, and the integers in it, such as a term, are its numbers.
 use std::hash::Hash;
 use std::mem;
 
@@ -35,7 +37,7 @@ struct NodeHistory {
     view: ViewSummary,
     changes: ChangeCounts,
     /// A set of bits for the roles that the node has had.
-    roles: u64,
+    past_roles: u64,
     /// Whether the node has had its present role before.
     has_old_role: bool,
     /// A set of bits for the numbers that have ever fallen without a restart, such as the length of a truncated log.
@@ -68,7 +70,7 @@ pub(in crate::untimed) struct Sighting {
 #[derive(Clone, Default)]
 pub(super) struct Features {
     histories: Vec<NodeHistory>,
-    /// The features of this segment of the walk.
+    /// The features of this segment of the walk, or `None` if the walk records none.
     recorded: Option<Vec<Sighting>>,
     moves: u32,
 }
@@ -121,8 +123,8 @@ impl Features {
         if has_new_role {
             let bit = 1 << (digest(&role) % 64);
             history.changes.roles += 1;
-            history.has_old_role = history.roles & bit != 0;
-            history.roles |= bit;
+            history.has_old_role = history.past_roles & bit != 0;
+            history.past_roles |= bit;
         }
         if let Some(recorded) = &mut self.recorded {
             let fell = history.view.numbers_below(&before);

@@ -20,13 +20,19 @@ const COMMIT_PROPAGATION_TIME: Duration = Duration::from_secs(1);
 struct Log {
     /// The message at each offset that is known.
     entries: BTreeMap<i64, Entry>,
-    /// The call that sent each message, and the first call that showed its offset, with that offset.
-    sends: HashMap<String, (usize, Option<(usize, i64)>)>,
+    /// The sends, by the text of their message.
+    sends: HashMap<String, Sent>,
     /// The calls that committed an offset, with that offset.
     commits: Vec<(usize, i64)>,
     /// The last of the final polls of this log, and whether it succeeded and found no more messages.
     last_poll: usize,
     is_drained: bool,
+}
+
+struct Sent {
+    call: usize,
+    /// The first call that showed the message's offset, with that offset.
+    first_shown: Option<(usize, i64)>,
 }
 
 struct Entry {
@@ -49,7 +55,8 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     for (index, call) in calls.iter().enumerate() {
         if let Some(key) = call.request["key"].as_str() {
             let message = message_text(&call.request["msg"]);
-            if logs.entry(key.into()).or_default().sends.insert(message.clone(), (index, None)).is_some() {
+            let sent = Sent { call: index, first_shown: None };
+            if logs.entry(key.into()).or_default().sends.insert(message.clone(), sent).is_some() {
                 return findings.unknown.push(format!("the plan sends {message} to log {key} twice"));
             }
         } else if call.is_final {
@@ -184,8 +191,8 @@ impl Log {
             let text = || format!("offset {offset} of log {key} holds both {} and {message}", entry.message);
             findings.violate("two messages at one offset", &[entry.reported_by, call], &text);
         }
-        let sent = self.sends.get_mut(&message).filter(|(send, _)| calls[*send].began < calls[call].ended);
-        let Some((send, shown)) = sent else {
+        let sent = self.sends.get_mut(&message).filter(|sent| calls[sent.call].began < calls[call].ended);
+        let Some(Sent { call: send, first_shown }) = sent else {
             return findings.violate("invented message", &[call], &|| {
                 format!("no client had sent {message} to log {key}")
             });
@@ -194,7 +201,7 @@ impl Log {
             let text = || format!("{message} was refused with a definite error, and is in log {key}");
             findings.violate("aborted read", &[*send, call], &text);
         }
-        let (first, first_offset) = *shown.get_or_insert((call, offset));
+        let (first, first_offset) = *first_shown.get_or_insert((call, offset));
         if first_offset != offset {
             let text = || format!("{message} is at the offsets {first_offset} and {offset} of log {key}");
             findings.violate("duplicate message", &[first, call], &text);
@@ -245,16 +252,24 @@ fn check_committed(
     let list = &calls[call];
     for key in list.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
-        let begun = &commits[..commits.partition_point(|(it, _)| calls[*it].began < list.ended)];
+        let begun = &commits[..commits.partition_point(|(commit, _)| calls[*commit].began < list.ended)];
         // A commit must be visible at its own node as soon as it has ended, and at the others `COMMIT_PROPAGATION_TIME` later.
-        let is_expected =
-            |it: &Call| it.ended + COMMIT_PROPAGATION_TIME * u32::from(it.node != list.node) < list.began;
-        let expected =
-            begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_expected(&calls[*it]));
+        let is_expected = |commit: &Call| {
+            commit.ended + COMMIT_PROPAGATION_TIME * u32::from(commit.node != list.node) < list.began
+        };
+        let expected = begun
+            .iter()
+            .rfind(|(commit, _)| calls[*commit].outcome == Outcome::Ok && is_expected(&calls[*commit]));
         let Some(&(expected, _)) = expected else { continue };
         // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
-        let is_later = |it: &Call| it.outcome == Outcome::Unknown || it.ended >= calls[expected].began;
-        let min = begun.iter().filter(|(it, _)| is_later(&calls[*it])).map(|it| it.1).min().unwrap_or(0);
+        let is_later =
+            |commit: &Call| commit.outcome == Outcome::Unknown || commit.ended >= calls[expected].began;
+        let min = begun
+            .iter()
+            .filter(|(commit, _)| is_later(&calls[*commit]))
+            .map(|(_, offset)| *offset)
+            .min()
+            .unwrap_or(0);
         if integer(&offsets[key]).unwrap_or(0) < min {
             let text =
                 || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);

@@ -1,7 +1,8 @@
 //! Keeps the ptrace tracer and the running traced thread on one CPU core.
 //!
 //! The two take turns, and waking a thread on another, idle core costs several times as much as a switch on the same core. The kernel still
-//! chooses that core: the tracer lets go of it after each step and at regular stops, so parallel runs spread over the idle cores.
+//! chooses that core: the tracer lets go of it after each step and every so many ptrace stops, so parallel runs spread over the
+//! idle cores.
 use std::cell::Cell;
 
 use nix::{
@@ -16,6 +17,7 @@ const STOPS_BETWEEN_MOVES: u32 = 2048;
 /// The calling thread stays on its core while this value lives.
 pub(super) struct Pin {
     core: usize,
+    /// The thread's earlier affinity, which is restored on drop.
     allowed: CpuSet,
 }
 
