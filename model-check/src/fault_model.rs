@@ -87,6 +87,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 let mut synced = Server::clone(server);
                 synced.sync(server.unsynced.len());
                 *server = Shared::new(synced);
+                // No output of this node waits for its disk any longer.
                 state.network.mark_sent(id, u32::MAX, u32::MAX);
             }
         }

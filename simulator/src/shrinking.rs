@@ -25,6 +25,7 @@ impl Monitoring {
     /// counterexample.
     #[must_use]
     pub fn start(should_continue: impl FnMut(Progress) -> bool + 'static) -> Monitoring {
+        // The guard keeps the previous monitor, and restores it when it is dropped.
         Monitoring(MONITOR.replace(Some(Box::new(should_continue))))
     }
 }

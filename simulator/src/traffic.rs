@@ -90,6 +90,7 @@ impl Traffic {
         })
     }
 
+    /// Makes all links from and to a node hold their messages until this time.
     pub(crate) fn clog(&mut self, node: NodeId, until: Time) {
         let node = node.0 as usize - 1;
         self.clogged_until = self.clogged_until.max(until);
@@ -183,7 +184,7 @@ struct PriorityPool {
     deliveries: u64,
     waiting: usize,
     /// The range of the time between two deliveries. `key` seeds the draws from it.
-    slot: DrawRange,
+    interval: DrawRange,
     key: DrawKey,
 }
 
@@ -196,7 +197,7 @@ impl PriorityPool {
             change_points: drawn_change_points(config.seed, priorities),
             deliveries: 0,
             waiting: 0,
-            slot: DrawRange::new(&priorities.slot),
+            interval: DrawRange::new(&priorities.slot),
             key: DrawKey::new(config.seed, Site::Priority, 2, 0),
         })
     }
@@ -232,8 +233,8 @@ impl PriorityPool {
         highest
     }
 
-    fn next_slot(&self, now: Time) -> Time {
-        Time(now.0 + self.slot.at(self.key.bits(self.deliveries)).max(1))
+    fn next_delivery_time(&self, now: Time) -> Time {
+        Time(now.0 + self.interval.at(self.key.bits(self.deliveries)).max(1))
     }
 }
 
@@ -261,13 +262,14 @@ impl Engine<'_> {
         let mut delivery = traffic.delivery(now, from, to, (&self.cluster, packet.payload), delivery);
         let is_held = traffic.links[link].clogged_until > now && delivery != Delivery::Lost;
         let is_pooled = traffic.pool.is_some() && delivery != Delivery::Lost;
+        // The deviation log records each packet's delay or loss, so that a timed run can be shrunk.
         if let Some(log) = &mut self.deviation_log {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
-            let at = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
+            let draw_place = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
             match (is_held, is_pooled) {
-                (true, _) => log.hold(packet.id, at, now),
-                (false, true) => log.hold_for_priority(packet.id, at, now, delivery),
-                (false, false) => delivery = log.packet(at, delivery),
+                (true, _) => log.hold(packet.id, draw_place, now),
+                (false, true) => log.hold_for_priority(packet.id, draw_place, now, delivery),
+                (false, false) => delivery = log.packet(draw_place, delivery),
             }
         }
         let event = Event::Message(packet, from, to);
@@ -279,7 +281,7 @@ impl Engine<'_> {
                 pool.add(link, event);
                 // Each delivery schedules the next one, so only the first waiting message has to start them.
                 if pool.waiting == 1 {
-                    self.queue.push(pool.next_slot(now), Event::Deliver);
+                    self.queue.push(pool.next_delivery_time(now), Event::Deliver);
                 }
                 if let Some(after) = duplicate_after {
                     self.carry_duplicate(after, event);
@@ -299,7 +301,7 @@ impl Engine<'_> {
             log.release_by_priority(packet.id, self.now);
         }
         if pool.waiting > 0 {
-            self.queue.push(pool.next_slot(self.now), Event::Deliver);
+            self.queue.push(pool.next_delivery_time(self.now), Event::Deliver);
         }
         self.queue.push(self.now, event);
     }

@@ -80,29 +80,33 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
         fs::read_to_string(specs.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
     let Exceptions { node_names } =
         toml::from_str(&exceptions).unwrap_or_else(|error| panic!("{folder}/exceptions.toml: {error}"));
-    // `open` maps each module and constant that is not covered yet to its possible strings and the values seen. A spec must cover the
+    // `uncovered` maps each module and constant that is not covered yet to its possible strings and the values seen. A spec must cover the
     // constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
-    let mut open = BTreeMap::new();
+    let mut uncovered = BTreeMap::new();
     for (name, module) in &modules {
         let owners = if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
         for owner in owners {
-            open.extend(
+            uncovered.extend(
                 owner.constants.iter().map(|it| ((name, it), (owner.allowed_strings(it), BTreeSet::new()))),
             );
         }
     }
-    let counts =
+    let must_hold_in_ci =
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
-    for model in specs.models().iter().filter(counts) {
-        let read = specs.modules(model).expect("a spec can be read");
-        let wanted = open.keys().filter(|(module, _)| read.contains_key(*module)).map(|(_, it)| it.as_str());
+    for model in specs.models().iter().filter(must_hold_in_ci) {
+        let used_modules = specs.modules(model).expect("a spec can be read");
+        let wanted = uncovered
+            .keys()
+            .filter(|(module, _)| used_modules.contains_key(*module))
+            .map(|(_, it)| it.as_str());
         let values = constants_of(specs, model, &wanted.collect::<Vec<_>>());
-        open.retain(|(module, constant), (allowed_strings, seen)| {
-            seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
+        uncovered.retain(|(module, constant), (allowed_strings, seen)| {
+            seen.extend(values.get(*constant).filter(|_| used_modules.contains_key(*module)).cloned());
             !is_enough(constant, allowed_strings, seen, &node_names)
         });
     }
-    open.iter()
+    uncovered
+        .iter()
         .map(|((module, constant), (_, seen))| format!("{folder}/{module}!{constant}: only {seen:?}"))
         .collect()
 }

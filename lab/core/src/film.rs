@@ -55,9 +55,11 @@ struct TypedInterpreter<A: Simulated> {
     replicas: Option<Replicas<A::Node>>,
     /// The configuration of the run, as the trace has it.
     config: Json,
-    /// The caption of the last step in its two forms, and what its node holds after it.
+    /// The caption of the last step.
     caption: Option<String>,
+    /// The last step in whole sentences, which readers see in place of its caption.
     sentences: Option<String>,
+    /// The contents of the node after the last step.
     rows: Vec<Row>,
     /// The marks that the last step adds to snapshots.
     snapshots: Vec<InSnapshot>,
@@ -198,6 +200,7 @@ impl<A: Simulated> TypedInterpreter<A> {
             let config = from_json(&header.node_config).ok()?;
             A::validate(&config, header.members()).ok()?;
             let run = from_json::<Config>(&header.config).ok();
+            // In a mixed run, as in a rolling upgrade, some nodes boot with new settings.
             let mixed = run.and_then(|run| Some((new_config::<A>(&run, &config).ok()??, run)));
             Some(Replicas::new(config, mixed, holds, header))
         });

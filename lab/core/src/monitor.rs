@@ -7,7 +7,8 @@ use crate::promise::{Interpreter, Kind, Promise};
 
 /// Monitors the calls on objects. Anything that exceeds its search budget is left to the check at the end of the run.
 pub(crate) struct LinearizabilityMonitor<N: Node> {
-    operation: Interpreter<N>,
+    /// Converts a client's call to an operation of the history checker.
+    interpreter: Interpreter<N>,
     monitor: Monitor,
     /// The call that each client has open. (A map would be compiled again for every algorithm, and is no faster for so few.)
     open: Vec<ClientCall<N>>,
@@ -36,7 +37,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
         let Kind::Objects { data_type: Some(data_type), operation } = promise.kind else { return None };
         // A run must go on after an expected anomaly, so it gets no monitor.
         promise.expected_anomalies.is_empty().then(|| LinearizabilityMonitor {
-            operation,
+            interpreter: operation,
             monitor: Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS),
             open: Vec::new(),
             given_up: 0,
@@ -56,7 +57,9 @@ impl<N: Node> LinearizabilityMonitor<N> {
             returned: None,
             reached: true,
         };
-        let Some(Operation { client, key, op, .. }) = self.operation.operation(&call) else { return Ok(()) };
+        let Some(Operation { client, key, op, .. }) = self.interpreter.operation(&call) else {
+            return Ok(());
+        };
         self.take_open(caller.client);
         self.open.push(call);
         self.monitor.call(client, key, op).map_err(refused)
@@ -70,7 +73,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
 
     fn gave_up(&mut self, call: &ClientCall<N>) {
         self.given_up += 1;
-        if let Some(operation) = self.operation.operation(call) {
+        if let Some(operation) = self.interpreter.operation(call) {
             self.monitor.gave_up(operation.client);
         }
     }
@@ -78,7 +81,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
     fn returned(&mut self, at: Time, caller: Caller, response: &N::Response) -> Result<(), Violation> {
         let Some(mut call) = self.take_open(caller.client) else { return Ok(()) };
         call.returned = Some((at, response.clone()));
-        let Some(operation) = self.operation.operation(&call) else { return Ok(()) };
+        let Some(operation) = self.interpreter.operation(&call) else { return Ok(()) };
         let Some(end) = operation.returned else {
             // The answer leaves open whether the call took effect.
             self.gave_up(&ClientCall { returned: None, ..call });

@@ -155,7 +155,7 @@ struct Recorder<'a, N: Node> {
     excerpt: Option<Excerpt>,
     /// How many steps were left out since the last one that was kept.
     left_out: u64,
-    /// The faults that were announced in these steps.
+    /// The faults that were announced in the steps that were left out.
     faults: Vec<(Time, FaultEvent)>,
     /// How many steps were kept.
     steps: u64,

@@ -42,6 +42,7 @@ pub(crate) struct Hosted {
     pub(crate) running: Option<Mutex<Running>>,
 }
 
+/// The state of a library that the checks read. Each step updates it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Observed {
     pub(crate) nodes: u64,
@@ -59,6 +60,7 @@ pub(crate) struct Observed {
     pub(crate) idle: Duration,
 }
 
+/// The live library with its I/O, which cannot be cloned.
 pub(crate) struct Running {
     pub(crate) adapter: AnyAdapter,
     io: Io,
@@ -100,7 +102,7 @@ impl Node for Hosted {
         arm_tick(&mut io);
         for (index, name) in cluster.chores.iter().enumerate() {
             if settings.get(name) != 0 {
-                io.out.set_timer(Timer::Chore(index), until_chore(&cluster));
+                io.out.set_timer(Timer::Chore(index), chore_delay(&cluster));
             }
         }
         adapter.library().flush(&mut io);
@@ -115,7 +117,7 @@ impl Node for Hosted {
                 voters: cluster
                     .voters
                     .as_ref()
-                    .map_or_else(|| (1..=nodes).collect(), |of| of(adapter.as_any())),
+                    .map_or_else(|| (1..=nodes).collect(), |voters_of| voters_of(adapter.as_any())),
                 led_term,
                 view,
                 version: version(&adapter),
@@ -165,7 +167,7 @@ impl Node for Hosted {
                     adapter.library().tick(io);
                 }
                 Timer::Chore(index) => {
-                    io.out.set_timer(timer, until_chore(cluster));
+                    io.out.set_timer(timer, chore_delay(cluster));
                     adapter.library().chore(cluster.chores[index], io);
                 }
             }
@@ -247,7 +249,7 @@ impl Hosted {
             io.out.set_timer(Timer::Flush, FLUSH_DELAY);
         }
         io.persist();
-        if let Some(voters) = cluster.voters.as_ref().map(|of| of(adapter.as_any()))
+        if let Some(voters) = cluster.voters.as_ref().map(|voters_of| voters_of(adapter.as_any()))
             && voters != self.observed.voters
         {
             // It is unknown which set of voters confirms the pending reads, so they are exempted from that check.
@@ -327,7 +329,7 @@ fn version(adapter: &AnyAdapter) -> BTreeMap<u64, u64> {
     }
 }
 
-fn until_chore(cluster: &Cluster) -> Range<Duration> {
+fn chore_delay(cluster: &Cluster) -> Range<Duration> {
     cluster.chores_every / 20..cluster.chores_every * 2
 }
 

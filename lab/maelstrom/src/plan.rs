@@ -65,18 +65,18 @@ impl Plan {
             let mut calm = test.nemesis_interval.min(test.time_limit / 4);
             // A test may have room for only one fault, which then must not be over in a moment.
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
-            let mut min = if is_short { test.time_limit / 4 } else { Duration::ZERO };
+            let mut min_length = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
                 at += micros(random.around(calm));
                 if at >= end {
                     break;
                 }
-                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(min)));
+                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(min_length)));
                 let fault = class.draw(test.nodes.len(), &mut random);
                 items.push(Planned { at, action: Action::Fault(fault, until) });
                 at = until;
                 calm = test.nemesis_interval;
-                min = Duration::ZERO;
+                min_length = Duration::ZERO;
             }
         }
         let mut random = Random::new(test.seed, &[purpose::REQUESTS]);

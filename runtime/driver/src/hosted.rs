@@ -30,6 +30,7 @@ pub(crate) trait Hosted {
     /// Tells the tracer the gRPC method of the next request.
     fn set_method(&mut self, method: crate::Method);
 
+    /// Begins a round of the driver's loop, in which each timer may fire once.
     fn begin_tick(&mut self);
     /// Disarms the timer that is due first, for [`Input::Timer`]. No timer is taken twice in a tick.
     fn take_due_timer(&mut self, now: Time) -> bool;
@@ -68,6 +69,7 @@ pub(crate) trait Effects {
 /// A message stays unencoded until it leaves, because a long one is encoded by another thread.
 pub(crate) trait AnyMessage: Any + Send {
     fn kind(&self) -> &'static str;
+    /// Says whether the message must be sent in fragments.
     fn is_long(&self) -> bool;
     /// A message that cannot be encoded becomes the reason, which its receiver refuses and reports.
     fn encode(&self, with_names: bool) -> Vec<u8>;
@@ -112,6 +114,7 @@ pub(crate) struct AnyAnswer {
 /// A relayed answer begins with this if it is inexact. No JSON does.
 const INEXACT: &[u8] = b"~";
 
+/// The reason why no downcast in this file can fail.
 const OWN_TYPE: &str = "the driver hands back what this node has made";
 
 pub(crate) enum Input {
@@ -133,6 +136,7 @@ pub(crate) enum DriverStep<'a> {
 /// Numbers the steps of a node, and records them.
 pub(crate) struct StepLog {
     pub(crate) id: NodeId,
+    /// The number of the next step.
     pub(crate) next: u64,
     pub(crate) now: Time,
     pub(crate) recorder: Option<Recorder>,

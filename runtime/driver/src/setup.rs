@@ -68,6 +68,7 @@ pub(crate) struct Replaying<N: Node, E> {
     pub(crate) clock_at_boot: Time,
     pub(crate) keys: Option<Arc<dyn Keys>>,
     pub(crate) disk_nonce: u32,
+    /// Whether the snapshot or some record was stored without names.
     has_read_compact: bool,
     encoding: PhantomData<E>,
 }

@@ -29,6 +29,7 @@ const SESSION_NUMBERS_PER_WRITE: u64 = 1 << 12;
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Meta {
+    /// The path of the data folder.
     #[serde(skip)]
     data: PathBuf,
     /// The random id of the data folder, as the file `identity` has it. This file is ignored if the two differ.

@@ -24,7 +24,9 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
     let ids = |list: &Json| list.as_array().map(|list| list.iter().filter_map(id).collect());
     let mut report = Report::new();
     if let Some(leader) = view.get("leader").filter(|leader| leader.is_null() || leader.is_u64()) {
-        report = report.follows(id(leader), 0, number(&["last_log_index", "last_voted"]).unwrap_or(0));
+        let last_index = number(&["last_log_index", "last_voted"]).unwrap_or(0);
+        // The commit index of 0 is replaced below.
+        report = report.follows(id(leader), 0, last_index);
     }
     report.term = number(&["current_term", "term", "ballot", "promised", "epoch"]);
     report.commit_index = number(&["commit_index", "chosen", "committed"]);
@@ -53,8 +55,8 @@ impl EventLoop {
         let status = self.machine.status();
         let report = self.report();
         let ids = |list: &[NodeId]| list.iter().map(|id| id.0).collect();
-        let now = info.live_config.get();
-        let leader = report.leader.and_then(|id| now.config.member(id));
+        let current = info.live_config.get();
+        let leader = report.leader.and_then(|id| current.config.member(id));
         StatusResponse {
             cluster: info.config.name.clone(),
             algorithm: info.algorithm.clone(),
@@ -157,13 +159,13 @@ impl EventLoop {
                 }),
             );
         }
-        let own = [
+        let own_queues = [
             ("from peers", self.queued_messages),
             ("from clients", self.queued_calls),
             ("open calls", calls.len()),
             ("for the disk", self.machine.waiting()),
         ];
-        let queues = own.map(|(name, length)| (name.to_owned(), length)).into_iter();
+        let queues = own_queues.map(|(name, length)| (name.to_owned(), length)).into_iter();
         for (name, length) in
             queues.chain(peers.queues().map(|(peer, _, length)| (format!("to {peer}"), length)))
         {

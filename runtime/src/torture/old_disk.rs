@@ -109,7 +109,8 @@ impl Operator<'_> {
                 state.resets += 1;
             },
         );
-        // A restart makes them forget that the admission is committed. They then talk to the old process, and Raft has to fence it.
+        // A restart makes them forget that the log entry which admits the new disk is committed. They then talk to the old process, and
+        // Raft has to fence it. Every third such fault leaves them running.
         if self.report.faults.get(&Fault::OldDisk).is_none_or(|count| count % 3 != 2) {
             self.report.kills += old_side.len() as u64;
             self.local.kill(old_side);

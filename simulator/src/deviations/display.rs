@@ -22,6 +22,8 @@ impl fmt::Display for Deviation {
 
 impl fmt::Display for Draw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // `site` is the kind of draw. Except for packets, `a` is the node or client, and `b` its incarnation or call. `k` tells the
+        // remaining draws apart.
         let Draw { site, a, b, k, value } = *self;
         let time = Duration::from_nanos(value.unsigned_abs());
         let incarnation = |f: &mut fmt::Formatter<'_>| match b {
@@ -70,7 +72,7 @@ impl fmt::Display for Strike {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Strike { at, lasts, victims, kind } = self;
         let targets = victims.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
-        let from = |f: &mut fmt::Formatter<'_>| write!(f, " from {at} for {lasts:?}");
+        let interval = |f: &mut fmt::Formatter<'_>| write!(f, " from {at} for {lasts:?}");
         match kind {
             StrikeKind::Crash { point } => {
                 let moment = match point {
@@ -91,7 +93,7 @@ impl fmt::Display for Strike {
                     FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
                         write!(f, " at {at}, and it restarts {lasts:?} later")
                     }
-                    _ => from(f),
+                    _ => interval(f),
                 }
             }
         }
@@ -112,6 +114,7 @@ impl fmt::Display for Packet<'_> {
     }
 }
 
+/// Displays an ordinal number, such as `3rd`.
 struct Nth(u64);
 
 impl fmt::Display for Nth {

@@ -21,8 +21,8 @@ fn records_of_lengths(lengths: &[usize]) -> Vec<String> {
 fn store_with(texts: &[String], synced: usize, seed: u64) -> ByteStore {
     let mut store = ByteStore::new(seed, NodeId(1), 1.0);
     assert_eq!(store.recover::<String>(true, 0).expect("a new disk").records.len(), 0);
-    for (word, count) in texts.iter().zip(1..) {
-        store.write(word);
+    for (text, count) in texts.iter().zip(1..) {
+        store.write(text);
         if count == synced {
             store.sync(synced as u64);
         }
@@ -144,8 +144,8 @@ enum Operation {
     Boot,
 }
 
-fn actions() -> impl Strategy<Value = Vec<Operation>> {
-    let action = prop_oneof![
+fn operations() -> impl Strategy<Value = Vec<Operation>> {
+    let operation = prop_oneof![
         4 => (0usize..700).prop_map(Operation::Write),
         4 => (0u64..4).prop_map(Operation::Sync),
         2 => (0u64..4).prop_map(Operation::Crash),
@@ -154,21 +154,21 @@ fn actions() -> impl Strategy<Value = Vec<Operation>> {
         1 => Just(Operation::Misdirect),
         3 => Just(Operation::Boot),
     ];
-    prop::collection::vec(action, 1..60)
+    prop::collection::vec(operation, 1..60)
 }
 
 proptest! {
     /// A boot that skips what an earlier one has decoded gets the same records, finds the same damage and leaves the
     /// same bytes as one that reads all: whatever happened in between, with checksums and without.
     #[test]
-    fn skipping_what_was_read_before_changes_nothing(actions in actions(), verify_checksums in any::<bool>(), seed in 0u64..1000) {
+    fn skipping_what_was_read_before_changes_nothing(operations in operations(), verify_checksums in any::<bool>(), seed in 0u64..1000) {
         let mut lazy = ByteStore::new(seed, NodeId(1), 0.7);
         let mut eager = lazy.clone();
         let (mut known_records, mut written) = (Vec::new(), 0);
-        for action in actions {
+        for operation in operations {
             for store in [&mut lazy, &mut eager] {
                 let (synced, waiting) = (store.records, store.cached_frame_ends.len() as u64);
-                match action {
+                match operation {
                     Operation::Write(length) => store.write(&records_of_lengths(&[length + written]).remove(0)),
                     Operation::Sync(count) => store.sync(synced + count.min(waiting)),
                     Operation::Crash(count) => store.crash(synced + count.min(waiting)),
@@ -179,8 +179,9 @@ proptest! {
                 }
             }
             written += 1;
-            if let Operation::Boot = action {
+            if let Operation::Boot = operation {
                 [&mut lazy, &mut eager].into_iter().for_each(|store| store.crash(store.records));
+                // This store forgets what its last boot has decoded.
                 eager.read = None;
                 let all = eager.recover::<String>(verify_checksums, 0);
                 let rest = lazy.recover::<String>(verify_checksums, known_records.len() as u64);

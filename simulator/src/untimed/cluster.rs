@@ -42,13 +42,13 @@ pub struct UntimedCluster<N: Node, O> {
     hosts: Vec<NodeHost<N>>,
     /// The disk that was replaced last, and its node.
     replaced: Option<(NodeId, NodeHost<N>)>,
-    /// The node whose old disk has booted at the last place.
+    /// The node whose old disk has booted again beside its replacement. That process is the last entry of `nodes`.
     old_disk_of: Option<NodeId>,
     /// The messages, requests and responses in flight.
     flights: Flights<N>,
     /// The clients, by their names in the list of actions. A name stays when its client abandons a call and gets a new id.
     clients: SortedMap<ClientId, Client>,
-    /// The name in the list of each client.
+    /// Maps the id of each client to its name in the list of actions.
     names: SortedMap<ClientId, ClientId>,
     calls: Vec<ClientCall<N>>,
     effects: Effects<N>,
@@ -68,6 +68,7 @@ pub struct UntimedCluster<N: Node, O> {
     /// A crash is not enabled if it would leave more nodes than this down or not rejoined.
     #[doc(hidden)]
     pub max_down: Option<u32>,
+    /// Says whether a running node has recovered its state.
     #[doc(hidden)]
     pub has_rejoined: fn(&N) -> bool,
     /// Whether the drawn schedules may duplicate messages.
@@ -107,6 +108,7 @@ struct PendingOutput {
 #[derive(Clone, Copy)]
 struct Client {
     id: ClientId,
+    /// The number of the client's latest call.
     number: u64,
     /// The index of the open call, and the node that was asked last.
     open: Option<(usize, NodeId)>,

@@ -106,11 +106,11 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     pub(super) fn resolve_actions(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Action<N>> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
-        let has_answers = self.judge.repeats().is_some();
+        let reuses_responses = self.judge.repeats().is_some();
         let resolved_actions = actions.iter().map(|action| {
             let resolved = self.interner.action_after_calls(action, cluster.calls());
             let resolved = resolved.unwrap_or_else(|| self.interner.original_action(action));
-            if has_answers {
+            if reuses_responses {
                 cluster.act(&resolved);
             }
             resolved
@@ -137,10 +137,10 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         indices: &mut dyn Iterator<Item = u32>,
         needs_final_checks: bool,
     ) -> Run {
-        let watch = RefCell::new(self.judge.watch());
+        let observer = RefCell::new(self.judge.watch());
         let (mut executed, indices) = pins_at_start(actions, indices);
-        let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &watch);
-        // The pin of the next action counts as used only if a node chooses in that action.
+        let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &observer);
+        // A pin (`Action::Choose`) fixes the random choices of the next action. It counts as used only if a node chooses in that action.
         let mut pin = None;
         for index in indices {
             let happens = match (&actions[index as usize], self.judge.tick_and_flush()) {
@@ -180,11 +180,11 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     }
 
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]) {
-        let mut named = self.resolve_actions(nodes, actions);
-        self.cluster(nodes, RandomChoices::of(&*actions), &RefCell::new(())).name_by_age(&mut named);
-        for (action, named) in actions.iter_mut().zip(named) {
+        let mut resolved = self.resolve_actions(nodes, actions);
+        self.cluster(nodes, RandomChoices::of(&*actions), &RefCell::new(())).name_by_age(&mut resolved);
+        for (action, resolved) in actions.iter_mut().zip(resolved) {
             if let (Action::Deliver(address), Action::Deliver(new))
-            | (Action::Drop(address), Action::Drop(new)) = (action, named)
+            | (Action::Drop(address), Action::Drop(new)) = (action, resolved)
             {
                 *address = new;
             }
@@ -236,7 +236,7 @@ struct PacketOrigins {
     /// By the number of the packet.
     sent_in: Vec<Option<u64>>,
     /// The last packet that arrived: in which step it did, and in which it was sent.
-    last: Option<(u64, u64)>,
+    last_arrival: Option<(u64, u64)>,
     /// The index of the action that caused each step, or `None` for the first boots.
     action_of_step: Vec<Option<u32>>,
 }
@@ -250,14 +250,14 @@ impl PacketOrigins {
         self.sent_in[number] = step;
     }
 
-    fn step(&self, packet: PacketId) -> Option<u64> {
+    fn sending_step(&self, packet: PacketId) -> Option<u64> {
         self.sent_in.get(packet.0 as usize).copied().flatten()
     }
 
     /// Returns the action that sent the packet which arrived in these steps. The steps are those of `action`.
     fn sender(&mut self, steps: std::ops::Range<u64>, action: u32) -> Option<u32> {
         self.action_of_step.resize(steps.end as usize, Some(action));
-        let (_, sent) = self.last.filter(|(arrived, _)| *arrived >= steps.start)?;
+        let (_, sent) = self.last_arrival.filter(|(arrived, _)| *arrived >= steps.start)?;
         self.action_of_step[sent as usize]
     }
 }
@@ -267,11 +267,11 @@ impl<N: Node> Observer<N> for PacketOrigins {
         match &step.what {
             StepKind::Sent { packet, cause, .. } => self.sent(*packet, Some(*cause)),
             StepKind::Called { packet, .. } => self.sent(*packet, Some(step.number)),
-            StepKind::Duplicated { packet, twin } => self.sent(*twin, self.step(*packet)),
+            StepKind::Duplicated { packet, twin } => self.sent(*twin, self.sending_step(*packet)),
             StepKind::Handled { packet: Some(packet), .. }
             | StepKind::Returned { packet, .. }
             | StepKind::Dropped { packet, .. } => {
-                self.last = self.step(*packet).map(|sent| (step.number, sent));
+                self.last_arrival = self.sending_step(*packet).map(|sent| (step.number, sent));
             }
             _ => {}
         }

@@ -62,7 +62,7 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
 
 #[test]
 fn actions_hit_the_nodes_that_they_name() {
-    for (who, names) in [
+    for (who, victim_count) in [
         (Who::Favourite, 1..=1),
         (Who::Minority, 2..=2),
         (Who::Majority, 3..=3),
@@ -75,7 +75,7 @@ fn actions_hit_the_nodes_that_they_name() {
         assert!(announced.len() > 5, "{who:?}: {announced:?}");
         for (_, what) in announced {
             let struck: Vec<&str> = what.strip_prefix("crash ").expect("a crash").split(' ').collect();
-            assert!(names.contains(&struck.len()), "{who:?}: {what}");
+            assert!(victim_count.contains(&struck.len()), "{who:?}: {what}");
             assert!(who != Who::Favourite || struck == ["n1"], "{who:?}: {what}");
         }
     }
@@ -193,8 +193,8 @@ fn each_fault_strikes_by_rule() {
 fn a_rule_that_is_taken_away_leaves_the_others_as_they_were() {
     let first = || [Action::new(Fault::Partition, MS(200)..MS(900))];
     let second = || [Action::new(Fault::Disk, MS(200)..MS(900))];
-    let containing = |expected: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
-        expected.iter().filter(|(_, text)| text.contains(what)).cloned().collect()
+    let containing = |announced: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
+        announced.iter().filter(|(_, text)| text.contains(what)).cloned().collect()
     };
     let every = || MS(300)..MS(2_000);
     let both = Scenario::new("").every(every(), first()).every(every(), second());

@@ -73,7 +73,7 @@ struct Campaign {
 struct VoteRequest {
     id: u64,
     to: NodeId,
-    what: &'static str,
+    phase: &'static str,
     start: u64,
     /// The span of the first packet.
     packet: Option<Context>,
@@ -84,7 +84,7 @@ enum RequestStatus {
     Pending,
     /// This node knows that the packet did not arrive.
     Lost(Loss),
-    /// The verdict is `None` if the peer makes no spans, or runs an earlier release.
+    /// The reply arrived at this time. The verdict is `None` if the peer makes no spans, or runs an earlier release.
     Answered(u64, Option<Verdict>),
 }
 
@@ -120,7 +120,7 @@ impl Elections {
             Turn::Asks { question: phase, election } => match self.current_campaign() {
                 // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
                 // a new campaign.
-                Some(it) if it.phase != phase && it.requests.iter().all(|request| request.what != phase) => {
+                Some(it) if it.phase != phase && it.requests.iter().all(|request| request.phase != phase) => {
                     (it.phase, it.election) = (phase, election.or(it.election.take()));
                 }
                 _ => {
@@ -167,19 +167,19 @@ impl Elections {
         self.won = Some(Victory { root, title, start, at: out.now, event, previous_leader, campaigns });
     }
 
-    /// Records that this node has a quorum of unsolicited votes, and is about to lead.
+    /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the round's times to Unix time.
     pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
         let began = epoch + round.began.0;
-        let what = round.what;
+        let phase = round.what;
         let vote = |&(to, at): &(NodeId, Option<Time>)| {
             let status = at.map_or(RequestStatus::Pending, |at| {
                 RequestStatus::Answered(epoch + at.0, Some(Verdict::yes()))
             });
-            VoteRequest { id: 0, to, what, start: began, packet: None, status }
+            VoteRequest { id: 0, to, phase, start: began, packet: None, status }
         };
-        let election = Some(what.to_owned());
+        let election = Some(phase.to_owned());
         let requests = round.votes.iter().map(vote).collect();
-        self.campaigns.push(Campaign { began, step, phase: what, election, requests, ended: None });
+        self.campaigns.push(Campaign { began, step, phase, election, requests, ended: None });
     }
 
     /// Writes the row of the broadcast by which this node announces its victory, and returns the note for its messages.
@@ -225,15 +225,15 @@ impl Elections {
         let Some(campaign) = self.campaigns.last_mut().filter(|_| to != self.node).filter(is_asking) else {
             return self.won.as_ref().map(|won| ElectionNote::Leads(won.root, won.start));
         };
-        let what = campaign.phase;
-        if let Some(earlier) = campaign.requests.iter().find(|it| (it.to, it.what) == (to, what)) {
+        let phase = campaign.phase;
+        if let Some(earlier) = campaign.requests.iter().find(|it| (it.to, it.phase) == (to, phase)) {
             return Some(ElectionNote::Asks(earlier.id));
         }
         self.last_request_id += 1;
         campaign.requests.push(VoteRequest {
             id: self.last_request_id,
             to,
-            what,
+            phase,
             start: now,
             packet: None,
             status: RequestStatus::Pending,
@@ -401,7 +401,7 @@ impl Campaign {
     fn votes(&self, end: u64) -> Option<(usize, usize)> {
         let mut yes = 1;
         let mut all = 1;
-        for request in self.requests.iter().filter(|request| request.what == self.phase) {
+        for request in self.requests.iter().filter(|request| request.phase == self.phase) {
             all += 1;
             if let RequestStatus::Answered(at, verdict) = &request.status {
                 yes += usize::from(*at <= end && verdict.as_ref()?.yes == Some(true));
@@ -422,7 +422,7 @@ impl Campaign {
                 }
                 RequestStatus::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
             };
-            let name = format!("{}: {text} ({})", request.to, request.what);
+            let name = format!("{}: {text} ({})", request.to, request.phase);
             let start = request.start.min(end).max(earliest);
             earliest = start + MICROSECOND;
             out.row(row, Service::Peer(request.to), &name, (start, request.end(end)), |span| {
@@ -460,14 +460,14 @@ impl SpanWriter<'_> {
 
     pub(super) fn row(
         &mut self,
-        above: Context,
+        parent: Context,
         service: Service,
         name: &str,
         times: (u64, u64),
-        rest: impl FnOnce(&mut Fields<'_>),
+        add_fields: impl FnOnce(&mut Fields<'_>),
     ) -> Context {
-        let row = Context { span: self.ids.random(), ..above };
-        self.write(row, Some(above.span), service, name, times, rest);
+        let row = Context { span: self.ids.random(), ..parent };
+        self.write(row, Some(parent.span), service, name, times, add_fields);
         row
     }
 
@@ -478,7 +478,7 @@ impl SpanWriter<'_> {
         service: Service,
         name: &str,
         (start, end): (u64, u64),
-        rest: impl FnOnce(&mut Fields<'_>),
+        add_fields: impl FnOnce(&mut Fields<'_>),
     ) {
         let head = Head {
             service,
@@ -490,6 +490,6 @@ impl SpanWriter<'_> {
             start,
             end,
         };
-        self.batch.add(&head, rest);
+        self.batch.add(&head, add_fields);
     }
 }

@@ -35,8 +35,8 @@ impl<'a> MessageTraces<'a> {
         requester: Option<&str>,
     ) -> Vec<Exchange<'a>> {
         let mut exchanges: Vec<(&str, &'static str, Exchange<'a>)> = Vec::new();
-        for at in messages {
-            let message = self.span(at);
+        for index in messages {
+            let message = self.span(index);
             let request_kind = self.summary_input.request_kinds.get(&message.id);
             let Some((request_kind, to)) = request_kind.zip(text_attribute(message, key::TO)) else {
                 continue;
@@ -44,7 +44,7 @@ impl<'a> MessageTraces<'a> {
             if requester == Some(to) {
                 continue;
             }
-            let exchange = self.exchange(at, request_kind, to);
+            let exchange = self.exchange(index, request_kind, to);
             let known = exchanges.iter_mut().find(|(whom, what, _)| (*whom, *what) == (to, *request_kind));
             match known {
                 Some((_, _, known)) if exchange.is_better_than(known) => *known = exchange,
@@ -55,12 +55,12 @@ impl<'a> MessageTraces<'a> {
         exchanges.into_iter().map(|(_, _, exchange)| exchange).collect()
     }
 
-    fn exchange(&self, at: SpanIndex, request_kind: &str, to: &str) -> Exchange<'a> {
-        let message = self.span(at);
+    fn exchange(&self, index: SpanIndex, request_kind: &str, to: &str) -> Exchange<'a> {
+        let message = self.span(index);
         let sender = self.service(message);
         let mut row = Row::new(to, "arrived", message.start, message.end).with_request_kind(request_kind);
-        row.links.push(self.link(at));
-        let Some(request_step) = self.receiving_step(at) else {
+        row.links.push(self.link(index));
+        let Some(request_step) = self.receiving_step(index) else {
             row.name = self.why_undelivered(message);
             if message.error.is_some() {
                 row.mark_lost(row.name.clone());
@@ -78,8 +78,10 @@ impl<'a> MessageTraces<'a> {
             }
         }
         let replies = || {
-            let is_reply = |at: &SpanIndex| text_attribute(self.span(*at), key::TO) == Some(sender);
-            self.children_of(request_step).filter(is_reply).map(|at| (self.span(at), self.receiving_step(at)))
+            let is_reply = |index: &SpanIndex| text_attribute(self.span(*index), key::TO) == Some(sender);
+            self.children_of(request_step)
+                .filter(is_reply)
+                .map(|index| (self.span(index), self.receiving_step(index)))
         };
         if reply_label.is_none() && replies().next().is_some() {
             row.name = "answered".to_owned();
@@ -119,7 +121,7 @@ impl<'a> MessageTraces<'a> {
         exchange
     }
 
-    /// Makes the rows of the rounds that were noted under this key.
+    /// Makes the rows of the voting rounds, as in PBFT, that were noted under this key.
     pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
         self.summary_input.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
             let row = |node, name: &str, end| Row {
@@ -131,8 +133,8 @@ impl<'a> MessageTraces<'a> {
                     end,
                 )
             };
-            let mut whole = row(*node, &round.name(), *end);
-            whole.children.extend(
+            let mut round_row = row(*node, &round.name(), *end);
+            round_row.children.extend(
                 round
                     .vote_rows(*end)
                     .map(|(voter, text, at)| row(voter, text, at).with_request_kind(round.what)),
@@ -142,15 +144,13 @@ impl<'a> MessageTraces<'a> {
                 // The receivers' replies belong to the next round.
                 let elsewhere = self.linked_messages.get(&self.span(*step).id).into_iter().flatten().copied();
                 let sent = self.exchanges(self.children_of(*step).chain(elsewhere), None).into_iter();
-                whole.children.extend(
-                    sent.map(|it| {
-                        it.row.truncated_at(it.request_step.map_or(self.end, |at| self.span(at).end))
-                    }),
-                );
-                whole.children.retain(|row| row.request_kind.as_deref() == Some(round.what));
-                whole.end = whole.children.iter().map(|row| row.end).fold(*end, Time::max);
+                round_row.children.extend(sent.map(|it| {
+                    it.row.truncated_at(it.request_step.map_or(self.end, |index| self.span(index).end))
+                }));
+                round_row.children.retain(|row| row.request_kind.as_deref() == Some(round.what));
+                round_row.end = round_row.children.iter().map(|row| row.end).fold(*end, Time::max);
             }
-            (round.what, whole)
+            (round.what, round_row)
         })
     }
 

@@ -90,6 +90,7 @@ pub(super) enum Input {
 /// Turns an `Expr` into `Code` for a `Machine`, and allots the machine's slots, which hold the values of names.
 pub(crate) struct Compiler {
     pub(super) variables: Vec<Name>,
+    /// Each site is one use of a definition or an unnamed disjunct in the next-state relation.
     pub(crate) sites: Vec<ActionSite>,
     /// The innermost site around the current expression.
     pub(super) site: Option<usize>,
@@ -108,6 +109,7 @@ pub(crate) struct Compiler {
     /// Whether this is a model check. In a trace, numbers have 64 bits, and few values recur.
     pub(super) is_model_check: bool,
     pub(super) mode: Mode,
+    /// Answers each `Expr::HostQuery` with data from outside the spec, such as a log's values.
     pub(crate) host: Option<Rc<dyn Host>>,
 }
 
@@ -155,6 +157,7 @@ impl Compiler {
         slot
     }
 
+    /// Returns the slot of `name'`, its value in the next state, and records that slot as an input.
     pub(super) fn next_slot(&mut self, name: &Name) -> usize {
         let slot = *self.primed.entry(name.clone()).or_insert(self.slots);
         self.slots = self.slots.max(slot + 1);
@@ -218,6 +221,7 @@ impl Compiler {
             Expr::Lit(literal) => Code::Constant(self.literal(literal)),
             Expr::Var(name) => Code::Slot(self.slot(name), name.clone()),
             Expr::Prime(name) => {
+                // The suffix after `$` only makes the name unique.
                 let written = name.split('$').next().unwrap_or(name);
                 Code::Slot(self.next_slot(name), format!("{written}'").into())
             }
@@ -305,20 +309,24 @@ impl Compiler {
         }
     }
 
-    pub(super) fn unary(&mut self, a: &Expr, of: impl Fn(&Value) -> EvalResult<Value> + 'static) -> Code {
+    pub(super) fn unary(
+        &mut self,
+        a: &Expr,
+        operator: impl Fn(&Value) -> EvalResult<Value> + 'static,
+    ) -> Code {
         let a = self.value(a);
-        Code::new(move |m| of(&a.run(m)?))
+        Code::new(move |m| operator(&a.run(m)?))
     }
 
     pub(super) fn binary(
         &mut self,
         a: &Expr,
         b: &Expr,
-        of: impl Fn(Value, Value, &mut Machine) -> EvalResult<Value> + 'static,
+        operator: impl Fn(Value, Value, &mut Machine) -> EvalResult<Value> + 'static,
     ) -> Code {
         let a = self.value(a);
         let b = self.value(b);
-        Code::new(move |m| of(a.run(m)?, b.run(m)?, m))
+        Code::new(move |m| operator(a.run(m)?, b.run(m)?, m))
     }
 
     fn arithmetic(
@@ -326,7 +334,7 @@ impl Compiler {
         a: &Expr,
         sign: &'static str,
         b: &Expr,
-        of: fn(i64, i64) -> Option<i64>,
+        operator: fn(i64, i64) -> Option<i64>,
     ) -> Code {
         let a = self.value(a);
         let b = self.value(b);
@@ -334,7 +342,7 @@ impl Compiler {
         Code::new(move |m| {
             let a = a.number(m)?;
             let b = b.number(m)?;
-            match of(a, b) {
+            match operator(a, b) {
                 Some(it) if has_32_bits && i32::try_from(it).is_err() => {
                     undefined(format!("a 32-bit overflow: {it}"))
                 }

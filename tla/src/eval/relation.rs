@@ -38,7 +38,7 @@ pub(crate) enum Relation {
     /// A formula with the slots of its arguments and `LET` definitions.
     Scope(Range<usize>, Box<Relation>),
     Call(RecursiveCall),
-    /// A labelled action, with the index of its site.
+    /// A labelled action, with the index of its site, which is this use of it in the next-state relation.
     Action(usize, Box<Relation>),
 }
 
@@ -60,25 +60,27 @@ pub(crate) enum Position {
 }
 
 impl Position {
+    /// Returns `other`, except that `Init` and `Enabled` apply to all their subformulas.
     fn becomes(self, other: Position) -> Position {
         if matches!(self, Position::Init | Position::Enabled) { self } else { other }
     }
 }
 
 impl Compiler {
-    pub(crate) fn relation(&mut self, expr: &Expr, at: Position) -> Relation {
-        if at == Position::Init && !self.mode.is_initial {
+    pub(crate) fn relation(&mut self, expr: &Expr, position: Position) -> Relation {
+        if position == Position::Init && !self.mode.is_initial {
             let mut mode = self.mode;
             mode.is_initial = true;
-            return self.in_mode(mode, |it| it.relation(expr, at));
+            return self.in_mode(mode, |it| it.relation(expr, position));
         }
-        let alternative = if at == Position::Top { at } else { at.becomes(Position::Alternative) };
+        let alternative =
+            if position == Position::Top { position } else { position.becomes(Position::Alternative) };
         let ends_top = matches!(expr, Expr::Forall(..) | Expr::If(..) | Expr::Case(_));
-        let at = if at == Position::Top && ends_top { Position::Alternative } else { at };
+        let position = if position == Position::Top && ends_top { Position::Alternative } else { position };
         let relation = match expr {
             Expr::And(one, other) => {
-                let at = at.becomes(Position::Conjunct);
-                let parts = [one, other].map(|it| match self.relation(it, at) {
+                let position = position.becomes(Position::Conjunct);
+                let parts = [one, other].map(|it| match self.relation(it, position) {
                     Relation::And(parts) => parts,
                     part => vec![part],
                 });
@@ -93,36 +95,42 @@ impl Compiler {
             }
             Expr::Exists(name, set, body) => {
                 let set = self.candidates(name, set, body);
-                let (slot, body) = self.binding(name, |it| it.relation(body, at));
+                let (slot, body) = self.binding(name, |it| it.relation(body, position));
                 Relation::Exists(slot, set, body.into())
             }
             Expr::Forall(name, set, body) => {
                 let set = self.elements(set);
-                let (slot, body) = self.binding(name, |it| it.in_uncertain_order(|it| it.relation(body, at)));
+                let (slot, body) =
+                    self.binding(name, |it| it.in_uncertain_order(|it| it.relation(body, position)));
                 Relation::Forall(slot, set, body.into())
             }
             Expr::Scope(numbers, body) => {
-                let (slots, body) = self.scope(numbers, |it| it.relation(body, at));
+                let (slots, body) = self.scope(numbers, |it| it.relation(body, position));
                 Relation::Scope(slots, body.into())
             }
             Expr::Recursive(..) | Expr::Call(..) => {
-                return Relation::Call(self.call(expr, Some(at.becomes(Position::Conjunct))));
+                return Relation::Call(self.call(expr, Some(position.becomes(Position::Conjunct))));
             }
             Expr::If(condition, then, otherwise) => {
-                let first = (self.test(condition), self.relation(then, at));
-                return Relation::Case(vec![first, (Box::new(|_| Ok(true)), self.relation(otherwise, at))]);
+                let first = (self.test(condition), self.relation(then, position));
+                return Relation::Case(vec![
+                    first,
+                    (Box::new(|_| Ok(true)), self.relation(otherwise, position)),
+                ]);
             }
             Expr::Case(arms) => {
                 return Relation::Case(
-                    arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, at))).collect(),
+                    arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, position))).collect(),
                 );
             }
-            Expr::Action(label, body) if at != Position::Enabled => return self.action(label, body, at),
-            Expr::Action(_, body) | Expr::Quoted(_, body) => return self.relation(body, at),
-            Expr::Eq(left, right) if let Some(slot) = self.assignable(left, at) => {
+            Expr::Action(label, body) if position != Position::Enabled => {
+                return self.action(label, body, position);
+            }
+            Expr::Action(_, body) | Expr::Quoted(_, body) => return self.relation(body, position),
+            Expr::Eq(left, right) if let Some(slot) = self.assignable(left, position) => {
                 return Relation::Assign(slot, self.value(right));
             }
-            Expr::AssignFromSet(parts) if let Some(slot) = self.assignable(&parts[0], at) => {
+            Expr::AssignFromSet(parts) if let Some(slot) = self.assignable(&parts[0], position) => {
                 return Relation::AssignFromSet(slot, self.elements(&parts[1]), self.test(&parts[2]));
             }
             _ => return Relation::Test(self.test(expr)),
@@ -131,29 +139,31 @@ impl Compiler {
     }
 
     /// Returns the slot of a variable that a formula in this position may assign.
-    fn assignable(&mut self, variable: &Expr, at: Position) -> Option<usize> {
+    fn assignable(&mut self, variable: &Expr, position: Position) -> Option<usize> {
         match variable {
-            Expr::Var(name) if at == Position::Init && self.variables.contains(name) => Some(self.slot(name)),
+            Expr::Var(name) if position == Position::Init && self.variables.contains(name) => {
+                Some(self.slot(name))
+            }
             Expr::Prime(name) => Some(self.next_slot(name)),
             _ => None,
         }
     }
 
-    fn action(&mut self, label: &Label, body: &Expr, at: Position) -> Relation {
+    fn action(&mut self, label: &Label, body: &Expr, position: Position) -> Relation {
         let number = self.sites.len();
         let parent = self.site;
         let arguments = label.arguments.as_ref().map(|all| self.compile_all(all));
         self.sites.push(ActionSite {
             action: label.action,
             parent,
-            is_top: at == Position::Top,
-            is_alternative: at != Position::Conjunct && !has_only_named_alternatives(body),
+            is_top: position == Position::Top,
+            is_alternative: position != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
             is_named: label.is_named,
             arguments,
         });
         self.site = Some(number);
-        let body = self.relation(body, at);
+        let body = self.relation(body, position);
         self.site = parent;
         self.sites[number].assigns = body.assigns();
         Relation::Action(number, body.into())
@@ -332,13 +342,13 @@ fn test_branches(
         let depth = m.entered.len();
         let printed = m.printed.len();
         // An error of the continuation always counts, unlike one of a branch that TLC would skip.
-        let mut fails_later = false;
+        let mut continuation_failed = false;
         let result = run(index, m, &mut |m| {
             holds = true;
-            then(m).inspect_err(|_| fails_later = true)
+            then(m).inspect_err(|_| continuation_failed = true)
         });
         match result {
-            Err(stop) if fails_later || matches!(*stop, Stop::Limit(_)) => return Err(stop),
+            Err(stop) if continuation_failed || matches!(*stop, Stop::Limit(_)) => return Err(stop),
             _ if is_skipped => {
                 m.entered.truncate(depth);
                 m.printed.truncate(printed);

@@ -29,7 +29,7 @@ pub(super) struct Stepper<'a> {
     pub(super) evaluator: Evaluator<'a>,
     next: &'a Expr,
     /// The next-state relation for the events of each action.
-    next_of: BTreeMap<String, Relation>,
+    next_by_action: BTreeMap<String, Relation>,
     /// The trace spec's optional action `Tidy`, which drops the data that no later event depends on.
     tidy: Option<Relation>,
     invariants: Vec<(Name, Test)>,
@@ -77,9 +77,9 @@ impl<'a> Stepper<'a> {
         let trace =
             Value::tuple(reader.values(events).ok_or_else(|| spec.spec_error("a null in the trace"))?);
         let trace_slot = evaluator.define(TRACE, trace.clone());
-        for (at, assumption) in &model.assumptions {
+        for (location, assumption) in &model.assumptions {
             if !matches!(evaluator.holds(assumption), Ok(true)) {
-                return Err(to_tla_error(at.refuse("constants for which this assumption is not true")));
+                return Err(to_tla_error(location.refuse("constants for which this assumption is not true")));
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
@@ -90,7 +90,7 @@ impl<'a> Stepper<'a> {
         Ok(Stepper {
             spec,
             next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
-            next_of: BTreeMap::new(),
+            next_by_action: BTreeMap::new(),
             tidy: model.wanted.get(TIDY).map(|tidy| evaluator.compile(|it| it.relation(tidy, Position::Top))),
             invariants: invariants
                 .map(|(name, body)| (name.clone(), evaluator.compile(|it| it.cached_test(body))))
@@ -181,13 +181,17 @@ impl<'a> Stepper<'a> {
         step
     }
 
+    /// Describes a false conjunct of the next-state relation. That needs a translation which quotes the source text.
     pub(super) fn failing_in_step(&mut self, state: &State, next: Option<&State>) -> Option<String> {
-        let formula = self.spec.translate(true).ok()?.spec.next?;
+        let has_quotes = true;
+        let formula = self.spec.translate(has_quotes).ok()?.spec.next?;
         failing_conjunct(&mut self.evaluator, &formula, state, next)
     }
 
+    /// Describes a false conjunct of this invariant.
     pub(super) fn failing_in_property(&mut self, property: &str, state: &State) -> Option<String> {
-        let invariants = self.spec.translate(true).ok()?.spec.invariants;
+        let has_quotes = true;
+        let invariants = self.spec.translate(has_quotes).ok()?.spec.invariants;
         let mut parts = invariants.iter().filter(|(name, _)| **name == *property);
         parts.find_map(|(_, formula)| failing_conjunct(&mut self.evaluator, formula, state, None))
     }
@@ -206,12 +210,12 @@ impl<'a> Stepper<'a> {
         else {
             return Ok(Vec::new());
         };
-        if !self.next_of.contains_key(action) {
+        if !self.next_by_action.contains_key(action) {
             let next = self.evaluator.compile(|it| it.relation(&narrowed(self.next, action), Position::Top));
-            self.next_of.insert(action.into(), next);
+            self.next_by_action.insert(action.into(), next);
         }
         self.evaluator
-            .states(&self.next_of[action], Some(state))
+            .states(&self.next_by_action[action], Some(state))
             .map_err(|stop| self.evaluation_error(*stop, Some(action)))
     }
 
@@ -253,8 +257,8 @@ impl<'a> Stepper<'a> {
     fn evaluation_error(&self, stop: Stop, name: Option<&str>) -> TlaError {
         let model = self.evaluator.model;
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
-        let at = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
-        match stop.in_definition(name, at) {
+        let location = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
+        match stop.in_definition(name, location) {
             Ok(it) if it.is_mistake => {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))
             }

@@ -73,17 +73,17 @@ pub(super) fn explain_violation(
     all: &[PossibleState],
 ) -> Misfit {
     let formulas = properties(&quoted.spec);
-    let is_certain = |index: usize| {
+    let is_violated_in_all = |index: usize| {
         all.iter().all(|it| it.violations.keys().any(|it| formulas[*it].0 == formulas[index].0))
     };
-    let first = all[0].violations.iter().min_by_key(|(index, _)| !is_certain(**index));
+    let first = all[0].violations.iter().min_by_key(|(index, _)| !is_violated_in_all(**index));
     let (&index, violation) = first.expect("each state has a breach");
     let (name, formula, _) = formulas[index];
     let mut search = Search::new(stepper, quoted, line);
     search.evaluator.machine.load(violation.before.as_ref().unwrap_or(&violation.state));
     search.evaluator.machine.load_next(violation.before.as_ref().and(Some(&violation.state)));
     let details = search.false_part(formula, Context::default());
-    let why = if is_certain(index) && violation.line == line.number {
+    let why = if is_violated_in_all(index) && violation.line == line.number {
         format!("{name} is violated after {line}")
     } else {
         format!(
@@ -143,6 +143,7 @@ struct Search<'a, 'm> {
     line: &'a LogLine,
     state: State,
     visits: usize,
+    /// The best path so far: its score, its explanation, and the state in which it starts.
     best: Option<(PathScore, Vec<String>, State)>,
 }
 
@@ -152,32 +153,32 @@ impl<'a, 'm> Search<'a, 'm> {
         Search { evaluator, queries, model, line, state: Vec::new(), visits: 0, best: None }
     }
 
-    fn walk(&mut self, formula: &'a Expr, place: Context<'a>, rest: &Rest<'a>, score: PathScore) {
+    fn walk(&mut self, formula: &'a Expr, context: Context<'a>, rest: &Rest<'a>, score: PathScore) {
         self.visits += 1;
         match formula {
             _ if self.visits > MAX_VISITS => {}
-            Expr::Quoted(quote, body) => self.walk(body, place.within(quote), rest, score),
-            Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, place, rest, score),
+            Expr::Quoted(quote, body) => self.walk(body, context.within(quote), rest, score),
+            Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, context, rest, score),
             Expr::And(one, other) => {
-                self.walk(one, place.clone(), &[rest, &[(other, place)]].concat(), score)
+                self.walk(one, context.clone(), &[rest, &[(other, context)]].concat(), score)
             }
             Expr::Or(one, other) if self.is_action(formula) => {
-                self.walk(one, place.clone(), rest, score);
-                self.walk(other, place, rest, score);
+                self.walk(one, context.clone(), rest, score);
+                self.walk(other, context, rest, score);
             }
             // `narrow` has removed the branch without the action, so the condition is to blame.
             Expr::If(condition, ..) if self.chosen_arm(formula) == Some(&FALSE) => {
                 self.keep_if_best(score, |it| {
                     if it.is_false(condition) {
-                        return it.false_part(condition, place);
+                        return it.false_part(condition, context);
                     }
-                    place.describe_false(
+                    context.describe_false(
                         it.operands(condition).map(|values| format!("IF {values} THEN another step")),
                     )
                 })
             }
             Expr::If(..) | Expr::Case(_) if let Some(arm) = self.chosen_arm(formula) => {
-                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..place }, rest, score);
+                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..context }, rest, score);
             }
             Expr::Exists(name, set, body) if self.is_action(body) => {
                 let Ok(values) = self.evaluator.value(set) else { return };
@@ -186,11 +187,11 @@ impl<'a, 'm> Search<'a, 'm> {
                 }
                 for value in values.items() {
                     self.evaluator.define(name, value.clone());
-                    let mut place = place.clone();
-                    place.bound.extend(self.pinned_value(set).0.is_none().then(|| (name, value.clone())));
+                    let mut context = context.clone();
+                    context.bound.extend(self.pinned_value(set).0.is_none().then(|| (name, value.clone())));
                     self.walk(
                         body,
-                        place,
+                        context,
                         rest,
                         PathScore { true_conjuncts: score.true_conjuncts + 1, ..score },
                     );
@@ -200,10 +201,11 @@ impl<'a, 'm> Search<'a, 'm> {
                 let value = self.evaluator.value(right).ok();
                 self.assign(slot, value.as_slice(), rest, score);
             }
-            Expr::AssignFromSet(pick) if let Some(slot) = self.unassigned(&pick[0]) => {
-                let Ok(values) = self.evaluator.value(&pick[1]) else { return };
+            // The parts of `x' \in S` are `x'`, `S`, and the test of membership.
+            Expr::AssignFromSet(parts) if let Some(slot) = self.unassigned(&parts[0]) => {
+                let Ok(values) = self.evaluator.value(&parts[1]) else { return };
                 if values.items().is_empty() {
-                    self.keep_if_best(score, |_| place.describe_false(None));
+                    self.keep_if_best(score, |_| context.describe_false(None));
                 }
                 self.assign(slot, values.items(), rest, score);
             }
@@ -213,7 +215,7 @@ impl<'a, 'm> Search<'a, 'm> {
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
             Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_entered: true, ..score }),
-            _ if self.is_false(formula) => self.keep_if_best(score, |it| it.false_part(formula, place)),
+            _ if self.is_false(formula) => self.keep_if_best(score, |it| it.false_part(formula, context)),
             _ => self.walk_rest(rest, score),
         }
     }
@@ -228,10 +230,10 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Continues after a true conjunct. At the end of the path, the new state is compared with the line.
     fn walk_rest(&mut self, rest: &Rest<'a>, score: PathScore) {
-        if let [rest @ .., (next, place)] = rest {
+        if let [rest @ .., (next, context)] = rest {
             return self.walk(
                 next,
-                place.clone(),
+                context.clone(),
                 rest,
                 PathScore { true_conjuncts: score.true_conjuncts + 1, ..score },
             );
@@ -253,9 +255,9 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Describes the smallest part that makes a false formula false.
-    fn false_part(&mut self, formula: &'a Expr, mut place: Context<'a>) -> Vec<String> {
+    fn false_part(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
         let part = match formula.unshared() {
-            Expr::Quoted(quote, body) => return self.false_part(body, place.within(quote)),
+            Expr::Quoted(quote, body) => return self.false_part(body, context.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
             Expr::And(_, part) | Expr::Implies(_, part) | Expr::ValueOnly(part) | Expr::Action(_, part) => {
                 part
@@ -268,12 +270,12 @@ impl<'a, 'm> Search<'a, 'm> {
             }
             choice @ (Expr::If(..) | Expr::Case(_)) if let Some(arm) = self.chosen_arm(choice) => arm,
             Expr::Forall(name, set, body) if let Some(value) = self.counterexample(name, set, body) => {
-                place.bound.push((name, value));
+                context.bound.push((name, value));
                 body
             }
-            other => return place.describe_false(self.operands(other)),
+            other => return context.describe_false(self.operands(other)),
         };
-        self.false_part(part, place)
+        self.false_part(part, context)
     }
 
     /// Writes a condition with the values of its operands.

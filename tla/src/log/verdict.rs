@@ -55,12 +55,14 @@ struct Validation<'a> {
     module: &'a Module,
     model: &'a TranslatedModel,
     stepper: Stepper<'a>,
+    /// The actions that the program may take without logging them.
     unlogged: Vec<String>,
     /// There are no states before the first line, and after one that the spec does not allow.
     possible: Vec<PossibleState>,
     steps: u64,
     /// Whether a step has said more than that the next-state relation was taken.
     constrains: bool,
+    /// Whether some line has had arguments or variables.
     has_values: bool,
     /// The last line that had all variables. No possible state is missing after it, whatever failed or was chosen before.
     last_full_state: u64,
@@ -74,6 +76,7 @@ impl Validation<'_> {
     fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<Misfit>, LogError> {
         let number = line.number;
         self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
+        // A line whose `action` is `None` stands for `Init`. A log that begins without one gets an empty one.
         if line.action.is_none() && !self.possible.is_empty() {
             let why = "Init may only be the first action; give each run a log of its own".into();
             return Err(LogError::BadLine { line: number, why });
@@ -182,18 +185,18 @@ impl Validation<'_> {
         })
     }
 
-    fn status_of(&self, property: &Name, of_log: &Status, misfit: Option<&Misfit>) -> Status {
+    fn status_of(&self, property: &Name, log_status: &Status, misfit: Option<&Misfit>) -> Status {
         let all = properties(&self.model.spec);
         let violation = |it: &PossibleState| {
             Some(it.violations.iter().find(|(index, _)| all[**index].0 == property)?.1.line)
         };
         let lines: Vec<_> = self.possible.iter().filter_map(violation).collect();
-        if *of_log == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
+        if *log_status == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
             return Status::Violated;
         }
         Status::NotChecked(if let Some(misfit) = misfit {
             format!("validation stopped at line {}", misfit.line)
-        } else if *of_log != Status::Holds {
+        } else if *log_status != Status::Holds {
             "the log constrains nothing".into()
         } else if let Some(line) = lines.iter().min() {
             format!("some behaviours that fit the log violate it at line {line}; log more variables")

@@ -40,6 +40,7 @@ pub struct Mutant {
     /// `Definition: before --> after`, with a number if the module has several of these. It does not depend on lines or blanks.
     pub name: String,
     module: String,
+    /// The edit replaces these tokens with the text `by`.
     replaced: Range<usize>,
     by: String,
 }
@@ -61,6 +62,7 @@ impl ParsedModules {
         model::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
     }
 
+    /// Returns a copy of the modules with this mutant applied.
     pub(crate) fn with(&self, mutant: &Mutant) -> Result<ParsedModules, SpecError> {
         let mut tokens = self.0[&mutant.module].tokens.clone();
         let mut copy = self.clone();
@@ -77,9 +79,10 @@ impl ParsedModules {
     pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, SpecError> {
         let mut actions = BTreeSet::new();
         let mut all = BTreeMap::new();
-        let every = || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
+        let all_definitions =
+            || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
         // A definition that uses an action is one too, so this repeats until it finds no new one.
-        while let Some((_, (name, _))) = every()
+        while let Some((_, (name, _))) = all_definitions()
             .find(|(module, (name, body))| !actions.contains(name) && is_action(module, body, &actions))
         {
             actions.insert(name);
@@ -94,7 +97,7 @@ impl ParsedModules {
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
                 MutantFinder { module, text: &text, definition, actions, enum_values, found: &mut found }
-                    .define(definition, body);
+                    .visit_definition(definition, body);
             }
             found.sort_by_key(|mutant| mutant.line);
             all.insert(file, found);
@@ -130,7 +133,7 @@ struct MutantFinder<'a, 'b> {
 }
 
 impl<'a> MutantFinder<'a, '_> {
-    fn define(&mut self, name: &'a str, body: &'a Node) {
+    fn visit_definition(&mut self, name: &'a str, body: &'a Node) {
         // A single token or a listed set is a constant of the spec, and not what a step computes.
         let is_constant = body.span.len() <= 1
             || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
@@ -170,7 +173,7 @@ impl<'a> MutantFinder<'a, '_> {
                 for unit in units {
                     let UnitKind::Definition(it) = &unit.what else { continue };
                     self.actions.extend(is_action(self.module, &it.body, &self.actions).then_some(&*it.name));
-                    self.define(&it.name, &it.body);
+                    self.visit_definition(&it.name, &it.body);
                 }
             }
             _ => {}
@@ -226,12 +229,12 @@ impl<'a> MutantFinder<'a, '_> {
         let name = format!("{}: {before} --> {after}", self.definition);
         let is_same =
             |it: &&Mutant| it.definition == self.definition && it.before == before && it.after == after;
-        let twins = self.found.iter().filter(is_same).count();
+        let same_named = self.found.iter().filter(is_same).count();
         self.found.push(Mutant {
             file: self.module.at.file.clone(),
             line: self.module.tokens[replaced.start].line,
             definition: self.definition.into(),
-            name: if twins == 0 { name } else { format!("{name} ({})", twins + 1) },
+            name: if same_named == 0 { name } else { format!("{name} ({})", same_named + 1) },
             module: self.module.name.clone(),
             by: by.into(),
             before,

@@ -39,7 +39,7 @@ use crate::{byzantine, load::require_progress_under_load, subject::Subject};
 
 /// The version of the format. The reader also accepts the version before it, to which this one only adds.
 pub const SCHEMA: &str = "synod.replay/2";
-const SCHEMA_BEFORE: &str = "synod.replay/1";
+const PREVIOUS_SCHEMA: &str = "synod.replay/1";
 
 #[derive(Serialize, Deserialize)]
 struct Header {
@@ -116,7 +116,7 @@ pub enum ReplayFileError {
     Trace,
     /// The file has an unsupported schema.
     #[error(
-        "the file has the format {found}, but this program reads {SCHEMA} and {SCHEMA_BEFORE}: sweep its seed again"
+        "the file has the format {found}, but this program reads {SCHEMA} and {PREVIOUS_SCHEMA}: sweep its seed again"
     )]
     OtherSchema {
         /// The schema that the file names.
@@ -219,7 +219,7 @@ fn header(line: &str) -> Result<Header, ReplayFileError> {
     if !schema.starts_with("synod.replay/") {
         return Err(ReplayFileError::NoHeader { why: format!("its format is {schema}") });
     }
-    if schema != SCHEMA && schema != SCHEMA_BEFORE {
+    if schema != SCHEMA && schema != PREVIOUS_SCHEMA {
         return Err(ReplayFileError::OtherSchema { found: schema });
     }
     read(line).map_err(|why| ReplayFileError::OtherHeader { why: why.to_string() })
@@ -265,14 +265,15 @@ impl Counterexample {
             declared_liveness: timed.is_some(),
             timed,
         };
-        let first = serde_json::to_string(&header)?;
-        writeln!(out, "{first}")?;
+        let header_line = serde_json::to_string(&header)?;
+        writeln!(out, "{header_line}")?;
         let mut lines: Vec<String> = self.actions().iter().map(|action| action.json.clone()).collect();
         for deviation in deviations.iter().flatten() {
             lines.push(serde_json::to_string(deviation)?);
         }
         lines.iter().try_for_each(|line| writeln!(out, "{line}"))?;
-        let end = End { actions: lines.len() as u64, digest: digest(&lines), header: Some(digest(&[first])) };
+        let end =
+            End { actions: lines.len() as u64, digest: digest(&lines), header: Some(digest(&[header_line])) };
         writeln!(out, "{}", serde_json::to_string(&EndLine { end })?)
     }
 
@@ -293,12 +294,12 @@ impl Counterexample {
         for (line, number) in input.lines().zip(1..) {
             lines.push(line.map_err(|source| ReplayFileError::Read { line: number, source })?);
         }
-        let first = lines.first().map_or("", String::as_str);
-        let mut header = header(first)?;
+        let header_line = lines.first().map_or("", String::as_str);
+        let mut header = header(header_line)?;
         if header.algorithm != subject.name {
             return Err(ReplayFileError::OtherAlgorithm { found: header.algorithm });
         }
-        let last = lines.len() as u64;
+        let last_line = lines.len() as u64;
         let mut actions = Vec::new();
         let mut end = None;
         for (line, number) in lines.iter().zip(1..).skip(1) {
@@ -310,9 +311,9 @@ impl Counterexample {
                 Err(_) => actions.push(line.as_str()),
             }
         }
-        let bad = |(index, why): (usize, serde_json::Error)| {
+        let bad_line = |(index, why): (usize, serde_json::Error)| {
             let line = index as u64 + 2;
-            match line == last && why.is_eof() {
+            match line == last_line && why.is_eof() {
                 true => ReplayFileError::CutShort { line },
                 false => ReplayFileError::BadAction { line, why },
             }
@@ -326,18 +327,18 @@ impl Counterexample {
                 }
                 if let Some(deviations) = &mut config.deviations {
                     for (line, index) in actions.iter().zip(0..) {
-                        deviations.push(read(line).map_err(|why| bad((index, why)))?);
+                        deviations.push(read(line).map_err(|why| bad_line((index, why)))?);
                     }
                 }
                 Schedule::Timed(config.clone())
             }
-            None => Schedule::Actions((subject.actions)(&actions).map_err(bad)?),
+            None => Schedule::Actions((subject.actions)(&actions).map_err(bad_line)?),
         };
-        let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last }) };
+        let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last_line }) };
         if !edited && (end.actions != found || end.digest != digest(&actions)) {
             return Err(ReplayFileError::Edited { found, said: end.actions });
         }
-        if !edited && end.header.is_some_and(|recorded| recorded != digest(&[first])) {
+        if !edited && end.header.is_some_and(|recorded| recorded != digest(&[header_line])) {
             return Err(ReplayFileError::EditedHeader);
         }
         header.check(subject)?;

@@ -105,7 +105,8 @@ impl<N: Node> Observer<N> for Stateless<N> {
     }
 }
 
-/// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct code.
+/// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct code. An old disk
+/// is one that was replaced, and whose process now runs beside its replacement.
 #[derive(Clone)]
 struct UntilOldDisk<N: Node> {
     checks: Box<dyn Invariants<N>>,
@@ -167,10 +168,10 @@ fn label<A: Simulated>(input: &Input<A::Node>) -> String {
 /// Returns all checks that run after each step.
 #[inline(never)]
 pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
-    let endless = Labelled { checks: MessageLoopCheck::default(), label: label::<A> };
+    let loop_check = Labelled { checks: MessageLoopCheck::default(), label: label::<A> };
     let checks: Box<dyn Invariants<A::Node>> = match invariants::<A>() {
-        Some(invariants) => Box::new((endless, CorrectNodesOnly(invariants))),
-        None => Box::new(endless),
+        Some(invariants) => Box::new((loop_check, CorrectNodesOnly(invariants))),
+        None => Box::new(loop_check),
     };
     // The log comes first, so that it has the step that violates an invariant.
     match StepLog::current() {

@@ -29,7 +29,7 @@ const SEARCHES: &str = "searches";
 const STEPS: &str = "search_steps";
 const STATES: &str = "search_states";
 const LATE_STATES: &str = "search_late_states";
-const FULL: &str = "searches_at_memory_limit";
+const AT_MEMORY_LIMIT: &str = "searches_at_memory_limit";
 const UNREPEATED: &str = "search_unrepeated_failures";
 
 /// Returns a monitor that also ends each search once the flag is set.
@@ -60,7 +60,7 @@ pub(super) fn run_and_count(
         (STEPS, searched.steps),
         (STATES, searched.states),
         (LATE_STATES, searched.late_states),
-        (FULL, searched.is_full.into()),
+        (AT_MEMORY_LIMIT, searched.is_full.into()),
         (UNREPEATED, searched.unrepeated),
     ];
     counts.extend(values.map(|(name, value)| (name.to_owned(), value.into())));
@@ -71,7 +71,8 @@ impl Tally {
     /// Describes the guided searches, if any seed made one, and says whether a larger budget would reach more states.
     pub fn searches(&self) -> Option<String> {
         let get = |name| self.counts.get(name).and_then(Value::as_u64).unwrap_or(0);
-        let [seeds, steps, states, late, full] = [SEARCHES, STEPS, STATES, LATE_STATES, FULL].map(get);
+        let [seeds, steps, states, late, full] =
+            [SEARCHES, STEPS, STATES, LATE_STATES, AT_MEMORY_LIMIT].map(get);
         let totals = format!(
             "{} searched {} steps and kept {} states",
             count(seeds, "seed"),

@@ -39,6 +39,7 @@ pub(super) struct Setup<A: Simulated> {
 }
 
 impl<A: Simulated> Setup<A> {
+    /// Draws the setup of the random walks.
     pub(super) fn for_walks(run: &Config, draws: &mut Draws) -> Self {
         let nodes = drawn_size(run, draws);
         let loses_disks = Self::may_lose_disks(run) && draws.chance(0.75);
@@ -63,7 +64,8 @@ impl<A: Simulated> Setup<A> {
         Setup::new(run, nodes, loses_disks, !run.seed, draws)
     }
 
-    /// Some sizes and workloads can spare no disk, so this draws a few times.
+    /// Draws the setup of a run in which a replaced disk boots again. Some sizes and workloads can spare no disk,
+    /// so this draws a few times.
     pub(super) fn for_old_disk(run: &Config, draws: &mut Draws) -> Self {
         let mut draw = || {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
@@ -159,8 +161,8 @@ impl<A: Simulated> Setup<A> {
         self.run_scheduler(&mut |options, _| with_race(cluster, seed, options, A::repeats()))
     }
 
-    /// Runs a schedule with the workload, and with the faults that the algorithm tolerates.
-    fn run_scheduler(&self, schedule: &mut Scheduler<'_, A::Node>) -> Vec<Action<A::Node>> {
+    /// Runs a scheduler with the workload, and with the faults that the algorithm tolerates.
+    fn run_scheduler(&self, scheduler: &mut Scheduler<'_, A::Node>) -> Vec<Action<A::Node>> {
         let nodes = self.checker.nodes;
         let may_wipe = |all: Nodes<'_, A::Node>, id| {
             can_spare_disk(&self.tolerance, nodes, id) && self.checker.may_wipe(all, nodes, id)
@@ -173,7 +175,7 @@ impl<A: Simulated> Setup<A> {
             request: self.load.generator(),
             is_favourite: &A::is_favourite,
         };
-        schedule(&options, self.loses_disks.then_some(&lost_disks))
+        scheduler(&options, self.loses_disks.then_some(&lost_disks))
     }
 
     /// Checks a run that has taken these actions.

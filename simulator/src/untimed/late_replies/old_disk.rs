@@ -62,8 +62,10 @@ impl Schedule<'_> {
         if victims.is_empty() {
             return None;
         }
-        let victim = self.pick_node(&victims, 0.3);
-        self.restart(victim, true);
+        let chance_of_preferred_target = 0.3;
+        let victim = self.pick_node(&victims, chance_of_preferred_target);
+        let wipes = true;
+        self.restart(victim, wipes);
         let mut group = without(&all_nodes, &[victim]);
         self.draws.shuffle(&mut group);
         group.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
@@ -73,7 +75,7 @@ impl Schedule<'_> {
             self.wait_until_joined(victim, &group);
             self.wait_until_joined(victim, &group);
         } else {
-            // The admission may stop at any message.
+            // The protocol that admits the new disk may stop at any message.
             for _ in 0..self.draws.below(8) {
                 self.cluster.fire_next(&group);
                 self.collect_sent();
@@ -95,7 +97,8 @@ impl Schedule<'_> {
         for side in &sides {
             if self.draws.chance(0.2) {
                 let node = self.one_of(side);
-                self.restart(node, false);
+                let wipes = false;
+                self.restart(node, wipes);
             }
             if self.draws.chance(0.4) {
                 self.expire_timeouts(side);

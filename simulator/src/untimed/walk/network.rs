@@ -3,7 +3,7 @@
 //! A held message is still in flight in the cluster. The walk only remembers its address, and may forget it, which loses the message.
 //!
 //! A walk is a random untimed run. Each of its moves applies one stimulus, such as a timer or a call, and its `style` has the
-//! probabilities.
+//! probabilities. Its `walker` has the state that lasts from one move to the next.
 use std::hash::Hash;
 use std::mem;
 
@@ -56,7 +56,7 @@ pub(super) struct HeldMessages {
     /// The messages that nodes sent right before they crashed, oldest first.
     pre_crash: Vec<Packet>,
     /// Pairs of a kind of request and a kind of reply. A reply is whatever a node sent back when it got the request.
-    replies: Vec<(u64, u64)>,
+    reply_kinds: Vec<(u64, u64)>,
 }
 
 impl HeldMessages {
@@ -109,6 +109,7 @@ impl PendingFaults {
 impl Walk<'_> {
     /// Takes note of what a node has just done, and draws the faults that this triggers.
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
+        // `features` follows each node's changes of role and disk, and records coverage for a guided search.
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
         let first = self.walker.deliverable.len();
         self.collect_sent();
@@ -141,9 +142,10 @@ impl Walk<'_> {
         }
     }
 
-    /// Holds some of the deliverable messages from index `first` on, if they are a broadcast.
-    fn limit_broadcast(&mut self, sender: NodeId, first: usize, pause: f64) {
-        if pause == 0.0 && self.style.bare_majority == 0.0 {
+    /// Holds some of the deliverable messages from index `first` on, if they are a broadcast. A paused broadcast reaches less
+    /// than a majority, until a later move resumes it.
+    fn limit_broadcast(&mut self, sender: NodeId, first: usize, pause_probability: f64) {
+        if pause_probability == 0.0 && self.style.bare_majority == 0.0 {
             return;
         }
         let mut peers: Vec<_> =
@@ -155,7 +157,7 @@ impl Walk<'_> {
             return;
         }
         let needed = majority(self.all_nodes.len()) - 1;
-        let is_paused = self.draws.chance(pause);
+        let is_paused = self.draws.chance(pause_probability);
         let reached = match is_paused {
             true if self.draws.chance(0.6) => 0,
             true => self.draws.below(needed as u64) as usize,
@@ -185,19 +187,20 @@ impl Walk<'_> {
                     self.hold(packet);
                 }
             }
-            self.restart(node, true);
+            let may_wipe = true;
+            self.restart(node, may_wipe);
             self.walker.deliverable.extend(others);
         }
-        while let Some((node, request)) = self.pending.requests.pop() {
+        while let Some((node, request_kind)) = self.pending.requests.pop() {
             if self.pending.stale_replies_left > 0 && self.draws.chance(self.style.stale_replies) {
-                self.deliver_stale_replies(node, request);
+                self.deliver_stale_replies(node, request_kind);
             }
         }
     }
 
-    fn deliver_stale_replies(&mut self, node: NodeId, request: u64) {
+    fn deliver_stale_replies(&mut self, node: NodeId, request_kind: u64) {
         let held = &self.walker.held;
-        let kinds = held.replies.iter().filter(|(it, _)| *it == request);
+        let kinds = held.reply_kinds.iter().filter(|(it, _)| *it == request_kind);
         let replies = kinds.flat_map(|(_, reply)| held.of_kind(*reply));
         let mut replies: Vec<_> = replies.filter(|it| it.receiver() == Some(node)).cloned().collect();
         self.pending.stale_replies_left -= u32::from(!replies.is_empty());
@@ -295,8 +298,8 @@ impl Walk<'_> {
         self.after_step(receiver, &(packet.kind, sender_since, receiver_since));
         for reply in self.walker.deliverable[first..].iter().filter(|it| it.address.to == packet.address.from)
         {
-            if !self.walker.held.replies.contains(&(packet.kind, reply.kind)) {
-                self.walker.held.replies.push((packet.kind, reply.kind));
+            if !self.walker.held.reply_kinds.contains(&(packet.kind, reply.kind)) {
+                self.walker.held.reply_kinds.push((packet.kind, reply.kind));
             }
         }
     }
@@ -305,8 +308,8 @@ impl Walk<'_> {
     pub(super) fn deliver_old(&mut self) -> Option<NodeId> {
         let kinds = &mut self.walker.held.kinds;
         kinds.retain(|(_, packets)| !packets.is_empty());
-        let kind = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
-        let packets = &mut kinds[kind].1;
+        let index = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
+        let (_, packets) = &mut kinds[index];
         let packet = packets.remove(draw_recent_index(packets.len(), 8, &mut self.draws)?);
         let leaves_copy = self.cluster.can_duplicate() && self.draws.chance(0.3);
         self.deliver(&packet, leaves_copy);

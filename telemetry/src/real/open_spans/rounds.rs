@@ -40,7 +40,7 @@ impl OpenSpans {
         let now = self.now;
         let name = round.name();
         let cause = batch.as_ref().map_or(step, |it| it.context);
-        let mut out = self.elections().1;
+        let (_, mut out) = self.elections();
         for (call, arrived) in calls {
             // The row of a proposal shows how long its call has waited here.
             let began = if batch.is_some() { arrived } else { epoch + round.began.0 };
@@ -68,7 +68,8 @@ impl OpenSpans {
             let name = format!("{}: {text} ({what})", self.settings.node);
             // The sender's clock may be ahead of this one.
             let times = (sent, self.now.max(sent));
-            self.elections().1.row(row, Service::Node, &name, times, |span| span.link(step));
+            let (_, mut out) = self.elections();
+            out.row(row, Service::Node, &name, times, |span| span.link(step));
         }
     }
 
@@ -76,9 +77,8 @@ impl OpenSpans {
     pub(super) fn announcement_lost(&mut self, output: &PendingOutput, why: Loss) {
         if let (Some(what), Some(ElectionNote::Announces(row, sent))) = (output.announces, &output.note) {
             let name = format!("{}: not reached ({what})", output.to);
-            self.elections()
-                .1
-                .row(*row, Service::Peer(output.to), &name, (*sent, *sent), |span| mark_lost(span, why));
+            let (_, mut out) = self.elections();
+            out.row(*row, Service::Peer(output.to), &name, (*sent, *sent), |span| mark_lost(span, why));
         }
     }
 }

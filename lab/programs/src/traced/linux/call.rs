@@ -123,10 +123,10 @@ impl TracedProgram {
         bytes: &[u8],
     ) -> TraceResult<i64> {
         let scratch = call.memory.scratch();
-        let borrowed = call.memory.bytes(scratch, bytes.len())?;
+        let overwritten = call.memory.bytes(scratch, bytes.len())?;
         call.memory.write(scratch, bytes)?;
         let result = self.execute(call, number, arguments)?;
-        call.memory.write(scratch, &borrowed)?;
+        call.memory.write(scratch, &overwritten)?;
         Ok(result)
     }
 

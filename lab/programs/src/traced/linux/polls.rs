@@ -40,7 +40,8 @@ impl TracedProgram {
         if timeout == Some(0) {
             return Ok(Decision::Poll);
         }
-        call.progress.deadline = call.progress.deadline.or(self.deadline(timeout, false));
+        let is_absolute = false;
+        call.progress.deadline = call.progress.deadline.or(self.deadline(timeout, is_absolute));
         let sets = sets_of_select(call)?;
         let result = match unit {
             Some(_) => self.execute_with(
@@ -51,15 +52,15 @@ impl TracedProgram {
             )?,
             None => self.execute(call, call.number, call.arguments_with(index, 0))?,
         };
-        let left = call.progress.deadline.map(|deadline| deadline.saturating_sub(self.now));
-        if result == 0 && left != Some(0) {
+        let time_left = call.progress.deadline.map(|deadline| deadline.saturating_sub(self.now));
+        if result == 0 && time_left != Some(0) {
             for (address, set) in sets {
                 call.memory.write(address, &set)?;
             }
             return Ok(Decision::Park(Wait::Files));
         }
-        if let (Some(unit), Some(left)) = (unit, left) {
-            call.memory.write_time(argument, unit, left)?;
+        if let (Some(unit), Some(time_left)) = (unit, time_left) {
+            call.memory.write_time(argument, unit, time_left)?;
         }
         Ok(Decision::Answer(if result == RESTART_BY_OTHER_CALL { error(Errno::EINTR) } else { result }))
     }
