@@ -141,13 +141,14 @@ pub fn run_with(
     log: &mut dyn FnMut(Duration, u64, &str),
 ) -> Result<Report, Error> {
     crate::runtime()?.block_on(async {
-        let mut own = None;
+        let mut own_cluster = None;
         if let Some((launch, proxies)) = plan.own.take() {
             // New nodes wait for each other, so the proxies have to forward while another thread waits for the nodes.
             let links = proxies.start();
-            let start = (launch.clone(), plan.config.clone());
-            let local = spawn_blocking(move || Local::start(start.0, &start.1)).await;
-            own = Some((launch, local.expect("starting nodes does not panic")?, links));
+            let thread_launch = launch.clone();
+            let config = plan.config.clone();
+            let local = spawn_blocking(move || Local::start(thread_launch, &config)).await;
+            own_cluster = Some((launch, local.expect("starting nodes does not panic")?, links));
         }
         let connections = Connections::new(&plan.config)?;
         check_unused(&connections).await?;
@@ -155,7 +156,7 @@ pub fn run_with(
         let mut log = |what: &str| log(clients.elapsed(), clients.answered(), what);
         let ends = Instant::now() + plan.duration;
         let mut report = Report::default();
-        let mut nemesis = own.map(|(launch, local, links)| {
+        let mut nemesis = own_cluster.map(|(launch, local, links)| {
             nemesis::Nemesis::new(&plan, launch, local, links, &connections, spare_ports, settings)
         });
         match &mut nemesis {

@@ -14,7 +14,7 @@ pub(crate) struct Clock {
     /// How many of its seconds pass in a second of virtual time, in units of 2^-32.
     rate: u64,
     /// The rate while the clock is not strobed.
-    drift: u64,
+    normal_rate: u64,
     /// The least and the greatest error of a synchronised clock, in nanoseconds.
     error_bounds: Option<(i64, i64)>,
 }
@@ -42,7 +42,7 @@ impl Clock {
     /// Creates a clock that is too fast by `drift` millionths, and ahead by `offset` nanoseconds.
     pub(crate) fn of(drift: i64, offset: u64) -> Clock {
         let rate = (TRUE_RATE as i64 + drift * TRUE_RATE as i64 / 1_000_000) as u64;
-        Clock { offset: offset as i64, rate, drift: rate, error_bounds: None }
+        Clock { offset: offset as i64, rate, normal_rate: rate, error_bounds: None }
     }
 
     /// Sets the clock of a node that boots now, and keeps its error within the bound from then on. The offset of an even node puts
@@ -63,14 +63,17 @@ impl Clock {
 
     /// Makes the clock much too fast or too slow from now on.
     pub(crate) fn strobe(&mut self, now: Time, fast: bool) {
-        self.set_rate(now, if fast { self.drift * STROBE_FACTOR } else { self.drift / STROBE_FACTOR });
+        self.set_rate(
+            now,
+            if fast { self.normal_rate * STROBE_FACTOR } else { self.normal_rate / STROBE_FACTOR },
+        );
     }
 
     /// Ends strobing, so that the clock runs at its own drifting rate again.
     pub(crate) fn end_strobe(&mut self, now: Time) {
         // When all faults end, this is called even for clocks that were never strobed. `set_rate` would end their synchronisation.
-        if self.rate != self.drift {
-            self.set_rate(now, self.drift);
+        if self.rate != self.normal_rate {
+            self.set_rate(now, self.normal_rate);
         }
     }
 
@@ -95,8 +98,8 @@ impl Clock {
         if self.rate == TRUE_RATE {
             return Time(now.0.wrapping_add_signed(self.offset));
         }
-        let ran = (u128::from(now.0) * u128::from(self.rate)) >> 32;
-        Time((ran as u64).wrapping_add_signed(self.offset))
+        let elapsed = (u128::from(now.0) * u128::from(self.rate)) >> 32;
+        Time((elapsed as u64).wrapping_add_signed(self.offset))
     }
 
     /// Returns the first moment at which the clock reads this or more.
@@ -109,11 +112,11 @@ impl Clock {
 
     #[inline]
     fn time_of_unsynchronised_reading(self, reading: Time) -> Time {
-        let ran = (reading.0 as i64).saturating_sub(self.offset).max(0) as u64;
+        let elapsed = (reading.0 as i64).saturating_sub(self.offset).max(0) as u64;
         if self.rate == TRUE_RATE {
-            return Time(ran);
+            return Time(elapsed);
         }
-        let moment = (u128::from(ran) << 32).div_ceil(self.rate.into());
+        let moment = (u128::from(elapsed) << 32).div_ceil(self.rate.into());
         Time(u64::try_from(moment).unwrap_or(u64::MAX))
     }
 }
@@ -148,7 +151,7 @@ mod tests {
             drift in -400_000i64..400_000, offset in 0i64..1 << 40, after in 0u64..1 << 50,
         ) {
             let rate = (TRUE_RATE as i64 + drift * TRUE_RATE as i64 / 1_000_000) as u64;
-            let clock = Clock { offset, rate, drift: rate, error_bounds: None };
+            let clock = Clock { offset, rate, normal_rate: rate, error_bounds: None };
             let reading = Time(offset as u64 + after);
             let moment = clock.time_of_reading(reading);
             prop_assert!(clock.read(moment) >= reading);

@@ -76,9 +76,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         install_hook();
         let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
-        let notice = cluster.notice.as_ref().map(Message::kind);
+        let reconnect_kind = cluster.notice.as_ref().map(Message::kind);
         let mut simulation = Simulation { state: State::new(config, extra, deviation_log, cluster) };
-        simulation.engine().start(clock_bound, notice);
+        simulation.engine().start(clock_bound, reconnect_kind);
         Ok(simulation)
     }
 
@@ -94,7 +94,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Passes on [`Algorithm::IS_BUILT_IN`](synod_protocol::Algorithm::IS_BUILT_IN).
+    /// Passes on [`Algorithm::IS_BUILT_IN`](synod_protocol::Algorithm::IS_BUILT_IN), with which records are encoded without field names.
     #[doc(hidden)]
     #[must_use]
     pub fn built_in(mut self, is_built_in: bool) -> Self {

@@ -31,7 +31,7 @@ use timer_ids::TimerIds;
 #[derive(Clone)]
 pub(crate) struct TypedCluster<N: Node, W, O> {
     pub(crate) config: N::Config,
-    /// The settings that some boots of a mixed run use instead.
+    /// The changed settings, in a run that mixes old and new ones. A boot with `has_new_values` uses these instead.
     pub(crate) new_config: Option<N::Config>,
     pub(crate) hooks: Hooks<N>,
     pub(crate) observed: Observed<N, O>,
@@ -41,7 +41,9 @@ pub(crate) struct TypedCluster<N: Node, W, O> {
     effects: Effects<N>,
     /// The effects of the last step that the engine has not taken yet.
     pending: VecDeque<protocol::Effect<N>>,
+    /// The disk of each node.
     records: Vec<Records<N>>,
+    /// The messages, requests and answers that are on their way.
     pub(crate) payloads: Payloads<N>,
     timers: TimerIds<N::Timer>,
     /// The message that notifies a node of a new connection, if the nodes ask for links like TCP.
@@ -99,7 +101,7 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
     /// Reports the random choices of the step that a node has just taken.
     #[cold]
-    fn chose(&mut self, context: &mut StepContext<'_>, effects: &Effects<N>) {
+    fn show_choices(&mut self, context: &mut StepContext<'_>, effects: &Effects<N>) {
         *context.choice_seed = effects.choice_seed();
         let what = UntypedStep::Chose { choices: effects.choices() };
         context.stream.hash_untyped(context.now, Place::Node(context.id), what);
@@ -193,7 +195,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             node.view()
         });
         if !effects.choices().is_empty() {
-            self.observed.chose(&mut context, effects);
+            self.observed.show_choices(&mut context, effects);
         }
         let view = match view {
             Ok(view) => view,
@@ -244,7 +246,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             (node, view)
         });
         if !effects.choices().is_empty() {
-            self.observed.chose(&mut context, effects);
+            self.observed.show_choices(&mut context, effects);
         }
         match booted {
             Ok(booted) => self.booted = Some(booted),

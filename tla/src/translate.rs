@@ -190,10 +190,12 @@ pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
     done.unwrap_or_else(|| Err(head_of(module).refuse("this module: the engine failed on it").into()))
 }
 
+/// Returns the first line of a file, as the place of an error about the whole file.
 pub(crate) fn head_of(file: &Path) -> Location {
     Location { file: file.display().to_string().into(), line: 1 }
 }
 
+/// Returns the name and the text of a file.
 fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     let at = head_of(path);
     let bytes = fs::read(path).map_err(|error| at.refuse(format!("a file that cannot be read ({error})")))?;
@@ -203,12 +205,12 @@ fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     Ok((at.file, crate::cfg::normalised_text(&bytes)))
 }
 
-/// Reads a module and those that it needs, and returns its name. `within` has the modules that need this one.
+/// Reads a module and those that it needs, and returns its name. `importers` has the modules that need this one.
 fn read_module(
     path: &Path,
     (file, text): (Arc<str>, String),
     modules: &mut Modules,
-    within: &mut Vec<String>,
+    importers: &mut Vec<String>,
 ) -> Result<String, SpecError> {
     let module = Parser::new(&file, &tokens::of_module(&file, &text)?).module()?;
     let name = module.name.clone();
@@ -218,30 +220,30 @@ fn read_module(
     if path.with_extension("class").exists() {
         return Err(module.at.refuse(format!("a module with Java code in {name}.class")));
     }
-    within.push(name.clone());
+    importers.push(name.clone());
     for unit in &module.units {
         let (UnitKind::Extends(other) | UnitKind::Instance { module: other, .. }) = &unit.what else {
             continue;
         };
-        let beside = path.with_file_name(format!("{other}.tla"));
-        match (scope::is_standard(other), beside.is_file()) {
-            _ if within.contains(other) => {
+        let sibling = path.with_file_name(format!("{other}.tla"));
+        match (scope::is_standard(other), sibling.is_file()) {
+            _ if importers.contains(other) => {
                 return Err(unit.at.mistake(format!("the module {other} extends or instantiates itself")));
             }
             (true, true) => {
                 return Err(unit.at.refuse(format!("a file in the place of the standard module {other}")));
             }
             _ if modules.contains_key(other) => {}
-            (false, true) => drop(read_module(&beside, read(&beside)?, modules, within)?),
+            (false, true) => drop(read_module(&sibling, read(&sibling)?, modules, importers)?),
             (false, false) if other == "Bags" => {
                 let bags = ("Bags".into(), include_str!("translate/bags.tla").into());
-                read_module(&beside, bags, modules, within)?;
+                read_module(&sibling, bags, modules, importers)?;
             }
             (false, false) => return Err(unknown::module(&unit.at, other, path)),
             _ => {}
         }
     }
-    within.pop();
+    importers.pop();
     modules.insert(name.clone(), module.into());
     Ok(name)
 }

@@ -88,28 +88,28 @@ fn select_scope<A: Simulated>(
         if nodes < A::LEAST_NODES {
             return Err(OptionError::TooFew { nodes, algorithm: A::NAME, least: A::LEAST_NODES });
         }
-        let named = scope.opening.iter().filter_map(Opening::node).map(|id| id.0).max();
+        let highest_id = scope.opening.iter().filter_map(Opening::node).map(|id| id.0).max();
         if nodes != scope.nodes && !scope.liars.is_empty() {
             return Err(OptionError::Liars(format!(
                 "--nodes {nodes}: the liars of the scope {} need {} nodes",
                 scope.name, scope.nodes
             )));
         }
-        if let Some(named) = named.filter(|named| *named > nodes) {
-            return Err(OptionError::Opening { nodes, scope: scope.name, named });
+        if let Some(highest_id) = highest_id.filter(|highest_id| *highest_id > nodes) {
+            return Err(OptionError::Opening { nodes, scope: scope.name, named: highest_id });
         }
         scope.config = A::resized(&scope.config, nodes);
         scope.nodes = nodes;
         scope.opening.iter_mut().for_each(|part| resized_opening(part, &scope.config));
     }
     // `--budget` mixes limits on faults with `liars.` settings, which are parsed separately.
-    let (budget, asked) = lies::split(options.budget.as_deref().unwrap_or_default());
+    let (budget, liar_settings) = lies::split(options.budget.as_deref().unwrap_or_default());
     let (budget, wipes) = split_wipes(&budget)?;
     scope.budget = scope.budget.with(&budget)?;
     let model = byzantine::ByzantineModel::of::<A>();
     let tolerance = A::tolerance(scope.nodes);
-    scope.liars =
-        lies::plan(&model, scope.liars, &asked, scope.nodes, &tolerance).map_err(OptionError::Liars)?;
+    scope.liars = lies::plan(&model, scope.liars, &liar_settings, scope.nodes, &tolerance)
+        .map_err(OptionError::Liars)?;
     let faults = faults::with_wipes::<A>(&mut scope, wipes).map_err(OptionError::invalid_wipes)?;
     Ok((scope, faults))
 }
@@ -137,8 +137,8 @@ pub fn scopes<A: Explored>() -> Vec<Listed> {
 fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
     let list = |scope: Scope<N>| {
         let Scope { name, about, budget, scripts, opening, .. } = scope;
-        let made = opening.iter().filter(|part| matches!(part, Opening::Call(..))).count();
-        let calls = scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(made);
+        let opening_calls = opening.iter().filter(|part| matches!(part, Opening::Call(..))).count();
+        let calls = scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(opening_calls);
         Listed { name, about, budget, clients: scripts.len(), calls }
     };
     scopes.into_iter().map(list).collect()
@@ -214,8 +214,8 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     let invariants = invariant_names::<A>(&scope.config);
     let mut report =
         explore_scope::<A, M>(scope, faults, None, invariants::check::<A, M>, options, should_continue)?;
-    let exempt = report.verdicts();
-    let is_checked = |name: &&str| !matches!(exempt.get(name), Some(Verdict::NotChecked(_)));
+    let verdicts = report.verdicts();
+    let is_checked = |name: &&str| !matches!(verdicts.get(name), Some(Verdict::NotChecked(_)));
     report.always.splice(0..0, invariants.into_iter().filter(is_checked));
     Ok(report)
 }
@@ -296,11 +296,12 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
     let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
     let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
-    let first_steps = cluster.opening().len() as u64;
+    let opening_steps = cluster.opening().len() as u64;
     let goal = match &options.show {
         Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
         None => "",
     };
+    // The search sets this flag if it reaches a quiescent state.
     let has_settled = cluster.has_settled();
     let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
@@ -312,7 +313,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
     });
     let calls: usize = scope.scripts.iter().map(Vec::len).sum();
-    let opening = match first_steps {
+    let opening = match opening_steps {
         0 => "from the first boot".to_owned(),
         steps => format!("after {} that are always the same", count(steps, "step")),
     };
@@ -345,12 +346,12 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let promise = A::promise();
     report.always.retain(|name| !promise.is_nothing() || *name != promise.property());
     let has_settled = has_settled.load(Ordering::Relaxed);
-    let search = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
+    let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
     // A property that the search never exercised holds vacuously, so it must not be reported as checked.
     for name in &report.always {
-        let reason = M::not_checked(name, &search);
-        let is_idle = *name == promise.property() && !search.reached("a call returned");
-        let unanswered = is_idle.then_some("no call is ever answered");
+        let reason = M::not_checked(name, &search_summary);
+        let is_vacuous = *name == promise.property() && !search_summary.reached("a call returned");
+        let unanswered = is_vacuous.then_some("no call is ever answered");
         if let Some(reason) = reason.or(unanswered) {
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }

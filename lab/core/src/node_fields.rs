@@ -7,9 +7,9 @@ use synod_simulator::from_json;
 
 use crate::commands::span;
 
-/// Sets a field from its text. `read` checks whether the settings fit the algorithm's type.
+/// Sets a field from its text. `check_type` checks whether the settings fit the algorithm's type.
 pub(crate) fn set_field(
-    read: fn(&Json) -> Result<(), String>,
+    check_type: fn(&Json) -> Result<(), String>,
     node: &mut Json,
     path: &str,
     value: &str,
@@ -18,10 +18,10 @@ pub(crate) fn set_field(
     let value = serde_json::from_str(value).unwrap_or_else(|_| Json::String(value.to_owned()));
     let before = std::mem::replace(slot, value.clone());
     // One setting may need another, so only its type is checked here.
-    let Err(why) = read(node) else { return Ok(()) };
+    let Err(why) = check_type(node) else { return Ok(()) };
     // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide that: it may be null.
     *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_durations(value) };
-    let hint = match time(&before) {
+    let hint = match as_duration_setting(&before) {
         Some(DurationSetting::Fixed(_)) => format!("write a time, such as {}", format_value(&before)),
         Some(DurationSetting::Between(_)) => {
             format!("write a range of times, such as {}", format_value(&before))
@@ -31,7 +31,7 @@ pub(crate) fn set_field(
         None if before.is_number() => format!("write a number, such as {before}; {why}"),
         None => why,
     };
-    read(node).map_err(|_| format!("invalid value: {hint}"))
+    check_type(node).map_err(|_| format!("invalid value: {hint}"))
 }
 
 /// Returns the field of the configuration that has this name, such as `quorums.phase_2`.
@@ -55,12 +55,12 @@ fn with_size(value: Json) -> Json {
 
 /// Converts strings such as `2s` or `40ms..80ms` to durations.
 fn with_durations(value: Json) -> Json {
-    let time = |text: &str| humantime::parse_duration(text.trim()).ok();
+    let parse = |text: &str| humantime::parse_duration(text.trim()).ok();
     match value {
         Json::String(text) => {
             let json = match text.split_once("..") {
-                Some((start, end)) => time(start).zip(time(end)).map(|(start, end)| json!(start..end)),
-                None => time(&text).map(|time| json!(time)),
+                Some((start, end)) => parse(start).zip(parse(end)).map(|(start, end)| json!(start..end)),
+                None => parse(&text).map(|time| json!(time)),
             };
             json.unwrap_or(Json::String(text))
         }
@@ -77,7 +77,7 @@ enum DurationSetting {
     Between(Range<Duration>),
 }
 
-fn time(value: &Json) -> Option<DurationSetting> {
+fn as_duration_setting(value: &Json) -> Option<DurationSetting> {
     // A list of two numbers could be read as a time, too.
     let value = value.is_object().then_some(value)?;
     let between = || from_json(value).map(DurationSetting::Between);
@@ -86,7 +86,7 @@ fn time(value: &Json) -> Option<DurationSetting> {
 
 /// Converts the durations in a value to strings: `"50ms"`, `"150ms..300ms"`.
 fn with_duration_strings(value: &Json) -> Json {
-    match (time(value), value) {
+    match (as_duration_setting(value), value) {
         (Some(DurationSetting::Fixed(time)), _) => span(time).into(),
         (Some(DurationSetting::Between(Range { start, end })), _) => {
             format!("{}..{}", span(start), span(end)).into()
@@ -113,7 +113,7 @@ pub(crate) fn is_within(inner: &str, outer: &str) -> bool {
 
 /// Returns the fields of a structure. A time or a range of times counts as one value.
 fn struct_fields(value: &Json) -> Option<&Map<String, Json>> {
-    value.as_object().filter(|_| time(value).is_none())
+    value.as_object().filter(|_| as_duration_setting(value).is_none())
 }
 
 /// Lists the settings that have no parts, by their full names.

@@ -117,6 +117,7 @@ fn add_at(sums: &mut Vec<u64>, row: usize, amount: u64) {
 
 /// Counts the steps of a run. Only `observe` is compiled for each algorithm.
 pub(crate) struct Counter<N: Node> {
+    /// The algorithm's function that adds an event to its own counts.
     count: fn(&N::Event, &mut Series),
     takes_effect: fn(&N::Response) -> bool,
     pub(crate) builder: SeriesBuilder,
@@ -127,11 +128,11 @@ pub(crate) struct SeriesBuilder {
     of_clients: Series,
     of_algorithm: Series,
     /// The number of each client's newest call.
-    newest: Vec<u64>,
+    newest_call: Vec<u64>,
     /// The nodes that are down and the faults that are in effect now.
     outages: Outages,
     /// The time up to which the outages are counted.
-    until: u64,
+    counted_until: u64,
     /// The end of the main phase.
     end: u64,
 }
@@ -188,9 +189,9 @@ impl SeriesBuilder {
         SeriesBuilder {
             of_clients,
             of_algorithm: Series::default(),
-            newest: Vec::new(),
+            newest_call: Vec::new(),
             outages,
-            until: 0,
+            counted_until: 0,
             end,
         }
     }
@@ -199,18 +200,18 @@ impl SeriesBuilder {
     fn advance(&mut self, to: Time) -> bool {
         let now = to.0.min(self.end);
         let series = &mut self.of_clients;
-        while self.until < now {
+        while self.counted_until < now {
             let row_ends = (series.row as u64 + 1) * series.width;
             let next = now.min(row_ends);
             if self.outages.is_any() {
-                add_at(&mut series.faulty, series.row, next - self.until);
+                add_at(&mut series.faulty, series.row, next - self.counted_until);
             }
             if next == row_ends {
                 series.runs.push(1);
                 series.row += 1;
                 self.of_algorithm.row += 1;
             }
-            self.until = next;
+            self.counted_until = next;
         }
         to.0 < self.end
     }
@@ -218,8 +219,8 @@ impl SeriesBuilder {
     /// Counts an attempt. It is also a new call unless it repeats the client's previous call number.
     fn called(&mut self, Caller { client, number, .. }: Caller) {
         let client = client.0 as usize;
-        self.newest.resize(self.newest.len().max(client + 1), 0);
-        if std::mem::replace(&mut self.newest[client], number) != number {
+        self.newest_call.resize(self.newest_call.len().max(client + 1), 0);
+        if std::mem::replace(&mut self.newest_call[client], number) != number {
             self.of_clients.add(OFFERED, 1);
         }
         self.of_clients.add(ATTEMPTS, 1);

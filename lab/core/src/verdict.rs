@@ -236,9 +236,10 @@ impl<A: Simulated> UntimedChecker<A> {
             disagreement: A::disagreement(),
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
-        let (liveness, done) = run_fault_free(cluster, &expected);
-        let late = || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);
-        (cluster.violation().cloned().or_else(late), done)
+        let (liveness, actions) = run_fault_free(cluster, &expected);
+        let liveness_violation =
+            || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);
+        (cluster.violation().cloned().or_else(liveness_violation), actions)
     }
 }
 

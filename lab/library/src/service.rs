@@ -52,6 +52,7 @@ pub struct Call {
 /// A [`Service`] whose requests are JSON, so that the simulator is compiled for none of its types.
 pub(crate) trait AnyService: Library + Any {
     fn call_with(&mut self, request: &str, io: &mut Io);
+    /// Returns whether the node believes that it leads, and its term.
     fn leadership(&self) -> (bool, Option<u64>);
 }
 
@@ -82,7 +83,8 @@ where
     F: Fn(u64) -> M::Op + Send + Sync,
 {
     fn request(&self, draw: u64) -> String {
-        serde_json::to_string(&self.1(draw)).expect("a request can be written as JSON")
+        let (_, make_request) = self;
+        serde_json::to_string(&make_request(draw)).expect("a request can be written as JSON")
     }
 
     fn judge(&self, calls: &[&ClientCall<Hosted>]) -> Result<Judged, String> {
@@ -104,8 +106,9 @@ where
             };
             history.push(lin::Call { client, call: call.called.0, op, returned });
         }
+        let (model, _) = self;
         let options = lin::Options::default().steps(MAX_CHECKER_STEPS);
-        Ok(match lin::check_model(&self.0, &history, &options).map_err(|why| why.to_string())? {
+        Ok(match lin::check_model(model, &history, &options).map_err(|why| why.to_string())? {
             Verdict::Linearizable { .. } => Judged::Kept("an order of the calls explains every reply".into()),
             Verdict::NotLinearizable(violation) => {
                 Judged::Broken(describe_unexplained_call(calls[violation.stuck]))
@@ -179,6 +182,7 @@ impl Io {
     pub fn redirect(&mut self, call: Call, to: Option<u64>) {
         let to = to.map(|to| self.checked_node_id(to, "a client"));
         if let Some(caller) = self.take_waiting(call) {
+            // Like every output, the redirect must wait for the records whose sync has begun.
             self.persist();
             self.out.redirect(caller, to);
         }

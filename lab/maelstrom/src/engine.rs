@@ -3,7 +3,7 @@
 //! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the final reads.
 //!
 //! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the list of timed requests and
-//! faults. Services are the built-in stores, such as `lin-kv`. A life is one incarnation of a node, from boot to crash. A program
+//! faults. Services are the built-in stores, such as `lin-kv`. An incarnation of a node lasts from boot to crash. A program
 //! prints a hello to ask for the stepped mode, in which it reports the end of each step itself.
 mod clients;
 mod faults;
@@ -117,9 +117,9 @@ struct Process {
     /// How many faults keep the node down, and how many keep it paused.
     kills: u32,
     pauses: u32,
-    /// How often the node has been started. The count identifies its current life.
+    /// How often the node has been started. The count identifies its current incarnation.
     boot_count: u64,
-    /// Whether the node has answered `init` and the workload's setup in this life.
+    /// Whether the node has answered `init` and the workload's setup in this incarnation.
     is_ready: bool,
     /// The senders whose messages wait, because the node is still handling `init`.
     held_senders: Senders,

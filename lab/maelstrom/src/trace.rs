@@ -138,14 +138,14 @@ impl Trace {
         after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
     }
 
-    /// Chooses up to a given number of steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
-    pub(crate) fn excerpt(&self, max: usize, moment: usize, lead: usize) -> Range<usize> {
+    /// Chooses up to `max` steps: the first ones, unless they lack the step `focus`. Then up to `max_before` of them come before it.
+    pub(crate) fn excerpt(&self, max: usize, focus: usize, max_before: usize) -> Range<usize> {
         let first = count_steps_that_fit(&mut self.steps.iter().take(max));
-        if moment < first || moment >= self.steps.len() {
+        if focus < first || focus >= self.steps.len() {
             return 0..first;
         }
-        let before = count_steps_that_fit(&mut self.steps[..moment].iter().rev().take(lead));
-        moment - before..moment + count_steps_that_fit(&mut self.steps[moment..].iter().take(max - lead))
+        let before = count_steps_that_fit(&mut self.steps[..focus].iter().rev().take(max_before));
+        focus - before..focus + count_steps_that_fit(&mut self.steps[focus..].iter().take(max - max_before))
     }
 
     pub(crate) fn booted(&mut self, at: Duration, node: NodeId) {
@@ -216,7 +216,7 @@ impl Interpreter for CallLabels {
     }
 }
 
-/// Names the spans.
+/// Names the spans. The field has the names of the nodes and services.
 pub(crate) struct SpanNames<'a>(pub(crate) &'a [String]);
 
 impl Narrator<Foreign> for SpanNames<'_> {

@@ -101,7 +101,7 @@ impl Log {
         let mut tracker = RefusalTracker { replay, has_refused: false };
         let contents =
             read_all(dir, &names, snapshot, &mut tracker).map_err(|error| tracker.reclassify(error))?;
-        let Contents { snapshot_bytes, segments, sealed_bytes: bytes, end } = contents;
+        let Contents { snapshot_bytes, segments, sealed_bytes, end } = contents;
         tracker.verify().map_err(|what| LogError::Unreadable { path: dir.path().to_owned(), what })?;
 
         let (&first, earlier) = segments.split_last().expect("a log has a segment");
@@ -114,15 +114,17 @@ impl Log {
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk_error(dir, &last))?;
         }
+        let verify_checksums = true;
         // All records are read, so this only cuts off a torn tail, and marks them as durable.
-        let scanned = segment::recover(&mut file, end, true, &mut |_| Err("the file has changed".into()));
+        let scanned =
+            segment::recover(&mut file, end, verify_checksums, &mut |_| Err("the file has changed".into()));
         let scanned = scanned.map_err(io_error_or_damage(dir, &last, &file))?;
         let file = file.file;
         identity.boots += 1;
         write_identity(dir, &identity)?;
         remove_replaced(dir, snapshot.unwrap_or(0))?;
         let segment::Scanned { end, was_torn } = scanned;
-        let bytes_since_snapshot = (bytes + end.offset - FRAMES) as u64;
+        let bytes_since_snapshot = (sealed_bytes + end.offset - FRAMES) as u64;
         let log =
             Log { folder, file, first, end, allocated: end.offset, segment_bytes, bytes_since_snapshot };
         Ok(Opened { log, identity, snapshot_bytes, was_torn })

@@ -121,7 +121,7 @@ pub(super) struct EventLoop {
     shutdown_deadline: Option<Instant>,
     /// The algorithm's report at the last periodic check.
     last_report: Report,
-    /// For how many periodic checks the log and the file of the peers have each waited for the disk.
+    /// For how many periodic checks the log and the peer table's file have each waited for the disk.
     log_stalled_checks: u32,
     peer_table_stalled_checks: u32,
     /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node that has crashed.
@@ -174,8 +174,8 @@ impl EventLoop {
             let due =
                 if self.pause_reason.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
             self.flush()?;
-            let is_busy = due.is_some_and(|due| due <= now);
-            if let Some(due) = due.filter(|_| !is_busy) {
+            let is_due_now = due.is_some_and(|due| due <= now);
+            if let Some(due) = due.filter(|_| !is_due_now) {
                 let deadline = time::Instant::from_std(self.info.clock.booted) + Duration::from_nanos(due.0);
                 // Most steps move a timer to a later time. An occasional early wake-up is cheaper than resetting tokio's timer each time.
                 if timer.is_elapsed() || deadline < timer.deadline() {
@@ -196,8 +196,8 @@ impl EventLoop {
                 }
                 Some(message) = inputs.peers.recv(), if has_room => self.deliver_message(message),
                 Some(call) = inputs.clients.recv(), if has_room => self.deliver_call(call),
-                () = &mut timer, if due.is_some() && !is_busy => {}
-                () = tokio::task::yield_now(), if is_busy => {}
+                () = &mut timer, if due.is_some() && !is_due_now => {}
+                () = tokio::task::yield_now(), if is_due_now => {}
                 _ = periodic_check.tick() => {
                     self.outputs.calls.expire(Instant::now());
                     self.count_disk_stalls();
@@ -260,6 +260,7 @@ impl EventLoop {
         if report.voters != self.last_report.voters {
             self.warn_of_outdated_file(&report.voters);
         }
+        // A pin fixes a peer's address while a change of members is under way.
         if self.info.live_config.get().addresses.has_pins() {
             self.info.live_config.edit_addresses(|addresses| addresses.unpin_unless_pending(&report));
         }
@@ -270,7 +271,7 @@ impl EventLoop {
         }
     }
 
-    /// Only its file tells a node without data which peers to ask before it begins a cluster.
+    /// Only its config file tells a node without data which peers to ask before it begins a cluster.
     fn warn_of_outdated_file(&self, voters: &[NodeId]) {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
         let current = live_config.get();
@@ -324,6 +325,7 @@ impl EventLoop {
             || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
     }
 
+    /// Passes the new records to the disk. It also begins a snapshot and reserves session numbers when those are due.
     fn flush(&mut self) -> Result<(), Error> {
         let (frames, records) =
             self.machine.flush(self.now()).map_err(|error| Error::Machine(error.to_string()))?;
@@ -404,8 +406,8 @@ impl EventLoop {
 
     /// Refuses a write that could take the store past `store_limit`. A follower leaves that to its leader, whose store is newer.
     fn check_store_limit(&self, request: &str) -> Result<(), Status> {
-        let decides = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
-        let Some(limit) = self.info.store_limit.filter(|_| decides) else { return Ok(()) };
+        let enforces_limit = self.last_report.leader.is_none_or(|leader| leader == self.info.id);
+        let Some(limit) = self.info.store_limit.filter(|_| enforces_limit) else { return Ok(()) };
         let bytes = if request.len() < LONG_REQUEST_BYTES {
             self.last_report.store_bytes
         } else {

@@ -99,7 +99,7 @@ pub(super) struct Link {
 /// This node's standing, and the last one that the peer reported. A peer of the first release reports none.
 #[derive(Default)]
 struct LinkState {
-    own: Standing,
+    own_standing: Standing,
     is_paused: bool,
     peer: Option<Standing>,
     /// The id of the data folder at the other end of the open stream, if the peer tells it.
@@ -107,7 +107,7 @@ struct LinkState {
     /// The last attempt to connect has found another cluster with the same name.
     is_other_cluster: bool,
     is_peer_paused: bool,
-    /// The peer has greeted this node without asking for messages with names.
+    /// The peer has greeted this node without asking for field names in messages, so it needs the compact, positional encoding.
     needs_compact: bool,
     store_bytes: u64,
     peer_store_bytes: u64,
@@ -187,16 +187,17 @@ impl Links {
     pub(super) fn update(&self) -> Result<(), Error> {
         let NodeInfo { live_config, greeting, clock, slots, .. } = &*self.info;
         let mut open = self.lock();
-        let now = live_config.get();
-        for (_, (link, task)) in open.extract_if(.., |peer, _| now.config.member(*peer).is_none()) {
+        let current = live_config.get();
+        for (_, (link, task)) in open.extract_if(.., |peer, _| current.config.member(*peer).is_none()) {
             task.abort();
             link.go_down();
         }
-        slots.reserve_for(now.config.nodes.len() - 1);
-        for peer in now.config.nodes.iter().map(|node| node.id) {
+        // The limit on inbound connections must leave room for every peer.
+        slots.reserve_for(current.config.nodes.len() - 1);
+        for peer in current.config.nodes.iter().map(|node| node.id) {
             if !open.contains_key(&peer)
                 && let Some((greeting, endpoint)) =
-                    greeting.for_peer(peer, &now.config, now.tls.as_ref()).transpose()?
+                    greeting.for_peer(peer, &current.config, current.tls.as_ref()).transpose()?
             {
                 let link = Arc::new(Link::new(*clock));
                 let task =
@@ -225,7 +226,7 @@ impl Peers {
     pub(super) fn publish_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
             let state = &mut *link.state();
-            state.own = standing;
+            state.own_standing = standing;
             state.is_paused = is_paused;
             state.store_bytes = store_bytes;
         }
@@ -255,7 +256,8 @@ impl Peers {
         self.all().map(|(id, link)| (id, link.state().offset)).collect()
     }
 
-    /// A peer that has not called yet gets names, because it would at worst refuse those, and might misread positions.
+    /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets names, because it would at
+    /// worst refuse those, and might misread positions.
     pub(super) fn reads_names(&self, peer: NodeId) -> bool {
         self.links.info.greeting.has_names
             && self.links.get(peer).is_none_or(|link| !link.state().needs_compact)
@@ -313,6 +315,7 @@ impl tokio_stream::Stream for Envelopes {
     }
 }
 
+/// Runs the link's stream, and reopens it whenever it ends, until the peer refuses this node's data folder.
 async fn keep_open(
     link: Arc<Link>,
     live_config: LiveConfig,
@@ -321,7 +324,7 @@ async fn keep_open(
     control: mpsc::UnboundedSender<Control>,
 ) {
     let peer = NodeId(greeting.hello.to);
-    let mut pause = MIN_BACK_OFF;
+    let mut back_off = MIN_BACK_OFF;
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(u64::from(greeting.hello.from) << 32 | u64::from(peer.0));
     for attempt in 0_u64.. {
         let began = Instant::now();
@@ -347,9 +350,9 @@ async fn keep_open(
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
             warn(&format!("{peer} at {address} is unreachable: {}", why_unusable(&status)));
         }
-        pause = if began.elapsed() > MAX_BACK_OFF { MIN_BACK_OFF } else { MAX_BACK_OFF.min(pause * 2) };
+        back_off = if began.elapsed() > MAX_BACK_OFF { MIN_BACK_OFF } else { MAX_BACK_OFF.min(back_off * 2) };
         // Jitter keeps the peers of a restarted node from reconnecting in lockstep.
-        let jittered = pause.mul_f64(rng.random_range(0.5..1.0));
+        let jittered = back_off.mul_f64(rng.random_range(0.5..1.0));
         let _ = timeout(jittered, link.wake.notified()).await;
     }
 }
@@ -363,8 +366,8 @@ pub(super) fn why_unusable(error: &Status) -> String {
 }
 
 fn latest_endpoint(live_config: &LiveConfig, greeting: &Greeting) -> Option<Endpoint> {
-    let now = live_config.get();
-    Some(greeting.for_peer(NodeId(greeting.hello.to), &now.config, now.tls.as_ref())?.ok()?.1)
+    let current = live_config.get();
+    Some(greeting.for_peer(NodeId(greeting.hello.to), &current.config, current.tls.as_ref())?.ok()?.1)
 }
 
 fn address(endpoint: &Endpoint) -> String {
@@ -417,12 +420,12 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
-    let mut compared = Instant::now();
+    let mut clocks_compared_at = Instant::now();
     loop {
-        let LinkState { own, is_paused, store_bytes, .. } = *link.state();
-        let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
+        let LinkState { own_standing, is_paused, store_bytes, .. } = *link.state();
+        let progress = Synced { records: link.synced.load(Relaxed), standing: Some(own_standing) };
         if last_sent.replace((progress, is_paused, store_bytes)) != Some((progress, is_paused, store_bytes))
-            || compared.elapsed() > link.clock.interval()
+            || clocks_compared_at.elapsed() > link.clock.interval()
         {
             let mut request = greeting.request(progress);
             let before = link.clock.read();
@@ -440,7 +443,7 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
             link.state().offset = Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
-            compared = Instant::now();
+            clocks_compared_at = Instant::now();
         }
         sleep(REPORT_INTERVAL).await;
     }

@@ -1,5 +1,5 @@
-//! A TCP proxy on each link from one node to another, by which a test cuts, delays and resets links. Clients reach every node directly,
-//! also one that is cut off.
+//! A TCP proxy on each link from one node to another, by which a test cuts, closes, delays and resets links. Clients reach every node
+//! directly, also one that is cut off.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
@@ -86,11 +86,13 @@ impl Proxies {
 
     /// Points a link, given as its sender and its receiver, at another address.
     pub fn redirect(&mut self, link: (NodeId, NodeId), address: &str) {
-        self.0.iter_mut().filter(|proxy| proxy.0 == link).for_each(|proxy| address.clone_into(&mut proxy.2));
+        for (_, _, target) in self.0.iter_mut().filter(|(other, ..)| *other == link) {
+            address.clone_into(target);
+        }
     }
 
-    /// Forwards on a thread of its own, until the result is dropped. The result takes the set of all links that are to be cut, each as
-    /// its sender and its receiver. Messages on a cut link are lost.
+    /// Forwards on a thread of its own, until the result is dropped. The result takes the set of all links that are to be closed, each as
+    /// its sender and its receiver. Messages on a closed link are lost.
     ///
     /// # Errors
     /// The thread cannot start.
@@ -105,9 +107,9 @@ impl Proxies {
         let spawned =
             thread::Builder::new().name("proxies".into()).spawn(move || runtime.block_on(until_dropped));
         spawned.map_err(|error| Error::Machine(format!("the proxies cannot start: {error}")))?;
-        Ok(move |cut: &BTreeSet<(NodeId, NodeId)>| {
+        Ok(move |closed: &BTreeSet<(NodeId, NodeId)>| {
             for (link, switch) in &switches {
-                switch.send_modify(|state| state.is_closed = cut.contains(link));
+                switch.send_modify(|state| state.is_closed = closed.contains(link));
             }
         })
     }
@@ -133,12 +135,13 @@ async fn accept(
         if let Ok((sender, _)) = listener.accept().await
             && !state.borrow().is_closed
         {
-            tokio::spawn(forward(sender, target.clone(), state.clone()));
+            tokio::spawn(relay_connection(sender, target.clone(), state.clone()));
         }
     }
 }
 
-async fn forward(
+/// Copies the bytes of one connection in both directions, until either side ends it or the link is reset or closed.
+async fn relay_connection(
     sender: TcpStream,
     target: Arc<str>,
     mut state: watch::Receiver<LinkState>,
@@ -160,7 +163,7 @@ async fn forward(
     Ok(())
 }
 
-/// Ends when all that was read has been written.
+/// Copies the bytes of one direction, with the link's delay. Ends when all that was read has been written.
 async fn pump(
     mut from: tcp::OwnedReadHalf,
     mut to: tcp::OwnedWriteHalf,

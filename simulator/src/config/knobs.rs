@@ -60,15 +60,17 @@ enum Slot<'a> {
     NodeCount(&'a mut Option<u32>),
     NodeList(&'a mut Option<Vec<u32>>),
     Priorities(&'a mut Option<Priorities>),
+    /// The schedule of this class of faults, among those of all classes.
     Strikes(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. The code that builds the workload validates it.
     Load(&'a mut String),
+    /// A newer setting, for which the released `Config` has no field.
     Extra(ExtraSlot<'a>),
 }
 
 type Field = fn(&mut Config) -> Slot<'_>;
 
-/// The settings except those of [`Fault::striking`].
+/// The settings except the schedules of faults ([`Fault::striking`]).
 const KNOBS: [(&str, Field); 37] = [
     ("nodes", |it| Slot::U32(&mut it.nodes)),
     ("clients", |it| Slot::U32(&mut it.clients)),

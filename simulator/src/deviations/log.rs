@@ -24,7 +24,7 @@ use crate::network::Delivery;
 pub(crate) struct DeviationLog {
     nodes: u64,
     /// The nominal delay of a packet.
-    delay: u64,
+    nominal_delay: u64,
     /// The number of packets in each direction for each client call.
     packets: BTreeMap<Route, u64>,
     mode: Mode,
@@ -48,9 +48,14 @@ enum Mode {
 
 impl DeviationLog {
     fn new(config: &Config, mode: Mode) -> Box<DeviationLog> {
-        let near = config.network.delay.usual_range();
+        let usual_delays = config.network.delay.usual_range();
         let packets = BTreeMap::new();
-        Box::new(DeviationLog { nodes: config.places().into(), delay: middle(&near), packets, mode })
+        Box::new(DeviationLog {
+            nodes: config.places().into(),
+            nominal_delay: middle(&usual_delays),
+            packets,
+            mode,
+        })
     }
 
     pub(crate) fn recording(config: &Config) -> Box<DeviationLog> {
@@ -80,9 +85,9 @@ impl DeviationLog {
         match self.mode {
             Mode::Record { mut deviations, waiting } => {
                 // Packets that still wait at the end must arrive after it.
-                let late = |(_, at, since): (PacketId, DrawPlace, Time)| {
-                    let value = (end.0 - since.0 + self.delay) as i64;
-                    Deviation::Draw(Draw::new(Site::Delay, at, value))
+                let late = |(_, place, since): (PacketId, DrawPlace, Time)| {
+                    let value = (end.0 - since.0 + self.nominal_delay) as i64;
+                    Deviation::Draw(Draw::new(Site::Delay, place, value))
                 };
                 deviations.extend(waiting.into_iter().map(late));
                 deviations
@@ -92,33 +97,33 @@ impl DeviationLog {
     }
 
     /// Records a draw that is not nominal, or returns the value that takes its place.
-    fn decide(&mut self, site: Site, at: DrawPlace, drawn: i64, nominal: i64) -> i64 {
+    fn decide(&mut self, site: Site, place: DrawPlace, drawn: i64, nominal: i64) -> i64 {
         match &mut self.mode {
-            Mode::Replay { draws, .. } => draws.get(&(site as u64, at)).copied().unwrap_or(nominal),
+            Mode::Replay { draws, .. } => draws.get(&(site as u64, place)).copied().unwrap_or(nominal),
             Mode::Record { deviations, .. } => {
                 if drawn != nominal {
-                    deviations.push(Deviation::Draw(Draw::new(site, at, drawn)));
+                    deviations.push(Deviation::Draw(Draw::new(site, place, drawn)));
                 }
                 drawn
             }
         }
     }
 
-    fn decide_unsigned(&mut self, site: Site, at: DrawPlace, drawn: u64, nominal: u64) -> u64 {
-        self.decide(site, at, drawn as i64, nominal as i64).max(0) as u64
+    fn decide_unsigned(&mut self, site: Site, place: DrawPlace, drawn: u64, nominal: u64) -> u64 {
+        self.decide(site, place, drawn as i64, nominal as i64).max(0) as u64
     }
 
     /// Decides on the loss, the delay and the duplication of a packet.
-    pub(crate) fn packet(&mut self, at: DrawPlace, drawn: Delivery) -> Delivery {
+    pub(crate) fn packet(&mut self, place: DrawPlace, drawn: Delivery) -> Delivery {
         let (is_lost, after, duplicate) = match drawn {
-            Delivery::Lost => (true, self.delay, None),
+            Delivery::Lost => (true, self.nominal_delay, None),
             Delivery::Carried { after, duplicate_after } => (false, after, duplicate_after),
         };
-        if self.decide(Site::Loss, at, is_lost.into(), 0) != 0 {
+        if self.decide(Site::Loss, place, is_lost.into(), 0) != 0 {
             return Delivery::Lost;
         }
-        let after = self.decide_unsigned(Site::Delay, at, after, self.delay).max(1);
-        let duplicate_after = self.decide_unsigned(Site::Duplication, at, duplicate.unwrap_or(0), 0);
+        let after = self.decide_unsigned(Site::Delay, place, after, self.nominal_delay).max(1);
+        let duplicate_after = self.decide_unsigned(Site::Duplication, place, duplicate.unwrap_or(0), 0);
         Delivery::Carried { after, duplicate_after: (duplicate_after > 0).then_some(duplicate_after) }
     }
 
@@ -126,63 +131,69 @@ impl DeviationLog {
     pub(crate) fn hold_for_priority(
         &mut self,
         packet: PacketId,
-        at: DrawPlace,
+        place: DrawPlace,
         now: Time,
         delivery: Delivery,
     ) {
         if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
-            self.decide_unsigned(Site::Duplication, at, duplicate, 0);
+            self.decide_unsigned(Site::Duplication, place, duplicate, 0);
         }
-        self.hold(packet, at, now);
+        self.hold(packet, place, now);
     }
 
     /// Records the delay of a packet that has waited for its turn by priority.
     pub(crate) fn release_by_priority(&mut self, packet: PacketId, arrives: Time) {
-        let Some((at, since)) = self.take_waiting(packet) else { return };
-        self.decide_unsigned(Site::Delay, at, arrives.0 - since.0, self.delay);
+        let Some((place, since)) = self.take_waiting(packet) else { return };
+        self.decide_unsigned(Site::Delay, place, arrives.0 - since.0, self.nominal_delay);
     }
 
     /// Records that the packet is held on a clogged link, for a time that is not known yet.
-    pub(crate) fn hold(&mut self, packet: PacketId, at: DrawPlace, now: Time) {
+    pub(crate) fn hold(&mut self, packet: PacketId, place: DrawPlace, now: Time) {
         if let Mode::Record { waiting, .. } = &mut self.mode {
-            waiting.push((packet, at, now));
+            waiting.push((packet, place, now));
         }
     }
 
     /// Records that the clog has ended, and that the packet's delay begins.
     pub(crate) fn release(&mut self, packet: PacketId, now: Time, delivery: Delivery) {
-        let Some((at, since)) = self.take_waiting(packet) else { return };
+        let Some((place, since)) = self.take_waiting(packet) else { return };
         if let Delivery::Carried { after, duplicate_after } = delivery {
             let held = now.0 - since.0;
             let duplicate_after = duplicate_after.map(|after| held + after);
-            self.packet(at, Delivery::Carried { after: held + after, duplicate_after });
+            self.packet(place, Delivery::Carried { after: held + after, duplicate_after });
         }
     }
 
     fn take_waiting(&mut self, packet: PacketId) -> Option<(DrawPlace, Time)> {
         let Mode::Record { waiting, .. } = &mut self.mode else { return None };
         let found = waiting.iter().position(|(other, ..)| *other == packet)?;
-        let (_, at, since) = waiting.swap_remove(found);
-        Some((at, since))
+        let (_, place, since) = waiting.swap_remove(found);
+        Some((place, since))
     }
 
     /// Decides a timer's delay. Nominally, node i of n takes the middle of the i-th of n equal parts of the range, so that nodes do not
     /// time out together.
-    pub(crate) fn timer(&mut self, node: NodeId, at: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
+    pub(crate) fn timer(
+        &mut self,
+        node: NodeId,
+        place: DrawPlace,
+        range: &Range<Duration>,
+        drawn: u64,
+    ) -> u64 {
         let start = nanos(range.start);
         let end = nanos(range.end);
         let share = u128::from(end.saturating_sub(start)) * (2 * u128::from(node.0) - 1);
         let nominal = start + (share / u128::from(2 * self.nodes)) as u64;
-        self.decide_unsigned(Site::Timer, at, drawn, nominal)
+        self.decide_unsigned(Site::Timer, place, drawn, nominal)
     }
 
-    pub(crate) fn sync(&mut self, at: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
-        self.decide_unsigned(Site::Sync, at, drawn, middle(range))
+    pub(crate) fn sync(&mut self, place: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
+        self.decide_unsigned(Site::Sync, place, drawn, middle(range))
     }
 
     /// Decides how many records or outputs survive a crash, up to `max`.
-    pub(crate) fn crash(&mut self, at: DrawPlace, drawn: u64, max: u64) -> u64 {
-        self.decide_unsigned(Site::Crash, at, drawn, 0).min(max)
+    pub(crate) fn crash(&mut self, place: DrawPlace, drawn: u64, max: u64) -> u64 {
+        self.decide_unsigned(Site::Crash, place, drawn, 0).min(max)
     }
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
@@ -226,8 +237,8 @@ impl DeviationLog {
     }
 
     /// Returns how long a client thinks before a call of the liveness phase, or backs off in any phase.
-    pub(crate) fn pause(&mut self, at: DrawPlace, range: &Range<Duration>, drawn: Duration) -> Duration {
-        Duration::from_nanos(self.decide_unsigned(Site::Client, at, nanos(drawn), middle(range)))
+    pub(crate) fn pause(&mut self, place: DrawPlace, range: &Range<Duration>, drawn: Duration) -> Duration {
+        Duration::from_nanos(self.decide_unsigned(Site::Client, place, nanos(drawn), middle(range)))
     }
 
     pub(crate) fn strikes(&self) -> &[Strike] {

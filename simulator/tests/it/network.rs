@@ -44,22 +44,22 @@ fn a_partition_blocks_both_ways_and_heals() {
     for seed in 0..8 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
         let arrivals = handled_messages(&steps);
-        for (from, until, message) in cuts(&steps) {
+        for (from, until, announcement) in cuts(&steps) {
             let Some((some, others)) =
-                message.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
+                announcement.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
             else {
                 continue;
             };
             let some = parse_nodes(some);
             let others = parse_nodes(others.split(',').next().unwrap_or_default());
-            assert!(!some.is_empty() && !others.is_empty(), "{message}");
+            assert!(!some.is_empty() && !others.is_empty(), "{announcement}");
             let crosses = |a: NodeId, b: NodeId| {
                 some.contains(&a) && others.contains(&b) || some.contains(&b) && others.contains(&a)
             };
             let crossing = |from, until| {
                 arrivals.iter().find(|(at, a, b, _)| (from..until).contains(at) && crosses(*a, *b))
             };
-            assert_eq!(crossing(from, until), None, "seed {seed}: {message}");
+            assert_eq!(crossing(from, until), None, "seed {seed}: {announcement}");
             seen += 1;
             healed += u32::from(crossing(until, until.after(Duration::from_millis(200))).is_some());
         }
@@ -75,14 +75,14 @@ fn a_ring_leaves_each_node_a_majority() {
     let mut rings = 0;
     for seed in 0..10 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
-        for (from, until, message) in cuts(&steps) {
-            let Some(circle) = message.strip_prefix("ring of majorities ") else { continue };
+        for (from, until, announcement) in cuts(&steps) {
+            let Some(circle) = announcement.strip_prefix("ring of majorities ") else { continue };
             let circle = parse_nodes(&circle.replace(" - ", " "));
             let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
             for (_, a, b, _) in handled_messages(&steps).iter().filter(|(at, ..)| (from..until).contains(at))
             {
                 let apart = index(a).abs_diff(index(b));
-                assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {message}");
+                assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {announcement}");
             }
             rings += 1;
         }
@@ -97,8 +97,8 @@ fn a_one_way_cut_is_one_way() {
     for seed in 0..8 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::OneWay]));
         let arrivals = handled_messages(&steps);
-        for (from, until, message) in cuts(&steps) {
-            let (senders, receivers) = message
+        for (from, until, announcement) in cuts(&steps) {
+            let (senders, receivers) = announcement
                 .strip_prefix("one-way cut ")
                 .and_then(|groups| groups.split_once(" -> "))
                 .expect("two groups");
@@ -107,7 +107,7 @@ fn a_one_way_cut_is_one_way() {
             for (_, a, b, _) in arrivals.iter().filter(|(at, ..)| (from..until).contains(at)) {
                 assert!(
                     !(senders.contains(a) && receivers.contains(b)),
-                    "seed {seed}: {a} reached {b}: {message}"
+                    "seed {seed}: {a} reached {b}: {announcement}"
                 );
                 open += u32::from(senders.contains(b) && receivers.contains(a));
             }

@@ -38,6 +38,7 @@ pub(super) struct Http(Arc<Connection>);
 #[derive(Debug)]
 struct Connection {
     target: Target,
+    /// The open connection, which is kept between requests.
     idle: Mutex<Option<SendRequest<Full<Bytes>>>>,
     /// The outcome of the exporter's last request.
     outcome: Mutex<Option<Outcome>>,
@@ -167,7 +168,8 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Reports that a request could not be built. A retry would fail in the same way.
 fn build_failure(error: impl ToString) -> FailedAttempt {
-    FailedAttempt::with_status(Code::Internal, error.to_string(), false, None)
+    let is_retryable = false;
+    FailedAttempt::with_status(Code::Internal, error.to_string(), is_retryable, None)
 }
 
 /// Reads an answer. `200 OK` does not prove that the spans arrived, because a web page has that status too. The answers to spans and to

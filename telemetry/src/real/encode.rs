@@ -21,6 +21,9 @@ pub(super) enum Service {
     Peer(NodeId),
 }
 
+/// The field of a span that holds its attributes.
+const SPAN_ATTRIBUTES: u32 = 9;
+
 /// The values are those of OTLP's `SpanKind`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -98,18 +101,20 @@ pub(super) struct Head<'a> {
 /// The fields of a message that is being written.
 pub(super) struct Fields<'a>(pub(super) &'a mut Vec<u8>);
 
-/// These are fields of a span.
+/// These add attributes, events, links and the status to a span.
 impl Fields<'_> {
     pub(super) fn text(&mut self, key: &str, text: &str) {
-        self.key_value(9, key, |value| value.bytes(1, text.as_bytes()));
+        self.key_value(SPAN_ATTRIBUTES, key, |value| value.bytes(1, text.as_bytes()));
     }
 
     pub(super) fn displayed(&mut self, key: &str, text: &dyn Display) {
-        self.key_value(9, key, |value| value.message(1, |bytes| drop(write!(bytes.0, "{text}"))));
+        self.key_value(SPAN_ATTRIBUTES, key, |value| {
+            value.message(1, |bytes| drop(write!(bytes.0, "{text}")))
+        });
     }
 
     pub(super) fn attributes(&mut self, attributes: &[Attribute]) {
-        attributes.iter().for_each(|attribute| self.attribute(9, attribute));
+        attributes.iter().for_each(|attribute| self.attribute(SPAN_ATTRIBUTES, attribute));
     }
 
     pub(super) fn event(&mut self, at: u64, name: &str, attributes: &[Attribute]) {

@@ -166,22 +166,25 @@ impl LeaderHistory {
         let rounds = recorded.round_rows(super::ELECTIONS).zip(steps).filter(|(_, step_at)| *step_at == at);
         let mut rows: Vec<Row> = rounds.map(|((_, row), _)| row).collect();
         let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
-        let first = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
+        let first_campaign_at = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
         let (since, why) = match (&self.vacancy, self.leader) {
             (Some(vacancy), _) => (vacancy.since, vacancy.why.clone()),
-            (None, None) => (first, "the first election".to_owned()),
+            (None, None) => (first_campaign_at, "the first election".to_owned()),
             // The old leader does not know that it was replaced, and may go on leading for a while.
-            (None, Some((leader, led))) => {
+            (None, Some((leader, elected_at))) => {
                 let missed = winner.and_then(|winner| Some((winner, self.missed.get(&winner)?)));
-                match missed.filter(|(_, (at, whom))| *whom == leader && *at > led) {
-                    Some((winner, (at, _))) => (*at, format!("{winner} hears nothing from {leader}")),
-                    None => (first, format!("{leader} is not heard")),
+                match missed.filter(|(_, (missed_at, whom))| *whom == leader && *missed_at > elected_at) {
+                    Some((winner, (missed_at, _))) => {
+                        (*missed_at, format!("{winner} hears nothing from {leader}"))
+                    }
+                    None => (first_campaign_at, format!("{leader} is not heard")),
                 }
             }
         };
-        let start = since.min(first);
+        let start = since.min(first_campaign_at);
         let mut row = Row::new(algorithm, title, start, at).with_attribute(key::WHY, why.clone());
         row.attributes.push(Attribute::new(key::UNTIL, at.to_string()));
+        // The row says so if the recording omits steps of this period.
         row.attributes.extend(recorded.gap_attribute(start, at));
         row.events.push(Event { at: since, name: why.into(), attributes: Vec::new() });
         let faults = recorded.summary_input.faults.iter().filter(|fault| (start..=at).contains(&fault.at));
@@ -242,15 +245,16 @@ impl Campaign {
         let steps = self.phases.iter().filter_map(|phase| phase.step);
         let mut traces: Vec<usize> = steps.map(|(trace, _)| trace).collect();
         traces.dedup();
-        traces.into_iter().map(|trace| recorded.link((trace, 0))).collect()
+        let root_span = 0;
+        traces.into_iter().map(|trace| recorded.link((trace, root_span))).collect()
     }
 
     /// Returns the vote requests and their outcomes.
     fn votes<'a>(&self, recorded: &MessageTraces<'a>, until: Time) -> Vec<(&'static str, Exchange<'a>)> {
         let mut votes = Vec::new();
         for phase in &self.phases {
-            let asked = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
-            let exchanges = recorded.exchanges(asked, None);
+            let requests = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
+            let exchanges = recorded.exchanges(requests, None);
             votes.extend(exchanges.into_iter().map(|exchange| (phase.kind, exchange)));
         }
         votes.retain(|(_, exchange)| exchange.row.start < until);
@@ -260,19 +264,20 @@ impl Campaign {
     /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
     fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> Row {
         let votes = self.votes(recorded, until);
-        let last = self.phases.last().map_or("", |phase| phase.kind);
-        let of_last_phase = || votes.iter().filter(|(kind, _)| *kind == last).map(|(_, exchange)| exchange);
+        let last_phase = self.phases.last().map_or("", |phase| phase.kind);
+        let of_last_phase =
+            || votes.iter().filter(|(kind, _)| *kind == last_phase).map(|(_, exchange)| exchange);
         let vote_deadline = self.ended.map_or(until, |(at, _)| at.min(until));
         let in_time = |exchange: &&Exchange<'_>| exchange.answered.is_some_and(|at| at <= vote_deadline);
         // The candidate votes for itself. If it sent no request, its fsync did not finish in time.
         let yes = 1 + of_last_phase().filter(in_time).filter(|exchange| exchange.yes == Some(true)).count();
-        let asked = match of_last_phase().count() {
+        let voters = match of_last_phase().count() {
             0 => recorded.summary_input.nodes.len(),
             others => 1 + others,
         };
         let is_recorded = self.phases.iter().all(|phase| phase.step.is_some());
         let tally =
-            if is_recorded { format!("{yes} of {asked} votes") } else { "votes were left out".to_owned() };
+            if is_recorded { format!("{yes} of {voters} votes") } else { "votes were left out".to_owned() };
         let end = match is_won {
             true => until,
             false => {

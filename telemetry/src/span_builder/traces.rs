@@ -52,6 +52,7 @@ impl OpenTraces {
         }
     }
 
+    /// Returns the index of the owner's service, and adds the service at its first use.
     pub(super) fn service(&mut self, owner: RootOwner, name: impl FnOnce() -> String) -> usize {
         *self.service_of.entry(owner).or_insert_with(|| {
             self.services.push(name());
@@ -65,51 +66,52 @@ impl OpenTraces {
 
     /// Begins a trace with its root span, and returns its index.
     pub(super) fn begin(&mut self, trace_key: TraceKey, service: usize, at: Time) -> usize {
-        let number = self.traces.len();
+        let index = self.traces.len();
         // A span needs a name even if its title begins with a number, as for a call that began in a gap of the recording.
         let name = match generic_prefix(&trace_key.title()) {
             "" if trace_key.trace_kind == TraceKind::Call => "call".to_owned(),
             "" => "attempt".to_owned(),
             class => class.to_owned(),
         };
-        let mut root = Span::new(self.ids.root(number), name, service, Kind::Internal, at);
+        let mut root = Span::new(self.ids.root(index), name, service, Kind::Internal, at);
         root.attributes.push(Attribute::new(key::STORY, trace_key.title().into_owned()));
         let id = self.ids.trace(&trace_key.key());
         let background = trace_key.trace_kind == TraceKind::Background;
         self.traces.push(Trace { id, background, spans: vec![root] });
-        self.trace_index.insert(trace_key.key().into_owned(), number);
+        self.trace_index.insert(trace_key.key().into_owned(), index);
         if trace_key.trace_kind != TraceKind::Plain {
-            self.open.insert(number, trace_key);
+            self.open.insert(index, trace_key);
         }
-        number
+        index
     }
 
     pub(super) fn add(&mut self, trace: usize, span: Span) -> SpanIndex {
         let end = span.end;
         let spans = &mut self.traces[trace].spans;
         spans.push(span);
-        let at = SpanIndex { trace, span: spans.len() - 1 };
-        self.extend(at, end);
-        at
+        let position = SpanIndex { trace, span: spans.len() - 1 };
+        self.extend(position, end);
+        position
     }
 
     /// Extends a span and its trace's root to at least `end`.
-    pub(super) fn extend(&mut self, at: SpanIndex, end: Time) {
-        for at in [at, SpanIndex::root_of(at.trace)] {
-            let span = self.span_mut(at);
+    pub(super) fn extend(&mut self, position: SpanIndex, end: Time) {
+        for position in [position, SpanIndex::root_of(position.trace)] {
+            let span = self.span_mut(position);
             span.end = span.end.max(end);
         }
     }
 
-    pub(super) fn span(&self, at: SpanIndex) -> &Span {
-        &self.traces[at.trace].spans[at.span]
+    pub(super) fn span(&self, position: SpanIndex) -> &Span {
+        &self.traces[position.trace].spans[position.span]
     }
 
-    pub(super) fn span_mut(&mut self, at: SpanIndex) -> &mut Span {
-        &mut self.traces[at.trace].spans[at.span]
+    pub(super) fn span_mut(&mut self, position: SpanIndex) -> &mut Span {
+        &mut self.traces[position.trace].spans[position.span]
     }
 
     pub(super) fn title(&self, trace: usize) -> String {
+        // `begin` makes the title the root's first attribute.
         self.span(SpanIndex::root_of(trace)).attributes[0].value.to_string()
     }
 
@@ -117,8 +119,8 @@ impl OpenTraces {
         self.traces[trace].id
     }
 
-    pub(super) fn id(&self, at: SpanIndex) -> SpanId {
-        self.span(at).id
+    pub(super) fn id(&self, position: SpanIndex) -> SpanId {
+        self.span(position).id
     }
 
     pub(super) fn link(&self, to: SpanIndex) -> Link {
@@ -155,7 +157,7 @@ impl OpenTraces {
     /// Returns the traces of this node that have no outcome yet.
     pub(super) fn open_at(&self, node: NodeId) -> Vec<usize> {
         let at_node = |trace_key: &TraceKey| trace_key.owner == RootOwner::Node(node);
-        self.open.iter().filter(|(_, trace_key)| at_node(trace_key)).map(|(&number, _)| number).collect()
+        self.open.iter().filter(|(_, trace_key)| at_node(trace_key)).map(|(&index, _)| index).collect()
     }
 
     /// Returns the services and traces of a finished run, and the index of each trace by its key.

@@ -13,6 +13,7 @@ use crate::{
 };
 
 impl Compiler {
+    /// Compiles an operator on functions or records, and leaves all others to `compile_sequence`.
     pub(super) fn function(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::FnDef(name, keys, body) => {
@@ -62,7 +63,7 @@ impl Compiler {
                 }
                 Ok(merged)
             }),
-            _ => self.sequence(expr),
+            _ => self.compile_sequence(expr),
         }
     }
 
@@ -77,6 +78,7 @@ impl Compiler {
             });
         }
         let function = self.value(function);
+        // An operand that need not be computed is borrowed by `read`, which saves a clone.
         match (function.is_computed(), key.is_computed()) {
             (false, false) => Code::new(move |m| apply(function.read(m)?, key.read(m)?).cloned()),
             (true, false) => Code::new(move |m| apply(&function.run(m)?, key.read(m)?).cloned()),
@@ -84,7 +86,7 @@ impl Compiler {
         }
     }
 
-    fn sequence(&mut self, expr: &Expr) -> Code {
+    fn compile_sequence(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::TupleLit(items) => {
                 let items = self.compile_all(items);

@@ -23,8 +23,10 @@ pub(super) struct Condition {
     pub response: Formula,
 }
 
+/// Lists the ways in which a fair behaviour can violate the property.
 pub(super) fn violations(property: &Formula, fairness: &[Fairness]) -> impl Iterator<Item = Case> {
-    disjuncts(normal_form(property, true)).into_iter().map(move |disjunct| {
+    let negate = true;
+    split_into_cases(normal_form(property, negate)).into_iter().map(move |disjunct| {
         let (mut rest, mut conditions) = (Vec::new(), Vec::new());
         for conjunct in conjuncts(disjunct) {
             match Condition::of_formula(&conjunct) {
@@ -50,7 +52,7 @@ impl Condition {
     /// Recognises a disjunction of at most one `<>[]p` and any number of `[]<>q`.
     fn of_formula(formula: &Formula) -> Option<Self> {
         let (mut trigger, mut responses) = (None, Vec::new());
-        for part in alternatives(formula.clone()) {
+        for part in disjuncts(formula.clone()) {
             let (Always(inner) | Eventually(inner)) = &part else { return None };
             match (&part, &**inner) {
                 (Always(_), Eventually(q)) if q.is_atom() => responses.push((**q).clone()),
@@ -101,14 +103,14 @@ fn normal_form(formula: &Formula, negate: bool) -> Formula {
 }
 
 /// Splits a formula into formulas whose disjunction is equivalent to it.
-fn disjuncts(formula: Formula) -> Vec<Formula> {
+fn split_into_cases(formula: Formula) -> Vec<Formula> {
     match formula {
         _ if formula.is_atom() || Condition::of_formula(&formula).is_some() => vec![formula],
-        Or(parts) => parts.into_iter().flat_map(disjuncts).collect(),
-        Eventually(inner) => disjuncts(*inner).into_iter().map(eventually).collect(),
+        Or(parts) => parts.into_iter().flat_map(split_into_cases).collect(),
+        Eventually(inner) => split_into_cases(*inner).into_iter().map(eventually).collect(),
         And(mut parts) => {
             // Only the widest conjunct is split, because splitting them all gives exponentially many cases.
-            let splits = parts.iter().cloned().map(disjuncts).enumerate();
+            let splits = parts.iter().cloned().map(split_into_cases).enumerate();
             let (index, widest) = splits.max_by_key(|(_, split)| split.len()).expect("TRUE is an atom");
             parts.remove(index);
             widest.into_iter().map(|choice| all(parts.iter().cloned().chain([choice]))).collect()
@@ -146,7 +148,7 @@ fn all(parts: impl IntoIterator<Item = Formula>) -> Formula {
 
 /// Builds a disjunction whose atoms are merged, so that they make one branch in the tableau.
 fn any(parts: impl Iterator<Item = Formula>) -> Formula {
-    let (atoms, mut parts): (Vec<_>, Vec<_>) = parts.flat_map(alternatives).partition(Formula::is_atom);
+    let (atoms, mut parts): (Vec<_>, Vec<_>) = parts.flat_map(disjuncts).partition(Formula::is_atom);
     if !atoms.is_empty() {
         parts.push(join(atoms, Or));
     }
@@ -161,6 +163,6 @@ fn conjuncts(formula: Formula) -> Vec<Formula> {
     if let And(parts) = formula { parts } else { vec![formula] }
 }
 
-fn alternatives(formula: Formula) -> Vec<Formula> {
+fn disjuncts(formula: Formula) -> Vec<Formula> {
     if let Or(parts) = formula { parts } else { vec![formula] }
 }

@@ -22,6 +22,7 @@ pub(super) fn harmless_choices(spec: &Spec) -> BTreeSet<Name> {
         .collect()
 }
 
+/// Returns the name that the operator's `CHOOSE` binds, if the operator is such a fold.
 fn choice_of(operator: &Operator) -> Option<Name> {
     let body = match unwrapped(&operator.body) {
         // A recursive function first tests that the key is in its domain.
@@ -50,7 +51,7 @@ fn choice_of(operator: &Operator) -> Option<Name> {
     })?;
     let mut accumulators = iter::once(None).chain(operator.parameters.iter().map(Some));
     accumulators
-        .any(|accumulator| Fold { operator, set, choice, accumulator }.has_step(step))
+        .any(|accumulator| Fold { operator, set, choice, accumulator }.is_fold_step(step))
         .then(|| choice.clone())
 }
 
@@ -63,13 +64,14 @@ struct Fold<'a> {
 }
 
 impl Fold<'_> {
-    fn has_step(&self, step: &Expr) -> bool {
+    fn is_fold_step(&self, step: &Expr) -> bool {
         match self.accumulator {
             Some(_) => self.is_call_on_the_rest(step),
-            None => self.adds_terms(step, &|it| self.is_call_on_the_rest(it), &mut None),
+            None => self.combines_terms(step, &|it| self.is_call_on_the_rest(it), &mut None),
         }
     }
 
+    /// Returns whether this is the recursive call on the set without the chosen element. Only the accumulator may change besides.
     fn is_call_on_the_rest(&self, expr: &Expr) -> bool {
         let Expr::Call(name, arguments) = unwrapped(expr) else { return false };
         let fits = |(parameter, argument): (&Name, &Expr)| {
@@ -78,7 +80,7 @@ impl Fold<'_> {
                 let Expr::SetEnum(removed) = unwrapped(removed) else { return false };
                 is_name(all, self.set) && matches!(&removed[..], [only] if is_choice(only, self.choice))
             } else if Some(parameter) == self.accumulator {
-                self.adds_terms(argument, &|it| is_name(it, parameter), &mut None)
+                self.combines_terms(argument, &|it| is_name(it, parameter), &mut None)
             } else {
                 is_name(argument, parameter)
             }
@@ -87,7 +89,7 @@ impl Fold<'_> {
     }
 
     /// Returns whether an expression combines the result so far with any number of terms, always by the operation in `used`.
-    fn adds_terms(
+    fn combines_terms(
         &self,
         expr: &Expr,
         is_result: &dyn Fn(&Expr) -> bool,
@@ -97,9 +99,9 @@ impl Fold<'_> {
             let (term, rest) = if self.is_term(one) { (one, other) } else { (other, one) };
             *used.get_or_insert(operation) == operation
                 && self.is_term(term)
-                && self.adds_terms(rest, is_result, used)
+                && self.combines_terms(rest, is_result, used)
         } else if let Expr::If(condition, one, other) = unwrapped(expr) {
-            self.is_term(condition) && [one, other].iter().all(|it| self.adds_terms(it, is_result, used))
+            self.is_term(condition) && [one, other].iter().all(|it| self.combines_terms(it, is_result, used))
         } else {
             is_result(expr)
         }

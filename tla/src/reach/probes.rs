@@ -22,7 +22,7 @@ pub(super) struct Probe {
     pub(super) module: String,
     pub(super) name: String,
     /// The number of the part that this one lies in.
-    within: Option<usize>,
+    parent: Option<usize>,
 }
 
 /// The probes of a folder, by their numbers.
@@ -39,18 +39,18 @@ impl Probes {
         for definition in &module.definitions {
             let Some(&is_action) = chosen.get(&*definition.name) else { continue };
             let title = format!("{name}!{}", definition.name);
-            let first = self.0.len();
+            let first_probe = self.0.len();
             let mut writer = Writer {
                 probes: self,
                 module: name,
                 title: &title,
                 tokens: &definition.body,
-                at: 0,
+                next_token: 0,
                 bullet_column: 0,
             };
             let mut body = writer.all_before("");
             if is_action {
-                body = format!("({body}) /\\ ReachProbe({})", self.add(name, title, first));
+                body = format!("({body}) /\\ ReachProbe({})", self.add(name, title, first_probe));
             }
             text += &module.text[copied..definition.place.start];
             text += &body;
@@ -59,13 +59,13 @@ impl Probes {
         text + &module.text[copied..]
     }
 
-    /// Adds a part around the probes from the number `first` on, and returns its number.
-    fn add(&mut self, module: &str, name: String, first: usize) -> usize {
+    /// Adds a part around the probes from the number `first_probe` on, and returns its number.
+    fn add(&mut self, module: &str, name: String, first_probe: usize) -> usize {
         let number = self.0.len();
-        for inner in &mut self.0[first..] {
-            inner.within.get_or_insert(number);
+        for inner in &mut self.0[first_probe..] {
+            inner.parent.get_or_insert(number);
         }
-        self.0.push(Probe { module: module.to_owned(), name, within: None });
+        self.0.push(Probe { module: module.to_owned(), name, parent: None });
         number
     }
 
@@ -76,8 +76,8 @@ impl Probes {
     /// Returns the outermost parts that are not taken.
     pub(super) fn missed(&self, taken: &BTreeSet<usize>) -> impl Iterator<Item = &Probe> {
         let is_missed = move |number: &usize| {
-            let mut around = std::iter::successors(self.0[*number].within, |outer| self.0[*outer].within);
-            !taken.contains(number) && around.all(|outer| taken.contains(&outer))
+            let mut ancestors = std::iter::successors(self.0[*number].parent, |outer| self.0[*outer].parent);
+            !taken.contains(number) && ancestors.all(|outer| taken.contains(&outer))
         };
         (0..self.0.len()).filter(is_missed).map(|number| &self.0[number])
     }
@@ -105,7 +105,7 @@ struct Writer<'a> {
     /// `Raft!Restart`
     title: &'a str,
     tokens: &'a [Lexeme],
-    at: usize,
+    next_token: usize,
     /// The column of the innermost list. Its item ends before a token that is not to the right of this.
     bullet_column: usize,
 }
@@ -114,38 +114,45 @@ struct Writer<'a> {
 struct Piece {
     text: String,
     start: usize,
-    first: usize,
+    first_probe: usize,
 }
 
 impl<'a> Writer<'a> {
     fn peek(&self) -> Option<&'a str> {
-        self.tokens.get(self.at).filter(|token| token.column > self.bullet_column).map(|token| &*token.text)
+        self.tokens
+            .get(self.next_token)
+            .filter(|token| token.column > self.bullet_column)
+            .map(|token| &*token.text)
     }
 
     fn take(&mut self) -> String {
-        self.at += 1;
-        self.source(self.at - 1)
+        self.next_token += 1;
+        self.source(self.next_token - 1)
     }
 
     /// Returns the tokens from `start` to here, as the spec has them.
     fn source(&self, start: usize) -> String {
-        let tokens = self.tokens.iter().take(self.at).skip(start);
+        let tokens = self.tokens.iter().take(self.next_token).skip(start);
         tokens.flat_map(|token| [if token.has_space_before { " " } else { "" }, &token.text]).collect()
     }
 
     fn piece(&mut self, read: fn(&mut Self) -> String) -> Piece {
-        let start = self.at;
-        let first = self.probes.count();
-        Piece { text: read(self), start, first }
+        let start = self.next_token;
+        let first_probe = self.probes.count();
+        Piece { text: read(self), start, first_probe }
     }
 
-    fn probe(&mut self, what: &str, first: usize) -> usize {
-        self.probes.add(self.module, format!("{}: {}", self.title, what.trim()), first)
+    fn probe(&mut self, what: &str, first_probe: usize) -> usize {
+        self.probes.add(self.module, format!("{}: {}", self.title, what.trim()), first_probe)
     }
 
     /// Gives the disjunct that has just been read its probe.
     fn disjunct(&mut self, piece: &Piece) -> String {
-        format!(" (({}) /\\ ReachProbe({}))", piece.text, self.probe(&self.source(piece.start), piece.first))
+        format!(
+            " (({}) /\\ ReachProbe({}))",
+            piece.text,
+            self.probe(&self.source(piece.start), piece.first_probe)
+        )
     }
 
     /// Reads expressions and their separators, up to the token `end`.
@@ -170,11 +177,11 @@ impl<'a> Writer<'a> {
     fn disjunction(&mut self) -> String {
         // The left side of an update in an `EXCEPT` is no part of the value's first disjunct.
         let mut text = if self.peek() == Some("!") { self.path() } else { String::new() };
-        let first = self.piece(Self::operand);
+        let first_operand = self.piece(Self::operand);
         if self.peek() != Some("\\/") {
-            return text + &first.text;
+            return text + &first_operand.text;
         }
-        text += &self.disjunct(&first);
+        text += &self.disjunct(&first_operand);
         while self.peek() == Some("\\/") {
             text += &self.take();
             let next = self.piece(Self::operand);
@@ -204,7 +211,7 @@ impl<'a> Writer<'a> {
                 break;
             }
             text += &if is_bullet { self.bulleted_list() } else { self.unit() };
-            let last = &*self.tokens[self.at.min(self.tokens.len()) - 1].text;
+            let last = &*self.tokens[self.next_token.min(self.tokens.len()) - 1].text;
             is_after_value = last == ">>"
                 || !last.starts_with('\\') && last.ends_with(|it| is_name_char(it) || ")]}'\"@".contains(it));
         }
@@ -213,7 +220,7 @@ impl<'a> Writer<'a> {
 
     /// Returns whether the next definition of a `LET` begins here.
     fn is_at_definition(&self) -> bool {
-        let mut token_texts = self.tokens[self.at..].iter().map(|token| &*token.text);
+        let mut token_texts = self.tokens[self.next_token..].iter().map(|token| &*token.text);
         let is_name = token_texts.next().is_some_and(|word| word.starts_with(is_name_char));
         let after = match token_texts.next() {
             Some("(") => token_texts.skip_while(|word| *word != ")").nth(1),
@@ -242,10 +249,14 @@ impl<'a> Writer<'a> {
 
     fn bulleted_list(&mut self) -> String {
         let outer = self.bullet_column;
-        let Lexeme { text: sign, column, .. } = &self.tokens[self.at];
+        let Lexeme { text: sign, column, .. } = &self.tokens[self.next_token];
         let mut items = Vec::new();
-        while self.tokens.get(self.at).is_some_and(|next| next.text == *sign && next.column == *column) {
-            self.at += 1;
+        while self
+            .tokens
+            .get(self.next_token)
+            .is_some_and(|next| next.text == *sign && next.column == *column)
+        {
+            self.next_token += 1;
             self.bullet_column = *column;
             let item = self.piece(Self::expression);
             items.push(if sign == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });
@@ -259,9 +270,9 @@ impl<'a> Writer<'a> {
         let condition = self.piece(Self::expression);
         let source = self.source(condition.start);
         let [(then, if_true), (otherwise, if_false)] = ["THEN", "ELSE"].map(|keyword| {
-            let first = self.probes.count();
+            let first_probe = self.probes.count();
             let branch = self.take() + &self.expression();
-            (branch, self.probe(&format!("the {keyword} of IF {}", source.trim()), first))
+            (branch, self.probe(&format!("the {keyword} of IF {}", source.trim()), first_probe))
         });
         // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so the condition keeps its value.
         text += &format!(" (IF {} THEN ReachProbe({if_true}) ELSE ~ReachProbe({if_false}))", condition.text);

@@ -38,6 +38,7 @@ struct Node {
     exits: BTreeSet<(usize, usize)>,
     /// The node before this one on its route, and the edge to plan there.
     parent: Option<(usize, usize)>,
+    /// Whether the breadth-first search is done with this node.
     is_finished: bool,
 }
 
@@ -59,6 +60,7 @@ impl Walk<'_, '_> {
     pub(super) fn cover(&mut self) -> Result<Coverage, Halt> {
         let test = self.test;
         let clock = test.options.progress.map(|(after, _)| (Instant::now(), after));
+        // The transitions are counted only if the whole model fits within this limit.
         let is_counted = self.graph.explore(test.max_steps.saturating_mul(EDGES_PER_STEP))?;
         if self.candidate_edges(ROOT)?.is_empty() {
             return Err(test
@@ -78,6 +80,7 @@ impl Walk<'_, '_> {
             clock,
             ..Cover::default()
         };
+        // The first step of each path only chooses an initial state, so an action was taken if there are more steps than paths.
         let is_sampled = match cover.run_or_sample(self) {
             Err(Halt::Error(TestError::Spec(TlaError::LimitReached { .. })))
                 if self.coverage.steps > self.coverage.paths =>
@@ -174,7 +177,8 @@ impl Cover {
 
     /// Returns whether the subject followed the route to the node.
     fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<bool, Halt> {
-        let route: Vec<_> = iter::successors(self.nodes[node].parent, |it| self.nodes[it.0].parent).collect();
+        let route: Vec<_> =
+            iter::successors(self.nodes[node].parent, |&(parent, _)| self.nodes[parent].parent).collect();
         self.follow(walk, &route)?;
         let has_arrived = walk.at == node;
         for _ in 0..self.depth {

@@ -74,6 +74,7 @@ pub(super) struct Walk<'w, 'a> {
     pub(super) graph: Graph<'a>,
     pub(super) test: &'w SpecTest,
     subject: &'w mut dyn Subject,
+    /// The sorted states of each node, by the node's number.
     nodes: Rows,
     /// The current node.
     pub(super) at: usize,
@@ -117,12 +118,13 @@ impl<'w, 'a> Walk<'w, 'a> {
             all.extend(graph.edges_of(*state)?);
         }
         all.retain(|it| graph.edges[*it].is_within_constraints);
-        let key = |edge: usize| (graph.edges[edge].label, graph.edges[edge].target);
+        let label = |edge: usize| graph.edges[edge].label;
+        let key = |edge: usize| (label(edge), graph.edges[edge].target);
         all.sort_by_key(|it| key(*it));
         all.dedup_by_key(|it| key(*it));
         let is_enabled =
-            |edges: &&[usize]| states.iter().all(|it| !graph.results(*it, key(edges[0]).0).is_empty());
-        Ok(all.chunk_by(|a, b| key(*a).0 == key(*b).0).filter(is_enabled).flatten().copied().collect())
+            |edges: &&[usize]| states.iter().all(|it| !graph.results(*it, label(edges[0])).is_empty());
+        Ok(all.chunk_by(|a, b| label(*a) == label(*b)).filter(is_enabled).flatten().copied().collect())
     }
 
     /// Returns the results of an edge's label at the current node, or `None` if the subject may be in a state that does not enable it.
@@ -137,7 +139,7 @@ impl<'w, 'a> Walk<'w, 'a> {
 
     /// Takes one of the current node's [candidate edges](Self::candidate_edges).
     pub(super) fn take(&mut self, planned_edge: usize) -> Result<MatchingEdges, Halt> {
-        let results = self.results(planned_edge)?.expect("each state of a node enables its aims");
+        let results = self.results(planned_edge)?.expect("each state of a node enables its candidate edges");
         self.coverage.steps += 1;
         let matching = self.subject.take(&mut self.graph, planned_edge, &results);
         self.path
@@ -189,6 +191,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         Ok(Coverage { transitions: taken, taken, is_counted: true, ambiguous: 0, ..self.coverage.clone() })
     }
 
+    /// Finds the edges of the model that the report's counterexample takes.
     fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
         let trace = match &report.outcome.verdict {
             Verdict::Violated(it) if !it.story.is_empty() => &it.story,
@@ -199,24 +202,24 @@ impl<'w, 'a> Walk<'w, 'a> {
             }
         };
         // A lasso ends with the step that closes its loop, unless it stutters in its last state.
-        let back =
+        let loop_start =
             report.repeats_from.filter(|it| *it < trace.len()).and_then(|it| trace.get(it.checked_sub(1)?));
         let graph = &mut self.graph;
         let mut path: Vec<usize> = Vec::new();
-        for (index, trace_state) in trace.iter().chain(back).enumerate() {
+        for (index, trace_state) in trace.iter().chain(loop_start).enumerate() {
             let state = parse_state(&graph.model.spec.vars, trace_state);
             let arguments = report
                 .arguments
                 .get(index)
                 .and_then(|it| it.as_ref()?.iter().map(|it| parse_value(it)).collect());
             let edges = graph.edges_of(path.last().map_or(START, |it| graph.edges[*it].target))?;
-            let nearest = edges
+            let best_match = edges
                 .map(|edge| (edge, graph.step(edge)))
                 .filter(|(_, step)| Some(&step.state) == state.as_ref())
                 .min_by_key(|(_, it)| {
                     (trace_state.action.as_deref() != Some(it.action()), it.arguments != arguments)
                 });
-            match nearest {
+            match best_match {
                 Some((edge, _)) => path.push(edge),
                 None if index > 0 && trace[index - 1].state == trace_state.state => {}
                 None => {

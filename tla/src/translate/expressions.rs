@@ -1,6 +1,6 @@
 //! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the TLA+ tools.
 //!
-//! A sign is an operator, bracket or keyword.
+//! A sign is an operator, bracket or keyword. `mistake` makes an error that TLC reports too, and `refuse` leaves a construct to TLC.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -143,6 +143,7 @@ impl Parser<'_> {
         is_label
     }
 
+    /// Reads an operand up to its first infix operator, unless a prefix operator, bullet or keyword extends over that.
     fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         let at = self.place();
         let form = if let Some(prefix) = self.operator(&PREFIX) {
@@ -221,6 +222,7 @@ impl Parser<'_> {
         }))
     }
 
+    /// Reads the primes, postfix operators, fields and keys that follow an expression.
     fn suffixed(&mut self, mut node: Node) -> Result<Node, SpecError> {
         loop {
             let at = self.place();
@@ -323,6 +325,7 @@ impl Parser<'_> {
         Ok(Node::new(at.clone(), Form::Lambda(parameters, Node::new(at, body).into())))
     }
 
+    /// Reads a name with the instances before it, such as `I!Op`.
     fn path(&mut self) -> Result<Vec<String>, SpecError> {
         let mut path = vec![self.name()?];
         while self.take("!") {
@@ -359,7 +362,8 @@ impl Parser<'_> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
             let fields = self.list(|parser| Ok((parser.name()?, parser.expression_after(sign)?)))?;
             self.expect("]")?;
-            return Ok(Form::Record(sign == ":", fields));
+            let is_set_of_records = sign == ":";
+            return Ok(Form::Record(is_set_of_records, fields));
         }
         if let Some(binders) = self.binders_before("|->") {
             return Ok(Form::Binding("function", binders, Box::new(self.expression_before("]")?)));

@@ -110,6 +110,7 @@ pub(super) struct Binder {
     pub(super) set: Option<Node>,
 }
 
+/// The left side of a definition: its name, an operator's parameters, and a function's binders.
 type Head = (String, Vec<Parameter>, Option<Vec<Binder>>);
 
 pub(super) struct Parser<'a> {
@@ -179,12 +180,12 @@ impl<'a> Parser<'a> {
     }
 
     /// An assumption or a theorem with a name is also a definition of that name.
-    fn statement(&mut self, state: fn(Node) -> UnitKind) -> Result<Vec<UnitKind>, SpecError> {
+    fn statement(&mut self, unit_kind: fn(Node) -> UnitKind) -> Result<Vec<UnitKind>, SpecError> {
         if !self.is_ahead(1, "==") {
-            return Ok(vec![state(self.expression()?)]);
+            return Ok(vec![unit_kind(self.expression()?)]);
         }
         let named = Node::new(self.place(), Form::Call(vec![self.ahead(0).text.clone()], Vec::new()));
-        Ok(vec![self.definition()?, state(named)])
+        Ok(vec![self.definition()?, unit_kind(named)])
     }
 
     /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a function.
@@ -289,10 +290,11 @@ impl<'a> Parser<'a> {
         self.peek().is_some() && self.is_ahead(0, sign)
     }
 
+    /// Reads this sign if it comes next, and returns whether it did.
     pub(super) fn take(&mut self, sign: &str) -> bool {
-        let exists = self.is(sign);
-        self.next += usize::from(exists);
-        exists
+        let is_next = self.is(sign);
+        self.next += usize::from(is_next);
+        is_next
     }
 
     pub(super) fn expect(&mut self, sign: &str) -> Result<(), SpecError> {

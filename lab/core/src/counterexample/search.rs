@@ -2,7 +2,7 @@
 //!
 //! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is described by its
 //! deviations (its calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless
-//! Byzantine behaviour.
+//! Byzantine behaviour. A parameter `node` holds the nodes' settings, and `config` the simulator's.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -43,6 +43,7 @@ pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Fo
             let counterexample = Counterexample::timed(config.clone(), node.clone(), violation);
             Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
         }
+        // In a mixed run, nodes boot with either old or new settings, as in a rolling change.
         Shrunk::NeedsTimes(violation) if config.is_mixed() => {
             Some(with_fewer_lies(subject, shrink_mixed(subject, config, node, &violation)))
         }
@@ -146,7 +147,8 @@ fn shrink_list<A: Simulated>(
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
     // A failed assertion leaves no last step, and is found again while shrinking.
-    let violation = play(&checker, nodes, &actions, ()).0.or(recorded)?;
+    let replayed = play(&checker, nodes, &actions, ()).0;
+    let violation = replayed.or(recorded)?;
     shrink::<A>(
         untimed::Counterexample { nodes, actions, violation },
         seed,
@@ -208,7 +210,7 @@ fn shrink_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Vio
 }
 
 /// Shrinks a violation of liveness in runs that end at the deadline, which are ten times shorter. Returns `None` if the result is merely
-/// overloaded once it has its overtime back.
+/// overloaded once it has its overtime back, which is the grace period after the deadline.
 fn shrink_without_overtime(
     subject: &Subject,
     config: &Config,
@@ -239,7 +241,7 @@ fn shrink_deviations(
     };
     let nodes = config.nodes;
     // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
-    let fails = |config: &Config| -> (Option<Violation>, u64) {
+    let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
         match (subject.run)(config, &(subject.resized)(node, nodes, config.nodes)) {
             Ok(ended) => {
                 let same = ended.violation.filter(|found| untimed::is_same(found, violation));
@@ -252,10 +254,10 @@ fn shrink_deviations(
         |config: &Config| may_remove_node(subject, config).then(|| without_last_node(subject, config));
     let deviations::Minimised { config, before, tries, is_cut_short } =
         deviations::minimise(described, TIMED_STEP_BUDGET, smaller, |config| {
-            let (same, steps) = fails(config);
+            let (same, steps) = run_candidate(config);
             deviations::TrialResult { fails: same.is_some(), steps }
         })?;
-    let violation = fails(&config).0?;
+    let (Some(violation), _) = run_candidate(&config) else { return None };
     let node = (subject.resized)(node, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node, violation);
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
@@ -327,17 +329,18 @@ fn simplify_greedily(
 fn simpler_configs(subject: &Subject, config: &Config) -> Vec<Config> {
     let without = |fault| config.clone().without_faults(&[fault]);
     let mut simpler_configs: Vec<Config> = config.faults().into_iter().map(without).collect();
-    let mut with = |edit: &dyn Fn(&mut Config)| {
+    let mut add_candidate = |edit: &dyn Fn(&mut Config)| {
         let mut candidate = config.clone();
         edit(&mut candidate);
         if candidate != *config {
             simpler_configs.push(candidate);
         }
     };
-    with(&|config| config.operations = (config.operations / 2).max(1));
-    with(&|config| config.clients = (config.clients / 2).max(1));
-    with(&|config| config.safety /= 2);
-    with(&|config| {
+    add_candidate(&|config| config.operations = (config.operations / 2).max(1));
+    add_candidate(&|config| config.clients = (config.clients / 2).max(1));
+    // `safety` is the time limit of the phase in which faults are injected.
+    add_candidate(&|config| config.safety /= 2);
+    add_candidate(&|config| {
         if config.nodes > 3 && may_remove_node(subject, config) {
             *config = without_last_node(subject, config);
         }

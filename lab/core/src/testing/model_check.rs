@@ -120,6 +120,7 @@ impl<A: Simulated> ModelCheck<A> {
     }
 }
 
+/// Ends a test with the result of a check: prints its note, or panics with its report.
 #[track_caller]
 pub(super) fn conclude(result: Result<Option<String>, String>) {
     match result {
@@ -150,10 +151,10 @@ fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
         }
         played.opening.push(step.clone());
     }
-    let made = scope.opening.iter().filter(|step| matches!(step, Opening::Call(..))).count();
+    let opening_calls = scope.opening.iter().filter(|step| matches!(step, Opening::Call(..))).count();
     // The opening makes its calls outside the budget, so such a check is useful even without `requests`.
-    if made > 0 && scope.budget.requests == 0 {
+    if opening_calls > 0 && scope.budget.requests == 0 {
         return Ok(());
     }
-    check_calls(scope.budget, scope.scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(made))
+    check_calls(scope.budget, scope.scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(opening_calls))
 }

@@ -64,6 +64,7 @@ impl Workload for LinKv {
                     return findings.unknown.push(format!("the calls are not a valid history: {error}"));
                 }
             };
+            // The history is kept as an input for `synod lin`.
             findings.for_lin = Some(history.to_jsonl());
             match check(&history, &search_limits()) {
                 Verdict::Linearizable { .. } => {}

@@ -12,7 +12,8 @@ use crate::untimed::Address;
 use crate::untimed::flights::{Content, digest};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    pub(super) fn call(&mut self, name: ClientId, via: NodeId, request: &N::Request, arrives: bool) {
+    /// Begins a call, and sends its first attempt to the node `via`. A client whose previous call is still open gives that up.
+    pub(super) fn call(&mut self, name: ClientId, via: NodeId, request: &N::Request, arrives_at_once: bool) {
         let client = match self.clients.get(&name).copied() {
             Some(Client { id, number, open: Some((_, via)) }) => {
                 let caller = Caller { client: id, number, via };
@@ -33,17 +34,17 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             reached: false,
         });
         self.clients.insert(name, Client { id, number: number + 1, open });
-        self.send_attempt(name, via, arrives);
+        self.send_attempt(name, via, arrives_at_once);
     }
 
-    /// A client that gives up is replaced by one whose number has the same remainder modulo the number of nodes. Some algorithms give each
-    /// client a node by its number, and this keeps the node.
+    /// A client that gives up is replaced by one whose id has the same remainder modulo the number of nodes. Some algorithms give each
+    /// client a node by its id, and this keeps the node.
     fn free_id(&self, name: ClientId) -> ClientId {
-        let is_free = |number: &u32| self.names.get(&ClientId(*number)).is_none();
+        let is_free = |id: &u32| self.names.get(&ClientId(*id)).is_none();
         (name.0..=u32::MAX).step_by(self.size().max(1)).find(is_free).map_or(name, ClientId)
     }
 
-    /// Returns the client that currently has this name in the list. A client that abandons a call is replaced.
+    /// Returns the id of the client that currently has this name. A client that abandons a call is replaced.
     pub fn caller(&self, name: ClientId) -> ClientId {
         self.clients.get(&name).map_or(name, |client| client.id)
     }
@@ -65,7 +66,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the calls that are neither answered nor given up.
     pub fn open_calls(&self) -> Vec<&ClientCall<N>> {
-        self.clients.iter().filter_map(|(_, client)| Some(&self.calls[client.open?.0])).collect()
+        self.clients
+            .iter()
+            .filter_map(|(_, client)| client.open)
+            .map(|(call, _via)| &self.calls[call])
+            .collect()
     }
 
     fn new_client(&mut self, name: ClientId) -> Client {
@@ -74,7 +79,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         Client { id, number: 0, open: None }
     }
 
-    pub(super) fn send_attempt(&mut self, name: ClientId, via: NodeId, arrives: bool) {
+    /// Sends the client's open call to the node `via`. The request stays in flight unless it `arrives_at_once` and that node is up.
+    pub(super) fn send_attempt(&mut self, name: ClientId, via: NodeId, arrives_at_once: bool) {
         let Some(Client { id, number, open: Some((call, asked_last)) }) = self.clients.get_mut(&name) else {
             return;
         };
@@ -86,7 +92,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit(Place::Client(caller.client), what);
         let input = Input::Request(caller, request);
         let is_up = self.nodes[node_index(via)].is_some();
-        if arrives && is_up {
+        if arrives_at_once && is_up {
             self.mark_call_reached(&input);
             self.handle(via, Some(packet), &input);
         } else {
@@ -106,6 +112,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
+    /// Completes the client's open call with this response.
     pub(super) fn returned(
         &mut self,
         name: ClientId,

@@ -48,7 +48,7 @@ struct Weights {
 /// Each `f64` is a probability.
 #[derive(Clone, Copy)]
 pub(super) struct Style {
-    key: u64,
+    seed: u64,
     pub(super) moves: u32,
     weights: Weights,
     /// A move repeats the previous stimulus at the same node.
@@ -94,18 +94,18 @@ pub(super) struct Style {
 }
 
 impl Style {
-    pub(super) fn of(key: u64) -> Style {
-        let draws = &mut Purpose::WalkStyle.draws(key);
-        let base = Style::base(key, draws);
+    pub(super) fn of(seed: u64) -> Style {
+        let draws = &mut Purpose::WalkStyle.draws(seed);
+        let base = Style::base(seed, draws);
         let styles =
             [split_brain, churn, amnesia, crashes_after_sends, slow_disks, restarts, shifting_majorities];
         one_of(draws, &styles)(base, draws)
     }
 
     /// Partitions come and go, and nothing else goes wrong.
-    fn base(key: u64, draws: &mut Draws) -> Style {
+    fn base(seed: u64, draws: &mut Draws) -> Style {
         Style {
-            key,
+            seed,
             moves: 50,
             weights: Weights {
                 timer: one_of(draws, &[4, 16]),
@@ -154,7 +154,7 @@ impl Style {
 
     /// Returns the index of one of these kinds of timer or message. The style prefers some kinds up to eight times over others.
     pub(super) fn choose(&self, kinds: impl Iterator<Item = u64>, draws: &mut Draws) -> Option<usize> {
-        pick_weighted(kinds.map(|kind| 1 << (digest(&(self.key, kind)) % 4)).enumerate(), draws)
+        pick_weighted(kinds.map(|kind| 1 << (digest(&(self.seed, kind)) % 4)).enumerate(), draws)
     }
 
     /// Returns the probability that a message of this kind is held although it could arrive.
@@ -162,7 +162,7 @@ impl Style {
         if self.slow_kinds == 0.0 {
             return 0.0;
         }
-        let draws = &mut Draws::new(self.key, Site::Strike, kind, 1);
+        let draws = &mut Draws::new(self.seed, Site::Strike, kind, 1);
         if draws.chance(self.slow_kinds) { one_of(draws, &[0.3, 0.9]) } else { 0.0 }
     }
 }

@@ -24,10 +24,10 @@ impl<'a> AssignedValue<'a> {
     }
 
     /// Returns this value and all that become a part of it. Conditions and keys do not.
-    fn all(self) -> Vec<AssignedValue<'a>> {
-        let same = |node| AssignedValue { node, ..self.clone() };
+    fn with_parts(self) -> Vec<AssignedValue<'a>> {
+        let same_target = |node| AssignedValue { node, ..self.clone() };
         let branch =
-            |node: &'a Node| AssignedValue { shown: node.span.start - 1..node.span.end, ..same(node) };
+            |node: &'a Node| AssignedValue { shown: node.span.start - 1..node.span.end, ..same_target(node) };
         // The two tokens before the value of a field are its name and `|->` or `=`.
         let field = |name: &'a str, node: &'a Node| AssignedValue {
             node,
@@ -35,28 +35,28 @@ impl<'a> AssignedValue<'a> {
             shown: node.span.start - 2..node.span.end,
         };
         let inner: Vec<_> = match &self.node.form {
-            Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same).collect(),
+            Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
             Form::Builtin("CASE", arms) => arms.chunks(2).filter_map(<[_]>::last).map(branch).collect(),
-            Form::Let(_, body) | Form::Binding("function" | "map", _, body) => vec![same(body)],
+            Form::Let(_, body) | Form::Binding("function" | "map", _, body) => vec![same_target(body)],
             Form::Record(false, fields) => fields.iter().map(|(name, value)| field(name, value)).collect(),
             Form::Except(function, updates) => {
                 let values = updates.iter().map(|(path, value)| match path.last().map(|key| &key.form) {
                     Some(Form::Text(name)) => field(name, value),
-                    _ => AssignedValue { target: name_of(function), ..same(value) },
+                    _ => AssignedValue { target: name_of(function), ..same_target(value) },
                 });
-                [same(function)].into_iter().chain(values).collect()
+                [same_target(function)].into_iter().chain(values).collect()
             }
             Form::Call(path, arguments) if path[0].starts_with(char::is_alphabetic) => {
                 arguments.iter().map(|it| AssignedValue::new(it, &path[0], self.node)).collect()
             }
             Form::Call(path, operands) if ["%", r"\o", "@@"].contains(&&*path[0]) => {
-                operands.iter().filter(|it| !matches!(it.form, Form::Number(_))).map(same).collect()
+                operands.iter().filter(|it| !matches!(it.form, Form::Number(_))).map(same_target).collect()
             }
-            Form::Call(path, operands) if path[0] == ":>" => vec![same(&operands[1])],
+            Form::Call(path, operands) if path[0] == ":>" => vec![same_target(&operands[1])],
             _ => Vec::new(),
         };
-        [self].into_iter().chain(inner.into_iter().flat_map(AssignedValue::all)).collect()
+        [self].into_iter().chain(inner.into_iter().flat_map(AssignedValue::with_parts)).collect()
     }
 }
 
@@ -94,14 +94,14 @@ impl<'a> EnumValues<'a> {
 
     fn collect(&mut self, node: &'a Node, target: &'a str) {
         let part = match node.as_builtin() {
-            Some(("=" | "#", [index, value])) => AssignedValue::new(value, name_of(index), node),
-            Some((r"\in", [index, set])) if matches!(set.form, Form::Builtin("{", _)) => {
-                AssignedValue::new(set, name_of(index), node)
+            Some(("=" | "#", [left, value])) => AssignedValue::new(value, name_of(left), node),
+            Some((r"\in", [left, set])) if matches!(set.form, Form::Builtin("{", _)) => {
+                AssignedValue::new(set, name_of(left), node)
             }
             _ => AssignedValue::new(node, target, node),
         };
         let found: Vec<_> = part
-            .all()
+            .with_parts()
             .into_iter()
             .filter(|it| !it.target.is_empty() && self.is_enum_value(it.node))
             .collect();
@@ -128,7 +128,7 @@ impl<'a> MutantFinder<'a, '_> {
     /// Adds the mutants of a value and of its parts: another enum value, the next number, the opposite Boolean, or a dropped sign,
     /// operand or update.
     pub(super) fn mutate_value(&mut self, value: AssignedValue<'a>) {
-        for AssignedValue { node, target, shown } in value.all() {
+        for AssignedValue { node, target, shown } in value.with_parts() {
             let span = node.span.clone();
             match &node.form {
                 _ if self.enum_values.is_enum_value(node) => {
