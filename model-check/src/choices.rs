@@ -55,17 +55,20 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// [`Action::Start`] for each combination.
     pub(crate) fn build_initial_states(&mut self) {
         let unbooted = self.start.clone();
+        // Each entry has the choices of the nodes that have booted so far, and the state after those boots.
         let mut starts = vec![(Vec::new(), unbooted.clone())];
         for id in (1..=self.scope.nodes).map(NodeId) {
             let earlier = std::mem::take(&mut starts);
-            let is_within_limit = |all: &[Vec<u32>], count: usize| all.len() * count <= MAX_COMBINATIONS;
-            let count = earlier.len();
+            let is_within_limit = |alternatives: &[Vec<u32>], earlier_count: usize| {
+                alternatives.len() * earlier_count <= MAX_COMBINATIONS
+            };
+            let earlier_count = earlier.len();
             for (chosen, before) in earlier {
                 let mut after = before.clone();
                 self.boot(&mut after, id);
                 match after.choosing.take().as_deref() {
-                    Some(Choosing::Open(_, all)) if is_within_limit(all, count) => {
-                        for values in all {
+                    Some(Choosing::Open(_, alternatives)) if is_within_limit(alternatives, earlier_count) => {
+                        for values in alternatives {
                             let mut chosen = Vec::clone(&chosen);
                             let mut after = before.clone();
                             after.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
@@ -111,8 +114,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let has_step = !matches!(action, Action::Drop { .. } | Action::Crash { .. });
             let after = if has_step { self.successor(state, action.clone()) } else { None };
             match after.and_then(|after| after.choosing).as_deref() {
-                Some(Choosing::Open(node, all)) if actions.len() + all.len() <= MAX_ACTIONS => {
-                    for values in all {
+                Some(Choosing::Open(node, alternatives))
+                    if actions.len() + alternatives.len() <= MAX_ACTIONS =>
+                {
+                    for values in alternatives {
                         actions.push(action.clone().choosing(*node, values));
                     }
                 }

@@ -67,8 +67,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         input_digest: u64,
     ) -> bool {
         let choosing = state.choosing.take();
-        let values =
-            if let Some(Choosing::Dictated(values)) = choosing.as_deref() { &values[..] } else { &[] };
+        let choice_values = if let Some(Choosing::Dictated(choice_values)) = choosing.as_deref() {
+            &choice_values[..]
+        } else {
+            &[]
+        };
         let index = id.0 as usize - 1;
         let before = state.servers[index].clone();
         // Only a running node handles an input, and only one that is down boots.
@@ -80,12 +83,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         (id, &before, input_digest, may_crash).hash(&mut key);
         let now = crate::clock::reading(&self.scope, state.budget_left, id);
         now.inspect(|now| key.word(now.0));
-        values.iter().for_each(|value| key.word(u64::from(*value) + 1));
+        choice_values.iter().for_each(|value| key.word(u64::from(*value) + 1));
         let key = key.finish();
         let stepped = self.step_cache.get_or_insert_with(key, || {
-            Arc::new(StepResult::with_choices(id, input, values, &|values| {
+            Arc::new(StepResult::with_choices(id, input, choice_values, &|choice_values| {
                 let mut effects = Effects::default();
-                effects.dictate_choices(values);
+                effects.dictate_choices(choice_values);
                 self.run_node(&before, id, input, may_crash, now, effects)
             }))
         });
@@ -180,11 +183,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Shows the step to the watch, or reuses what it found in an equal one. That depends only on the memory of the
     /// watch, on the step, and on the other nodes.
-    fn run_watch(&self, state: &State<N, W>, step: u64, moment: Moment<'_, N>) -> WatchResult<W> {
+    fn run_watch(&self, state: &State<N, W>, step_key: u64, moment: Moment<'_, N>) -> WatchResult<W> {
         let mut key = Digest::new(8);
-        (&state.watch, step).hash(&mut key);
+        (&state.watch, step_key).hash(&mut key);
         state.servers.iter().for_each(|server| key.word(server.digest()));
         self.watch_cache.get_or_insert_with(key.finish(), || {
+            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, follow the checker's own.
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
             let is_byzantine = moment.liars.is_liar(moment.node);
@@ -221,8 +225,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
             has_output = true;
             let send_order = if is_ordered && awaited_records.is_some() {
-                let mine = state.network.iter().filter(|flight| flight.packet.from == Place::Node(id));
-                mine.map(|flight| flight.send_order).max().unwrap_or(0) + 1
+                let from_this_node =
+                    state.network.iter().filter(|flight| flight.packet.from == Place::Node(id));
+                from_this_node.map(|flight| flight.send_order).max().unwrap_or(0) + 1
             } else {
                 0
             };

@@ -168,6 +168,7 @@ impl Local {
     /// Returns the error or panic at the end of a node's log, or else a pointer to the log.
     pub fn last_words(&self, id: NodeId) -> String {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
+        // A node logs `LISTENS` once in each boot, when it begins to serve.
         let last_run = log.rsplit(LISTENS).next().unwrap_or_default();
         let reason = last_run.rsplit_once("error: ").or_else(|| last_run.rsplit_once("panicked at "));
         let hint = match reason.is_some_and(|(_, message)| message.contains("--replaced-disk")) {

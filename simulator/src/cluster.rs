@@ -75,8 +75,9 @@ pub(crate) struct ReadBack {
 pub(crate) trait Cluster {
     /// Lets a node that is up take a step. Returns the number of the step, or `None` if an assertion failed.
     fn step(&mut self, context: StepContext<'_>, input: Input) -> Option<u64>;
-    /// Boots a node from a disk that was replaced `wipes` times, with the old or the new settings of a mixed run. Returns `false` if an
-    /// assertion failed.
+    /// Boots a node from a disk that was replaced `wipes` times. Returns `false` if an assertion failed.
+    ///
+    /// A run may mix old and new node settings, as a rolling upgrade does. `has_new_values` says which this boot gets.
     fn boot(&mut self, context: StepContext<'_>, wipes: u64, has_new_values: bool) -> bool;
     /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the node as down.
     fn finish_boot(&mut self, context: StepContext<'_>) -> u64;
@@ -96,6 +97,8 @@ pub(crate) trait Cluster {
     /// Empties the disk of a node that is down.
     fn wipe(&mut self, id: NodeId);
     /// Encodes the newest record of the node. It is a violation if a real node could not.
+    ///
+    /// `is_built_in` is set for Synod's own algorithms, whose records are encoded without the names of fields.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation>;
     /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verify_checksums` is
     /// set.
@@ -123,7 +126,7 @@ pub(crate) trait Cluster {
     /// Returns whether the call is known to be a write.
     fn is_write(&self, call: usize) -> bool;
 
-    /// Creates the packet for one attempt of a call.
+    /// Creates the request packet for one try of a call: its first attempt, or a retry.
     fn try_call(
         &mut self,
         stream: &mut StepStream,

@@ -72,6 +72,7 @@ impl Engine<'_> {
     fn inject(&mut self, source: FaultSource, injection: Option<Injection>) {
         let injection = injection.map(|injection| self.within_down_limit(injection));
         if !matches!(injection, None | Some(Injection::NoVictim)) {
+            // The first fault ends the time that the cluster has to start up, so the `require.*` settings apply from now on.
             self.activate_requirements();
         }
         match injection {

@@ -70,6 +70,7 @@ impl Engine<'_> {
             // A connection never duplicates a packet, and may retransmit a lost one.
             delivery = self.delivery_on_connection(from, to, delivery);
         }
+        // `traffic` models bandwidth, blocked links, filters and priorities, in the runs that have any.
         if let Some(traffic) = &mut self.traffic {
             let is_carried = matches!(delivery, Delivery::Carried { .. });
             let interferes = is_carried && traffic.interferes(self.now, self.cluster.kind(message));
@@ -110,10 +111,10 @@ impl Engine<'_> {
     /// Makes a copy of a packet, and queues its arrival.
     pub(crate) fn carry_duplicate(&mut self, after: u64, mut event: Event) {
         let Some(packet) = event.packet_mut() else { return };
-        let twin = Packet { id: self.new_packet(), payload: self.cluster.copy(packet.payload) };
+        let duplicate = Packet { id: self.new_packet(), payload: self.cluster.copy(packet.payload) };
         self.counts.duplicated += 1;
-        self.emit(Place::Network, UntypedStep::Duplicated { packet: packet.id, twin: twin.id });
-        *packet = twin;
+        self.emit(Place::Network, UntypedStep::Duplicated { packet: packet.id, twin: duplicate.id });
+        *packet = duplicate;
         self.queue.push(Time(self.now.0 + after), event);
     }
 

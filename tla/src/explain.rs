@@ -10,7 +10,8 @@ use crate::{
 const MAX_CONJUNCT: usize = 300;
 
 /// Returns the conjunct of a formula that is false for a step from `state` to `next`; `None` if none is. Without `next`,
-/// conjuncts about primed variables count as true. The formula must come from a translation with quotes.
+/// conjuncts about primed variables count as true. The formula must come from a translation that keeps its source text in
+/// `Expr::Quoted` nodes.
 pub(crate) fn failing_conjunct(
     evaluator: &mut Evaluator<'_>,
     formula: &Expr,

@@ -27,7 +27,7 @@ const SHARDS: usize = 64;
 /// The first word of an entry, which says what the others are.
 const INT: u32 = 0;
 const STR: u32 = 1;
-const MODEL: u32 = 2;
+const MODEL_VALUE: u32 = 2;
 const SET: u32 = 3;
 const TUPLE: u32 = 4;
 const FUNCTION: u32 = 5;
@@ -69,8 +69,8 @@ impl Rows {
     }
 
     pub(crate) fn find(&self, row: &[u32], hash: u32) -> Option<usize> {
-        let is_it = |(number, other): &(u32, u32)| *other == hash && self.get(*number as usize) == row;
-        self.index.find(widened(hash), is_it).map(|(number, _)| *number as usize)
+        let is_same_row = |(number, other): &(u32, u32)| *other == hash && self.get(*number as usize) == row;
+        self.index.find(widened(hash), is_same_row).map(|(number, _)| *number as usize)
     }
 
     /// Adds a row that [`find`](Self::find) did not find, and returns its number.
@@ -142,8 +142,8 @@ impl<'a> Codec<'a> {
     }
 
     fn encode_node(&mut self, value: &Value) -> EvalResult<u32> {
-        if let Some(twin) = self.by_hash.find(value.digest(), |it| it == value)
-            && let Some(number) = twin.stored_as().and_then(|it| it.get())
+        if let Some(cached) = self.by_hash.find(value.digest(), |it| it == value)
+            && let Some(number) = cached.stored_as().and_then(|it| it.get())
         {
             value.stored_as().inspect(|it| it.set(Some(number)));
             return Ok(number);
@@ -172,7 +172,9 @@ impl<'a> Codec<'a> {
             View::Bool(_) => unreachable!("a Boolean has no entry"),
             View::Int(int) => self.stack.extend([INT, (int >> 32) as u32, int as u32]),
             View::Str(text) => self.stack.extend([STR].into_iter().chain(text.chars().map(u32::from))),
-            View::Model(name) => self.stack.extend([MODEL].into_iter().chain(name.chars().map(u32::from))),
+            View::Model(name) => {
+                self.stack.extend([MODEL_VALUE].into_iter().chain(name.chars().map(u32::from)))
+            }
             View::Set(_) => self.stack.push(SET),
             View::Tuple(_) => self.stack.push(TUPLE),
             View::Function(keys, _) => {
@@ -209,7 +211,7 @@ impl<'a> Codec<'a> {
         let value = match entry[0] {
             INT => Value::int(i64::from(entry[1]) << 32 | i64::from(entry[2])),
             STR => Value::string(&text()),
-            MODEL => Value::model(&text()),
+            MODEL_VALUE => Value::model(&text()),
             SET => Value::sorted_set(self.decode_row(&entry[1..])),
             TUPLE => Value::tuple(self.decode_row(&entry[1..])),
             _ => Value::function(&self.decode(entry[1]), self.decode_row(&entry[2..])),

@@ -103,8 +103,9 @@ const SEED: u64 = 2014;
 
 fn measure<A: Replicates>(load: &Load) -> Measured {
     // The smallest cluster that has `load.servers` nodes besides those that never fail.
-    let spared = |nodes: u32| A::tolerance(nodes).spared.len() as u32;
-    let nodes = (load.servers..).find(|&nodes| nodes - spared(nodes) == load.servers).unwrap_or(load.servers);
+    let spared_count = |nodes: u32| A::tolerance(nodes).spared.len() as u32;
+    let nodes =
+        (load.servers..).find(|&nodes| nodes - spared_count(nodes) == load.servers).unwrap_or(load.servers);
     let config = load.config(nodes, &A::tolerance(nodes).spared.into_iter().collect::<Vec<_>>());
     let config = Config { tolerance: A::tolerance(nodes), ..config };
     let workload = Workload::new(load.keys, Skew::Uniform, load.reads_percent, Values::Unique);
@@ -181,6 +182,7 @@ impl Load {
         config.nodes = nodes;
         config.clients = self.clients;
         config.operations = u64::MAX;
+        // `safety` is the length of the phase with faults, which is the whole run here.
         config.safety = self.window.end;
         config.liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
         config.client.think = self.think.clone();

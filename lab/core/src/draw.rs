@@ -129,6 +129,7 @@ pub fn try_draw(
         config.nodes,
         &overrides.node_overrides(),
     )?;
+    // Some nodes may boot with other settings (`mixed.node.*`), which must be valid too.
     subject.table().mixing.new_settings(&config, &node)?;
     Ok((config, node))
 }
@@ -209,13 +210,14 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         };
     }
     // Deliveries by priority, and not by chance, find orders that chance does not (Burckhardt et al. 2010).
-    let mut order = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
+    let mut priority_draws = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
     // Priorities can delay a packet without a bound, so they are drawn only together with the fault of delays.
-    let is_drawn = order.chance(0.1) && faults.contains(&Fault::Delay);
-    config.network.priorities = is_drawn.then(|| Priorities {
-        change_points: order.below(5) as u32,
-        among: one_of(&mut order, &[100, 1_000, 10_000]),
-        slot: Duration::from_micros(50)..Duration::from_micros(one_of(&mut order, &[100, 500, 2_000])),
+    let has_priorities = priority_draws.chance(0.1) && faults.contains(&Fault::Delay);
+    config.network.priorities = has_priorities.then(|| Priorities {
+        change_points: priority_draws.below(5) as u32,
+        among: one_of(&mut priority_draws, &[100, 1_000, 10_000]),
+        slot: Duration::from_micros(50)
+            ..Duration::from_micros(one_of(&mut priority_draws, &[100, 500, 2_000])),
     });
     config.nodes = config.nodes.max(subject.least_nodes);
     if let Some((_, scenario)) = &overrides.scenario {
@@ -224,7 +226,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
     // A drawn workload may dictate the size of the cluster.
     config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
-    // A drawn workload may itself remove the leader, or move its office.
+    // A drawn workload may itself remove the leader, or transfer its leadership.
     if overrides.settings().any(|(name, value)| name == "require.stable_leader" && value == "true") {
         config.load.clear();
     }
@@ -235,6 +237,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
             MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
     // An algorithm may require of itself that it keeps up with a drawn load. That says nothing about a load that the user has changed.
+    // The settings with these prefixes leave the load as it is.
     if overrides
         .settings()
         .any(|(name, _)| ![byzantine::PREFIX, SEARCH, MIXED, OLD_DISK].iter().any(|it| name.starts_with(it)))

@@ -28,7 +28,7 @@ pub(crate) fn node_overrides(scenario: Option<&Scenario>, set: &[Override]) -> V
 /// and the load has one.
 pub fn named(subject: &Subject, set: impl IntoIterator<Item = Override>) -> Vec<Override> {
     let node = (subject.node)(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
-    let name = |(name, value): Override| {
+    let corrected = |(name, value): Override| {
         let Some(word) = name.strip_prefix(PREFIX).filter(|path| !path.contains('.')) else {
             return (name, value);
         };
@@ -40,7 +40,7 @@ pub fn named(subject: &Subject, set: impl IntoIterator<Item = Override>) -> Vec<
             _ => (name, value),
         }
     };
-    set.into_iter().map(name).collect()
+    set.into_iter().map(corrected).collect()
 }
 
 /// Returns the default node settings of this run, with `set` applied.

@@ -29,7 +29,7 @@ struct DiskState {
     syncing: Vec<Record>,
     clones: Clones,
     /// The number of the latest clone whose sync has begun.
-    cloned: u64,
+    latest_clone: u64,
 }
 
 type SavedStorage = Arc<dyn Any + Send + Sync>;
@@ -80,13 +80,13 @@ impl Disk {
     /// Makes all earlier writes durable, as a blocking `fsync` does: later messages and replies leave only when it is complete.
     /// [`Io::sync_in_background`](crate::Io::sync_in_background) is for libraries that go on meanwhile.
     pub fn sync(&self) {
-        let DiskState { node, unsynced, syncing, clones, cloned, .. } = &mut *lock(&self.0);
+        let DiskState { node, unsynced, syncing, clones, latest_clone, .. } = &mut *lock(&self.0);
         for write in unsynced.drain(..) {
             syncing.push(match write {
                 Write::Bytes(bytes) => Record::Write(bytes),
                 Write::Clone(saved) => {
-                    *cloned += 1;
-                    lock(&clones.0).insert((*node, *cloned), saved);
+                    *latest_clone += 1;
+                    lock(&clones.0).insert((*node, *latest_clone), saved);
                     Record::Clone
                 }
             });
@@ -94,12 +94,12 @@ impl Disk {
     }
 
     fn add(&self, write: Write) {
-        let mut cache = lock(&self.0);
+        let mut state = lock(&self.0);
         assert!(
-            cache.unsynced.len() + cache.syncing.len() < MAX_WRITES,
+            state.unsynced.len() + state.syncing.len() < MAX_WRITES,
             "the library floods the disk: {MAX_WRITES} writes in one step, or without a sync"
         );
-        cache.unsynced.push(write);
+        state.unsynced.push(write);
     }
 
     /// Creates the disk of a node that boots, from the records that survived. Of the node's clones, only the latest durable one is kept.
@@ -113,21 +113,21 @@ impl Disk {
             unsynced: Vec::new(),
             syncing: Vec::new(),
             clones: Clones(clones.0.clone()),
-            cloned: records.clones,
+            latest_clone: records.clones,
         })))
     }
 
     /// Hands over the records whose sync has begun, and returns the number of the latest clone among all so far.
     pub(crate) fn take_syncing(&self, take: impl FnMut(Record)) -> u64 {
-        let mut cache = lock(&self.0);
-        cache.syncing.drain(..).for_each(take);
-        cache.cloned
+        let mut state = lock(&self.0);
+        state.syncing.drain(..).for_each(take);
+        state.latest_clone
     }
 
     /// Frees the clones before this one, which is durable.
     pub(crate) fn forget_clones_before(&self, durable: u64) {
-        let cache = lock(&self.0);
-        lock(&cache.clones.0).retain(|&(owner, number), _| owner != cache.node || number >= durable);
+        let state = lock(&self.0);
+        lock(&state.clones.0).retain(|&(owner, number), _| owner != state.node || number >= durable);
     }
 }
 

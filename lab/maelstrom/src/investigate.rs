@@ -127,8 +127,8 @@ impl Test {
         loop {
             let began = Instant::now();
             let first = test.play(plan, mode.driver(), folder, progress)?;
-            let unsupported = first.run.broken.as_ref().map(|broken| &broken.why);
-            (mode, why) = match unsupported.filter(|why| matches!(why, Stopped::Unsupported(_))) {
+            let stopped = first.run.broken.as_ref().map(|broken| &broken.why);
+            (mode, why) = match stopped.filter(|why| matches!(why, Stopped::Unsupported(_))) {
                 _ if test.mode.is_none() && first.run.asked_for_stepped_mode => {
                     (Mode::Stepped, "because the program asks for it".into())
                 }
@@ -235,13 +235,13 @@ impl Test {
         } else {
             Plan { items: second.run.played, end }
         };
-        let mut min = played.items.len();
+        let mut items_left = played.items.len();
         let mut has_timed_out = false;
         let plan = shrink(played, &mut |plan| {
-            progress(&format!("shrinking: {min} requests and faults are left"));
+            progress(&format!("shrinking: {items_left} requests and faults are left"));
             has_timed_out = began.elapsed() >= self.shrink_for;
             let fails = (!has_timed_out).then(|| rerun(plan).fails_with(&failure))?;
-            min = if fails { plan.items.len() } else { min };
+            items_left = if fails { plan.items.len() } else { items_left };
             Some(fails)
         });
         if plan != report.first.plan {

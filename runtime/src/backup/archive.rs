@@ -117,12 +117,12 @@ pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
         return Err(invalid("this is neither a file of `synod admin backup` nor a data folder"));
     }
     let file = File::open(path)?;
-    let content = file.metadata()?.len().saturating_sub(SHA256_OUTPUT_LEN as u64);
-    let mut reader = BufReader::with_capacity(PIECE_BYTES as usize, file).take(content);
-    let mut first = Vec::new();
+    let content_bytes = file.metadata()?.len().saturating_sub(SHA256_OUTPUT_LEN as u64);
+    let mut reader = BufReader::with_capacity(PIECE_BYTES as usize, file).take(content_bytes);
+    let mut format_line = Vec::new();
     let mut manifest = Vec::new();
-    (&mut reader).take(32).read_until(b'\n', &mut first)?;
-    let format = first.strip_prefix(MAGIC.as_bytes()).and_then(|rest| rest.strip_suffix(b"\n"));
+    (&mut reader).take(32).read_until(b'\n', &mut format_line)?;
+    let format = format_line.strip_prefix(MAGIC.as_bytes()).and_then(|rest| rest.strip_suffix(b"\n"));
     let format = String::from_utf8_lossy(format.ok_or_else(damaged)?);
     if format != FORMAT {
         let format = format.escape_debug();
@@ -133,26 +133,26 @@ pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
     (&mut reader).take(MAX_MANIFEST_BYTES).read_until(b'\n', &mut manifest)?;
 
     let mut checksum = Context::new(&SHA256);
-    checksum.update(&first);
+    checksum.update(&format_line);
     checksum.update(&manifest);
     while let piece @ [_, ..] = reader.fill_buf()? {
         checksum.update(piece);
         let length = piece.len();
         reader.consume(length);
     }
-    let mut written = Vec::new();
-    reader.into_inner().read_to_end(&mut written)?;
-    if checksum.finish().as_ref() != written {
+    let mut stored_checksum = Vec::new();
+    reader.into_inner().read_to_end(&mut stored_checksum)?;
+    if checksum.finish().as_ref() != stored_checksum {
         return Err(damaged());
     }
 
-    let mut end = (first.len() + manifest.len()) as u64;
+    let mut end = (format_line.len() + manifest.len()) as u64;
     let Manifest { taken, files } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
-    let place = |ManifestEntry { name, bytes }| {
+    let byte_range = |ManifestEntry { name, bytes }| {
         let start = end;
         end = start.saturating_add(bytes);
         (name, start..end)
     };
-    let files = files.into_iter().map(place).collect();
-    if end == content { Ok(VerifiedBackup { taken, files }) } else { Err(damaged()) }
+    let files = files.into_iter().map(byte_range).collect();
+    if end == content_bytes { Ok(VerifiedBackup { taken, files }) } else { Err(damaged()) }
 }

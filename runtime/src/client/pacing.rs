@@ -16,7 +16,8 @@ const SEARCH_CAP: Duration = Duration::from_millis(160);
 const PAUSES_PER_DOUBLING: u32 = 8;
 const OVERLOAD_CAP: Duration = Duration::from_secs(1);
 /// Ten successes earn one retry, and a client saves up ten retries at most.
-const BUDGET: (u32, u32) = (100, 10);
+const RETRIES_PER_1000_SUCCESSES: u32 = 100;
+const MAX_SAVED_RETRIES: u32 = 10;
 
 #[derive(Clone)]
 pub(super) struct Pacing {
@@ -28,7 +29,8 @@ pub(super) struct Pacing {
 
 impl Pacing {
     pub(super) fn new() -> Pacing {
-        let budget = Budget::per_success(BUDGET.0, BUDGET.1).expect("neither is zero");
+        let budget =
+            Budget::per_success(RETRIES_PER_1000_SUCCESSES, MAX_SAVED_RETRIES).expect("neither is zero");
         Pacing { budget, pauses: 0, refusals: 0 }
     }
 

@@ -75,7 +75,8 @@ impl Route {
 }
 
 pub(super) struct Router {
-    clients: Services,
+    client_services: Services,
+    /// Refuses calls while the node is overloaded.
     shedder: Arc<Shedder>,
     /// These two take nearly all calls. `Routes` would allocate several times for each.
     kv: KvServer<Services>,
@@ -86,7 +87,7 @@ pub(super) struct Router {
 impl Router {
     pub(super) fn new(
         peers: inbound::Service,
-        clients: Services,
+        client_services: Services,
         shedder: Arc<Shedder>,
         is_ready: watch::Receiver<bool>,
     ) -> Result<Router, Error> {
@@ -99,15 +100,19 @@ impl Router {
         let reflection_error = |error| Error::Machine(format!("reflection cannot be served: {error}"));
         let others = Routes::new(ProgressServer::new(peers.clone()))
             .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MAX_ENVELOPE_BYTES))
-            .add_service(AdminServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
-            .add_service(backups::service(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
+            .add_service(
+                AdminServer::new(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES),
+            )
+            .add_service(
+                backups::service(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES),
+            )
             .add_service(HealthServer::new(health::Service(is_ready)))
             .add_service(reflection().build_v1().map_err(reflection_error)?)
             .add_service(reflection().build_v1alpha().map_err(reflection_error)?)
             .prepare();
-        let kv = KvServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
-        let calls = CallsServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
-        Ok(Router { clients, shedder, kv, calls, others })
+        let kv = KvServer::new(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
+        let calls = CallsServer::new(client_services.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
+        Ok(Router { client_services, shedder, kv, calls, others })
     }
 
     pub(super) async fn answer(
@@ -116,7 +121,7 @@ impl Router {
         mut request: Request<Incoming>,
     ) -> Result<Response<Body>, Infallible> {
         let route = Route::of(request.uri().path());
-        let timer = route.is_load().then(|| codes::CallTimer::start(&self.clients.info.calls));
+        let timer = route.is_load().then(|| codes::CallTimer::start(&self.client_services.info.calls));
         let deadline = codes::Deadline::of(request.headers());
         let answer = match self.refusal(route, &remote, &request) {
             Some(refusal) => Box::pin(drain_then_refuse(request.into_body(), refusal)),
@@ -142,11 +147,12 @@ impl Router {
         Ok(response)
     }
 
+    /// Returns the error response for a call that fails one of the checks of its route.
     fn refusal(&self, route: Route, remote: &Remote, request: &Request<Incoming>) -> Option<Response<Body>> {
         if route == Route::Other {
             return None;
         }
-        let Services { info, call_queue, .. } = &self.clients;
+        let Services { info, call_queue, .. } = &self.client_services;
         if route != Route::Backup
             && let Some(expected_cluster) = request.headers().get(const { HeaderName::from_static(CLUSTER) })
             && *expected_cluster != info.config.name

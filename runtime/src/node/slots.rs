@@ -42,9 +42,9 @@ fn descriptors(peers: usize) -> (usize, usize) {
 
 pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
     match descriptors(peers) {
-        (limit, own) if limit < own + MIN_CLIENTS => Err(Error::Machine(format!(
+        (limit, reserved) if limit < reserved + MIN_CLIENTS => Err(Error::Machine(format!(
             "this process may open {limit} files, and the node needs {}; raise the limit with `ulimit -n 1024`",
-            own + MIN_CLIENTS
+            reserved + MIN_CLIENTS
         ))),
         _ => Ok(()),
     }
@@ -139,8 +139,8 @@ impl Slots {
 
     /// Returns how many clients the node takes now.
     pub(super) fn client_limit(&self) -> usize {
-        let (limit, own) = descriptors(self.peer_count.load(Relaxed));
-        limit.saturating_sub(own).max(MIN_CLIENTS).min(self.max_clients)
+        let (limit, reserved) = descriptors(self.peer_count.load(Relaxed));
+        limit.saturating_sub(reserved).max(MIN_CLIENTS).min(self.max_clients)
     }
 
     pub(super) fn unread_bytes(&self) -> usize {

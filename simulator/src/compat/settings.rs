@@ -39,7 +39,7 @@ impl Config {
         Some(ExtraSlot { format: format_of(name)?, name: name.to_owned(), load: &mut self.load })
     }
 
-    /// Switches all scheduled kinds off.
+    /// Removes the schedule of every kind of fault.
     pub(crate) fn clear_schedules(&mut self) {
         self.nemesis.strikes.clear();
         for kind in kinds_without_variant() {
@@ -170,6 +170,7 @@ const FORMATS: [SettingFormat; 16] = [
     },
 ];
 
+/// The setting that says, for one node, which of its boots use the old node settings and which the new ones.
 const MIXED_BOOTS: SettingFormat = SettingFormat {
     name: mixed::BOOTS,
     unset: "old",

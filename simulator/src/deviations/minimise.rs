@@ -1,7 +1,7 @@
 //! Finds the fewest deviations with which a run still fails, in the smallest cluster, with the roundest values.
 //!
-//! A deviation is one difference from a fault-free run without calls: an injected fault, a client's call, or a random value, such as the
-//! delay of one packet.
+//! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a client's call, or a random value
+//! (`Draw`), such as the delay of one packet. A draw's `site` says what the value is for.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Time};
@@ -215,23 +215,22 @@ impl Shrinker<'_> {
         });
         let mut calls: Vec<_> = calls.collect();
         calls.sort_unstable();
-        let mut free = 1;
+        let mut free_id = 1;
         for of_client in calls.chunk_by(|(one, _), (other, _)| one == other) {
-            let client = of_client[0].0;
+            let (client, _) = of_client[0];
             // Try the lowest free client id first. Failing that, keep the id, and renumber only the calls.
-            for lower in [ClientId(free), client] {
+            for new_id in [ClientId(free_id), client] {
                 let deviations = self.deviations().to_vec();
                 // In ascending order, so that no new number is one that is still in use.
                 let renamed = of_client.iter().zip(1..).fold(deviations, |all, (call, number)| {
-                    all.iter().map(|deviation| deviation.with_call_renamed(*call, (lower, number))).collect()
+                    all.iter().map(|deviation| deviation.with_call_renamed(*call, (new_id, number))).collect()
                 });
                 if self.keep_if_failing(self.config_with(renamed)) {
                     break;
                 }
             }
-            let is_lower =
-                |deviation: &Deviation| matches!(deviation, Deviation::Call(call) if call.client.0 == free);
-            free = if self.deviations().iter().any(is_lower) { free + 1 } else { client.0 + 1 };
+            let uses_free_id = |deviation: &Deviation| matches!(deviation, Deviation::Call(call) if call.client.0 == free_id);
+            free_id = if self.deviations().iter().any(uses_free_id) { free_id + 1 } else { client.0 + 1 };
         }
     }
 
@@ -302,7 +301,7 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
                 _ => rounded_candidates(draw.value, &UNITS),
             };
             let values = values.into_iter().map(|value| Draw { value, ..*draw });
-            // An earlier packet or timer may do as well, and the ones before it can go then.
+            // An earlier packet or timer may do as well, and the ones before it can go then. `k` is its sequence number.
             let earlier = match draw.site {
                 Site::Crash | Site::Clock => Vec::new(),
                 _ => vec![0, draw.k / 4, draw.k / 2, draw.k.saturating_sub(1)],

@@ -130,8 +130,8 @@ impl FlightIndex {
     /// Returns the address of the oldest flight of a link, by its age.
     pub(super) fn oldest(&self, link: Link) -> Option<Address> {
         let (first, newer) = self.on(link).split_first()?;
-        let older = newer.iter().filter(|flight| flight.kind == first.kind).count() as u32;
-        Some(Address { older, ..Address::new(link.0, link.1, first.kind) })
+        let age = newer.iter().filter(|flight| flight.kind == first.kind).count() as u32;
+        Some(Address { older: age, ..Address::new(link.0, link.1, first.kind) })
     }
 
     /// Returns how many flights of its link are older than the one that the address names.
@@ -205,9 +205,9 @@ impl FlightIndex {
         for ((from, to), flights) in self.links.iter() {
             let mut newer = SortedMap::<&str, u32>::default();
             for flight in flights.iter().rev() {
-                let older = newer.get_or_default(flight.kind);
-                all.push((flight.ticket, Address { older: *older, ..Address::new(*from, *to, flight.kind) }));
-                *older += 1;
+                let age = newer.get_or_default(flight.kind);
+                all.push((flight.ticket, Address { older: *age, ..Address::new(*from, *to, flight.kind) }));
+                *age += 1;
             }
         }
         all.sort_unstable_by_key(|(ticket, _)| *ticket);

@@ -53,9 +53,9 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     cluster.random_choices = RandomChoices::seeded(1);
     // The lists are indexed by client id, which starts at 1.
     let clients = check.clients as usize + 1;
+    let all_are_healthy = true;
     let mut phase = LivenessPhase {
-        // This phase heals all nodes.
-        awaits_every_call: cluster.promise.covers_every_call(true),
+        awaits_every_call: cluster.promise.covers_every_call(all_are_healthy),
         cluster,
         check,
         has_new_call: vec![false; clients],
@@ -84,7 +84,7 @@ struct LivenessPhase<'a, N: Node, O> {
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     fn run(&mut self) -> Liveness {
         let mut healed = self.cluster.ids();
-        // An old disk is a fault too, so it is switched off.
+        // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a fault too, so it is switched off.
         for node in healed.split_off(self.cluster.size()) {
             self.act(Action::Crash { node, lose: 0 });
         }
@@ -207,8 +207,11 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         else {
             return None;
         };
-        let by = self.redirected_by.get_mut(client.0 as usize).filter(|by| !by.contains(&caller.via))?;
-        by.push(self.cluster.asked_last(client).filter(|via| *via == caller.via)?);
+        let redirectors = self
+            .redirected_by
+            .get_mut(client.0 as usize)
+            .filter(|redirectors| !redirectors.contains(&caller.via))?;
+        redirectors.push(self.cluster.asked_last(client).filter(|via| *via == caller.via)?);
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
         Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
     }
@@ -230,9 +233,10 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         }
         *tries = 0;
         self.has_new_call[client.0 as usize] = true;
-        let (caller, nth) = self.cluster.next_call(client);
-        let mut draws = Draws::new(0, Site::Workload, caller.0.into(), nth);
-        let request = (self.check.request)(caller, nth, &mut draws);
+        // A client that gives up an open call goes on under a new id.
+        let (calling_id, nth) = self.cluster.next_call(client);
+        let mut draws = Draws::new(0, Site::Workload, calling_id.0.into(), nth);
+        let request = (self.check.request)(calling_id, nth, &mut draws);
         self.act(Action::Request { client, via: NodeId(client.0 % nodes + 1), request, arrives: true });
     }
 }

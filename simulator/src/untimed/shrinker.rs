@@ -21,6 +21,7 @@ pub(super) struct Shrinker<'a> {
     /// The length of the last list that failed.
     length: Option<usize>,
     pub(super) tries: u64,
+    /// The number of actions that all trials have executed so far.
     pub(super) carried_out: u64,
 }
 
@@ -107,6 +108,7 @@ impl<'a> Shrinker<'a> {
         self.carried_out += executed.len() as u64;
         let failure = failure.filter(|failure| failure.is_same(&self.wanted));
         self.length = failure.as_ref().map(|_| executed.len()).or(self.length);
+        // The caller's progress monitor may stop the search.
         if self.length.is_some_and(|length| !goes_on(Progress { tries: self.tries, length })) {
             self.budget = 0;
         }
@@ -129,10 +131,10 @@ impl<'a> Shrinker<'a> {
     pub(super) fn remove_groups(&mut self, nodes: u32, actions: &mut Vec<InternedAction>) {
         let clients: BTreeSet<_> = actions.iter().filter_map(Action::client).collect();
         // There are too many clients to try one by one. Delta debugging removes the rest.
-        for half in [clients.len(), clients.len() / 2, clients.len() / 4] {
-            let some: BTreeSet<_> = clients.iter().copied().take(half.max(1)).collect();
+        for count in [clients.len(), clients.len() / 2, clients.len() / 4] {
+            let removed: BTreeSet<_> = clients.iter().copied().take(count.max(1)).collect();
             self.remove_all(nodes, actions, &|action| {
-                action.client().is_some_and(|client| some.contains(&client))
+                action.client().is_some_and(|client| removed.contains(&client))
             });
         }
         for id in (1..=nodes).map(synod_protocol::NodeId) {

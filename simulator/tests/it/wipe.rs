@@ -283,7 +283,7 @@ fn disks_are_taken_only_where_nodes_may_join() {
         let with = Config::new(seed).swarm(&Fault::WITH_WIPE).without_faults(&[Fault::Wipe]);
         assert_eq!(with, Config::new(seed).swarm(&Fault::DEFAULT));
     }
-    // By rule.
+    // A scenario's rule can wipe disks too.
     let mut wipes = 0;
     for seed in 0..4 {
         let mut by_rule = config(seed).without_faults(&[Fault::Wipe]).with_scenario(scenario.clone());

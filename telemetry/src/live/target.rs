@@ -56,7 +56,7 @@ pub enum TargetError {
     },
 }
 
-const TRACES: &str = "/v1/traces";
+const TRACES_PATH: &str = "/v1/traces";
 
 pub(super) const AGENT: HeaderValue =
     HeaderValue::from_static(concat!("synod-telemetry-rust/", env!("CARGO_PKG_VERSION")));
@@ -73,7 +73,8 @@ impl Target {
     /// Parses an endpoint that the user gave explicitly. `protocol` comes from the environment, and applies only if the endpoint implies
     /// none.
     pub(super) fn parse_explicit(endpoint: &str, protocol: Option<Protocol>) -> Result<Target, ExportError> {
-        let target = Target::parse(endpoint, protocol, true)?;
+        let is_explicit = true;
+        let target = Target::parse(endpoint, protocol, is_explicit)?;
         if target.has_path() { Ok(target) } else { target.with_traces_path(endpoint) }
     }
 
@@ -147,7 +148,7 @@ impl Target {
             let query = self.uri.query().map_or(String::new(), |query| format!("?{query}"));
             let mut parts = self.uri.into_parts();
             let path = parts.path_and_query.as_ref().map_or("", |path| path.path()).trim_end_matches('/');
-            parts.path_and_query = format!("{path}{TRACES}{query}").parse().ok();
+            parts.path_and_query = format!("{path}{TRACES_PATH}{query}").parse().ok();
             self.uri = Uri::from_parts(parts).map_err(|error| ExportError::BadEndpoint {
                 endpoint: endpoint.to_owned(),
                 why: with_causes(&error),
@@ -159,7 +160,8 @@ impl Target {
     /// Turns the path for traces into that for metrics.
     #[cfg(feature = "nodes")]
     pub(crate) fn for_metrics(self) -> Target {
-        let uri = self.uri.to_string().replacen(TRACES, "/v1/metrics", 1).parse().unwrap_or(self.uri.clone());
+        let uri =
+            self.uri.to_string().replacen(TRACES_PATH, "/v1/metrics", 1).parse().unwrap_or(self.uri.clone());
         Target { uri, ..self }
     }
 

@@ -35,7 +35,7 @@ const QUEUE_SNAPSHOTS: usize = 32;
 /// The default and the shortest time between two exports of the metrics.
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(5);
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
-const DROPPED: &str = "synod_spans_dropped_total";
+const DROPPED_SPANS_METRIC: &str = "synod_spans_dropped_total";
 
 enum Job<T> {
     Send(T),
@@ -215,9 +215,9 @@ fn export_spans(
 fn export_metrics(queue: &Receiver<Job<Vec<Measurement>>>, mut metrics: Metrics, backlog: &Backlog) {
     for job in queue {
         let Job::Send(mut measurements) = job else { continue };
-        measurements.retain(|measurement| measurement.name != DROPPED);
+        measurements.retain(|measurement| measurement.name != DROPPED_SPANS_METRIC);
         measurements.push(Measurement {
-            name: DROPPED.into(),
+            name: DROPPED_SPANS_METRIC.into(),
             help: "Spans that did not reach the collector.".into(),
             label: None,
             value: Measured::Counter(backlog.dropped.load(Relaxed) as f64),

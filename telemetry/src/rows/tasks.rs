@@ -47,11 +47,12 @@ pub(super) fn of_call(recorded: &MessageTraces<'_>, call: &str) -> Vec<Row> {
 
 impl RecordedTask {
     fn row(&self, recorded: &MessageTraces<'_>, service: &str) -> Row {
-        let (end, how, is_failure) =
+        let (end, outcome, is_failure) =
             self.ended.unwrap_or((recorded.end, "under way when the run ended", false));
-        let mut row = Row::new(service, how, self.began, end);
-        row.error = is_failure.then(|| how.to_owned());
+        let mut row = Row::new(service, outcome, self.began, end);
+        row.error = is_failure.then(|| outcome.to_owned());
         row.links.extend(recorded.link_to_messages(&self.part_of));
+        // The trace of a long run omits steps, and this attribute says so if any fall within the task.
         row.attributes.extend(recorded.gap_attribute(self.began, end));
         row
     }
@@ -60,8 +61,8 @@ impl RecordedTask {
     fn request_rows(&self, recorded: &MessageTraces<'_>, sender: Option<&str>) -> Vec<Row> {
         let Some(&trace) = recorded.trace_index.get(&*self.part_of.key()) else { return Vec::new() };
         let until = self.ended.map_or(recorded.end, |(at, ..)| at);
-        let is_task_request = |at: &SpanIndex| {
-            let span = recorded.span(*at);
+        let is_task_request = |index: &SpanIndex| {
+            let span = recorded.span(*index);
             let is_in_time = self.began <= span.start && span.start < until;
             span.kind == Kind::Producer
                 && is_in_time
@@ -69,6 +70,7 @@ impl RecordedTask {
         };
         let messages =
             (0..recorded.traces[trace].spans.len()).map(|index| (trace, index)).filter(is_task_request);
+        // There is one exchange for each receiver and kind of request, so repeated requests share a row.
         let rows =
             recorded.exchanges(messages, None).into_iter().map(|exchange| exchange.row.truncated_at(until));
         rows.collect()

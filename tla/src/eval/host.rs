@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) trait Host {
     /// Computes an [`Expr::HostQuery`], and runs only the operands that it needs.
-    fn answer(&self, query: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value>;
+    fn answer(&self, query: usize, operands: &[Code], machine: &mut Machine) -> EvalResult<Value>;
 
     /// Learns that several values satisfy the `CHOOSE` that binds this name, so that TLA+ leaves its result open.
     fn note_open_choice(&self, name: &Name, at: &Location);
@@ -29,11 +29,13 @@ impl Compiler {
         inputs.contains(&Input::Slot(slot))
     }
 
+    /// Compiles an [`Expr::HostQuery`].
     pub(super) fn query(&mut self, query: usize, operands: &[Expr]) -> Code {
         let host = self.host.clone().expect("only a host puts questions into an expression");
+        // The host's answer may change, so this marks the expression as one that must run each time.
         self.inputs.push(Input::Effect);
         let operands = self.compile_all(operands);
-        Code::new(move |m| host.answer(query, &operands, m))
+        Code::new(move |machine| host.answer(query, &operands, machine))
     }
 
     /// Compiles a `CHOOSE` that reports a second candidate. The result is TLC's, where TLC's order is known.
@@ -41,12 +43,12 @@ impl Compiler {
         let set = self.elements(&choice.set);
         let (slot, condition) = self.binding(&choice.name, |it| it.test(&choice.condition));
         let (name, at) = (choice.name.clone(), choice.at.clone());
-        Code::new(move |m| {
-            let set = set.run(m)?;
-            let set = m.order.sorted(&set).unwrap_or(set);
+        Code::new(move |machine| {
+            let set = set.run(machine)?;
+            let set = machine.order.sorted(&set).unwrap_or(set);
             let mut chosen = None;
             for index in 0..set.len() {
-                let holds = m.with_binding(slot, set.get(index), &condition);
+                let holds = machine.with_binding(slot, set.get(index), &condition);
                 if chosen.is_none() {
                     chosen = holds?.then(|| set.get(index));
                 } else if !matches!(holds, Ok(false)) {

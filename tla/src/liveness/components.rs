@@ -1,6 +1,7 @@
 //! The liveness checker's search for a fair strongly connected component in the product of state graph and tableau.
 //!
 //! A move is an edge of the product. Fairness is a list of Streett conditions `[]<>trigger => []<>response`.
+//! A node's `location` is its state of the tableau. The `Meter` charges work and memory to the search's budget.
 //!
 //! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f` and has a
 //! response to each of its triggers. If a response is missing, a smaller cycle may still avoid the trigger:
@@ -29,8 +30,8 @@ pub(super) fn nearest_fair<'a, B: Budget>(
 ) -> Result<Option<(usize, Component<'a>)>, B::Error> {
     let mut marks = meter.filled(OUTSIDE, product.size())?;
     let (mut pending, mut fair) = (Vec::new(), Vec::new());
-    let unanswerable = product.conditions.iter().filter(|pair| pair.response == FALSE);
-    let banned: Vec<_> = unanswerable.map(|pair| &pair.trigger).collect();
+    let unanswerable = product.conditions.iter().filter(|condition| condition.response == FALSE);
+    let banned: Vec<_> = unanswerable.map(|condition| &condition.trigger).collect();
     let nodes = tree.nodes.iter().copied().filter(|&node| product.location(node).may_recur());
     split(product, nodes, &banned, &mut marks, &mut pending, meter)?;
     while let Some(mut component) = pending.pop() {
@@ -94,12 +95,15 @@ fn classify<'a, B: Budget>(
         Ok(false)
     };
     let mut triggers = Vec::new();
-    for pair in product.conditions {
-        if !banned.contains(&&pair.trigger) && occurs(&pair.trigger)? && !occurs(&pair.response)? {
-            if pair.trigger == TRUE {
+    for condition in product.conditions {
+        if !banned.contains(&&condition.trigger)
+            && occurs(&condition.trigger)?
+            && !occurs(&condition.response)?
+        {
+            if condition.trigger == TRUE {
                 return Ok(ComponentFairness::Unfair);
             }
-            triggers.push(&pair.trigger);
+            triggers.push(&condition.trigger);
         }
     }
     Ok(if triggers.is_empty() { ComponentFairness::Fair } else { ComponentFairness::Avoid(triggers) })

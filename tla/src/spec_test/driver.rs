@@ -37,7 +37,9 @@ pub trait Driver {
 }
 
 pub(super) struct DriverSubject<'a, D, F> {
+    /// Creates the driver from the initial state of a path.
     new: F,
+    /// The driver of the current path, or `None` before its first step.
     object: Option<D>,
     vars: &'a [Name],
     /// The number of states that the driver showed, and for each variable the number of those that had it.
@@ -87,7 +89,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for DriverSub
         &mut self,
         graph: &mut Graph<'_>,
         planned_edge: usize,
-        results: &AllowedEdges,
+        allowed: &AllowedEdges,
     ) -> Result<MatchingEdges, Halt> {
         let step = graph.step(planned_edge);
         let is_first = self.object.is_none();
@@ -96,26 +98,29 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for DriverSub
             None => self.object.insert((self.new)(&step)?).state(),
         })?;
         let seen = self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
+        // `was_read` says which variables of the planned target state the driver has looked at.
         let has_read_target = step.was_read.iter().any(Cell::get);
         let fits_plan = seen.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
         // An object is in the initial state that it was made from, also where `state` does not show that.
         let is_given = |var: usize| is_first && fits_plan && step.was_read[var].get();
         let is_known = |var: usize| is_given(var) || seen.iter().any(|it| it.0 == var);
-        if fits_plan && results.len() == 1 && (results[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
+        // `allowed` has the edges with the planned action, as one range for each state that the code may be in.
+        if fits_plan && allowed.len() == 1 && (allowed[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
             return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
-        let all = || results.iter().cloned().flatten();
+        let allowed_edges = || allowed.iter().cloned().flatten();
         let fits = |edge: &usize| {
             (0..self.vars.len()).all(|var| !is_given(var) || graph.value(*edge, var) == step.state[var])
                 && seen.iter().all(|(var, json)| stands_for(json, &graph.value(*edge, *var)))
         };
-        let edges: Vec<_> = all().filter(fits).collect();
+        let edges: Vec<_> = allowed_edges().filter(fits).collect();
         if !edges.is_empty() {
             return Ok(MatchingEdges { edges, has_read_target });
         }
-        let each = iter::once(planned_edge).chain(all()).map(|edge| differences(graph, edge, &seen));
+        let each =
+            iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &seen));
         let differences = each.min_by_key(Vec::len).unwrap_or_default();
-        Err(Halt::Deviation(Deviation { differences, results: all().count(), error: None }))
+        Err(Halt::Deviation(Deviation { differences, results: allowed_edges().count(), error: None }))
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {

@@ -32,9 +32,10 @@ impl Lowering<'_> {
         scope: Scope,
         action: Expr,
     ) -> Expr {
-        let key = (std::ptr::from_ref(node).addr(), self.names.instance_at(scope));
+        let instance = self.names.instance_at(scope);
+        let key = (std::ptr::from_ref(node).addr(), instance);
         let number = self.actions.iter().position(|it| it.key == key).unwrap_or_else(|| {
-            let prefix = self.names.prefix(key.1);
+            let prefix = self.names.prefix(instance);
             self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, key });
             self.actions.len() - 1
         });

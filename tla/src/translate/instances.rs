@@ -27,6 +27,7 @@ type Instantiation<'a> = (usize, &'a [(String, Node)], Scope);
 #[derive(Default)]
 pub(super) struct ModuleGroup<'a> {
     pub(super) instance: Option<Instantiation<'a>>,
+    /// The exports of each module that has been read so far.
     pub(super) read: BTreeMap<&'a str, Exports<'a>>,
     declared: Vec<&'a str>,
     has_variables: bool,

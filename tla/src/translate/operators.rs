@@ -3,7 +3,8 @@
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`), and `value_only` keeps the evaluator
 //! from taking an expression for an assignment. A model check must fail wherever TLC does, so it gets more guards than trace validation.
 //!
-//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword.
+//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword. `refuse` makes the error for an unsupported
+//! construct, and `mistake` for one that TLC rejects too.
 use super::{
     SpecError,
     actions::has_only_named_alternatives,
@@ -27,6 +28,7 @@ impl<'a> Lowering<'a> {
 
     /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An error in any ends its run.
     pub(super) fn evaluates_all_disjuncts(&self, cx: Context) -> bool {
+        // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the operands translated so far.
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model_check()
     }
 
@@ -141,6 +143,7 @@ impl<'a> Lowering<'a> {
     fn lower_boolean(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
+                // A model check and the validation of a program's log (`is_log`) both need to know which disjunct a step takes.
                 let has_labels = sign == r"\/"
                     && cx.role == Role::Next
                     && (self.purpose.is_model_check() || self.purpose.is_log());
@@ -195,7 +198,7 @@ impl<'a> Lowering<'a> {
                     }
                     "=" => binary_op(Expr::Eq, left, right),
                     "#" => binary_op(Expr::Neq, left, right),
-                    // The test hides its operands, whose values explain a rejection.
+                    // A translation that quotes its source is used to explain rejections. That needs the operands, which `test` hides.
                     r"\in" if self.purpose.has_quotes() => {
                         let test = self.membership(left.clone(), right.clone());
                         value_only(Expr::AssignFromSet([left, right, test].into()))
@@ -209,8 +212,9 @@ impl<'a> Lowering<'a> {
                 let (part, element) = self.lower_set(part, cx)?;
                 let kind = self.kinds.set(element);
                 let whole = self.lower_value(whole, kind, cx)?;
-                let operands = self.operands_of(&whole);
-                value_only(after_evaluating(operands, self.subset(part, whole)))
+                // TLC evaluates these parts of the set first, so an error in one must show even if the subset test skips it.
+                let eager_parts = self.operands_of(&whole);
+                value_only(after_evaluating(eager_parts, self.subset(part, whole)))
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
@@ -359,10 +363,10 @@ impl<'a> Lowering<'a> {
             }
             "%" if is_positive(&b) => binary_op(Expr::Mod, a, b),
             "%" => {
-                let refusal = self
+                let error = self
                     .at
                     .mistake("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
-                guarded(binary_op(Expr::Gt, b.clone(), int(0)), binary_op(Expr::Mod, a, b), &refusal)
+                guarded(binary_op(Expr::Gt, b.clone(), int(0)), binary_op(Expr::Mod, a, b), &error)
             }
             "<" => binary_op(Expr::Lt, a, b),
             ">" => binary_op(Expr::Gt, a, b),

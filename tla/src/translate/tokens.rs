@@ -151,17 +151,17 @@ pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
 /// Returns the names of the modules that any module extends or instantiates.
 pub(crate) fn imports(text: &str) -> Vec<String> {
     let mut names = Vec::new();
-    let mut is_list = false;
-    let mut is_next = false;
+    let mut is_in_extends = false;
+    let mut expects_module = false;
     for Lexeme { text, is_name, .. } in lexemes(text) {
         match &*text {
-            _ if is_name && is_next => {
+            _ if is_name && expects_module => {
                 names.push(text);
-                is_next = false;
+                expects_module = false;
             }
-            "EXTENDS" | "INSTANCE" => (is_list, is_next) = (text == "EXTENDS", true),
-            "," if is_list => is_next = true,
-            _ => (is_list, is_next) = (false, false),
+            "EXTENDS" | "INSTANCE" => (is_in_extends, expects_module) = (text == "EXTENDS", true),
+            "," if is_in_extends => expects_module = true,
+            _ => (is_in_extends, expects_module) = (false, false),
         }
     }
     names
@@ -184,14 +184,14 @@ impl<'a> Lexer<'a> {
         self.skip_blanks()?;
         let rest = self.rest;
         let Some(first) = rest.chars().next() else { return Ok(None) };
-        let run = |from: usize, is: fn(char) -> bool| {
-            rest[from..].find(|c| !is(c)).map_or(rest.len(), |end| from + end)
+        let end_of_run = |from: usize, belongs: fn(char) -> bool| {
+            rest[from..].find(|c| !belongs(c)).map_or(rest.len(), |end| from + end)
         };
-        let word = &rest[..run(0, |c| c.is_ascii_alphanumeric() || c == '_')];
+        let word = &rest[..end_of_run(0, |c| c.is_ascii_alphanumeric() || c == '_')];
         let (kind, length, text) = if rest.starts_with("----") {
-            (TokenKind::Sign, run(0, |c| c == '-'), "----")
+            (TokenKind::Sign, end_of_run(0, |c| c == '-'), "----")
         } else if rest.starts_with(END) {
-            (TokenKind::Sign, run(0, |c| c == '='), END)
+            (TokenKind::Sign, end_of_run(0, |c| c == '='), END)
         } else if word.starts_with("WF_") || word.starts_with("SF_") {
             (TokenKind::Sign, 3, &word[..3])
         } else if !word.is_empty() {
@@ -202,15 +202,15 @@ impl<'a> Lexer<'a> {
             };
             (kind, word.len(), word)
         } else if first == '<'
-            && run(1, |c| c.is_ascii_digit()) > 1
-            && rest[run(1, |c| c.is_ascii_digit())..].starts_with('>')
+            && end_of_run(1, |c| c.is_ascii_digit()) > 1
+            && rest[end_of_run(1, |c| c.is_ascii_digit())..].starts_with('>')
         {
             // A token such as `<1>` numbers a step of a proof.
-            (TokenKind::Unsupported, run(1, |c| c.is_ascii_digit()) + 1, "a proof")
+            (TokenKind::Unsupported, end_of_run(1, |c| c.is_ascii_digit()) + 1, "a proof")
         } else if first == '"' {
             return self.string().map(Some);
         } else if first == '\\' && rest[1..].starts_with(|c: char| c.is_ascii_alphabetic()) {
-            let end = run(1, |c| c.is_ascii_alphanumeric());
+            let end = end_of_run(1, |c| c.is_ascii_alphanumeric());
             match rest[..end].contains(|c: char| c.is_ascii_digit()) || rest[1..].starts_with(['h', 'H']) {
                 // TLA+ writes such numbers as `\b101`, `\o17` or `\hFF`.
                 true => (TokenKind::Unsupported, end, "a number in a base other than ten"),
@@ -263,19 +263,19 @@ impl<'a> Lexer<'a> {
     }
 
     fn skip_blanks(&mut self) -> Result<(), SpecError> {
-        let mut depth = 0;
-        let mut opened = self.line;
+        let mut comment_depth = 0;
+        let mut comment_line = self.line;
         while let Some(first) = self.rest.chars().next() {
             if self.rest.starts_with("(*") {
-                opened = if depth == 0 { self.line } else { opened };
-                depth += 1;
+                comment_line = if comment_depth == 0 { self.line } else { comment_line };
+                comment_depth += 1;
                 self.skip(2);
-            } else if depth > 0 && self.rest.starts_with("*)") {
-                depth -= 1;
+            } else if comment_depth > 0 && self.rest.starts_with("*)") {
+                comment_depth -= 1;
                 self.skip(2);
-            } else if depth == 0 && self.rest.starts_with(r"\*") {
+            } else if comment_depth == 0 && self.rest.starts_with(r"\*") {
                 self.skip(self.rest.find('\n').unwrap_or(self.rest.len()));
-            } else if depth > 0 {
+            } else if comment_depth > 0 {
                 self.skip(self.rest.bytes().take_while(|it| !matches!(it, b'(' | b'*')).count().max(1));
             } else if matches!(first, ' ' | '\t' | '\n') {
                 self.skip(self.rest.bytes().take_while(|it| *it == b' ').count().max(1));
@@ -283,10 +283,9 @@ impl<'a> Lexer<'a> {
                 break;
             }
         }
-        if depth > 0 {
-            return Err(
-                Location { file: self.file.clone(), line: opened }.mistake("this comment has no end, `*)`")
-            );
+        if comment_depth > 0 {
+            return Err(Location { file: self.file.clone(), line: comment_line }
+                .mistake("this comment has no end, `*)`"));
         }
         Ok(())
     }

@@ -217,7 +217,8 @@ pub(crate) fn record_trace<A: Conforms>(
     let observers = RefCell::new((Actions::<A>::of(&config), A::invariants()));
     let outcome = simulation::<A>(&harness, config, &observers).expect("the knobs make sense").run();
     assert_eq!(outcome.violation, None, "{} seed {seed}", A::NAME);
-    let events = observers.into_inner().0.finish().into_iter().map(|(_, event)| event).take(runs.max_events);
+    let (actions, _invariants) = observers.into_inner();
+    let events = actions.finish().into_iter().map(|(_, event)| event).take(runs.max_events);
     (constants, events.collect())
 }
 
@@ -255,17 +256,17 @@ impl Corruptions {
             let m = &events[index]["m"];
             !m.is_null() && !events[call_start(index)..index].iter().any(|before| before["m"] == *m)
         };
-        let late = (index..events.len()).find(|index| is_first_receipt(*index))?;
+        let receipt = (index..events.len()).find(|index| is_first_receipt(*index))?;
         // The sender's last action of that kind sent the message, or an earlier one did.
-        let m = &events[late]["m"];
+        let m = &events[receipt]["m"];
         let sending_action = self.message_sending_actions.iter().find(|(sent, _)| m["type"] == *sent)?.1;
         // The specs of atomic commit call a participant `rm`, for resource manager.
         let from = ["from", "rm"].iter().find_map(|field| m.get(field));
         let is_sender = |event: &Json| from.is_none_or(|from| event["node"] == *from);
-        let sent = (call_start(late)..late)
+        let sent = (call_start(receipt)..receipt)
             .rev()
             .find(|index| is_sender(&events[*index]) && has_action(&events[*index], &[sending_action]))?;
-        Some(move_event(events, late, sent))
+        Some(move_event(events, receipt, sent))
     }
 }
 

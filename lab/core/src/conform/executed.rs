@@ -70,7 +70,7 @@ struct State {
     results: BTreeMap<(ClientId, u64), (u64, Option<Output>)>,
     /// The latest number of each session, now and at the last expiry.
     sessions: BTreeMap<ClientId, u64>,
-    at_expiry: BTreeMap<ClientId, u64>,
+    sessions_at_expiry: BTreeMap<ClientId, u64>,
     /// The highest id of a client whose session has expired.
     expired_up_to: Option<ClientId>,
 }
@@ -79,14 +79,14 @@ impl Executed {
     /// Records that the server commits up to this index. `entry` reads its records, and returns `None` where a snapshot replaced them.
     pub fn commit<N: Node>(
         &mut self,
-        at: &Context<'_, N>,
+        context: &Context<'_, N>,
         up_to: u64,
         entry: &dyn Fn(u64) -> Option<Entry>,
     ) -> Result<(), String> {
-        for index in self.commit_index(at.node) + 1..=up_to {
-            self.commit_one(index, entry(index), Committer { node: at.node, records: at.records })?;
+        for index in self.commit_index(context.node) + 1..=up_to {
+            self.commit_one(index, entry(index), Committer { node: context.node, records: context.records })?;
         }
-        self.commit_index.insert(at.node, up_to);
+        self.commit_index.insert(context.node, up_to);
         Ok(())
     }
 
@@ -94,13 +94,13 @@ impl Executed {
         let offset = index as usize - 1;
         let entry = match (entry, self.log.get(offset)) {
             (None, Some(_)) => return Ok(()),
-            (Some(entry), Some(first)) if entry == first.entry => return Ok(()),
-            (Some(entry), Some(first)) if !first.may_be_undone => {
+            (Some(entry), Some(committed)) if entry == committed.entry => return Ok(()),
+            (Some(entry), Some(committed)) if !committed.may_be_undone => {
                 return Err(format!(
                     "commits {} at {index}, where {} committed {}",
                     entry.text(),
-                    first.by.node,
-                    first.entry.text()
+                    committed.by.node,
+                    committed.entry.text()
                 ));
             }
             (Some(entry), _) if offset <= self.log.len() => entry,
@@ -118,9 +118,9 @@ impl Executed {
     }
 
     /// Records the server's commit index after a step. A boot or a snapshot can also change it.
-    pub fn stepped<N: Node>(&mut self, at: &Context<'_, N>, commit_index: u64) {
-        self.commit_index.insert(at.node, commit_index);
-        if let Some(Input::Request(caller, _)) = at.input {
+    pub fn stepped<N: Node>(&mut self, context: &Context<'_, N>, commit_index: u64) {
+        self.commit_index.insert(context.node, commit_index);
+        if let Some(Input::Request(caller, _)) = context.input {
             self.log_length_at_call.entry((caller.client, caller.number)).or_insert(self.log.len() as u64);
         }
     }
@@ -142,6 +142,7 @@ impl Executed {
     ) -> Result<(), String> {
         match self.state.results.get(&(caller.client, caller.number)) {
             Some((index, expected)) if *index <= self.commit_index(node) => {
+                // `differs` returns an error unless the two are equal.
                 differs(caller, &reported, &expected.as_ref())
             }
             _ => Err(format!("answers {} before it knows that the call is committed", call(caller))),
@@ -149,7 +150,7 @@ impl Executed {
     }
 
     /// Checks the response to a read. The value must be one that its key had between the first try of the read and the server's commit
-    /// index.
+    /// index. `asked` has the commands that the client sent in this call.
     pub fn answers_read<'c>(
         &self,
         node: NodeId,
@@ -213,15 +214,15 @@ impl State {
                 self.results.insert((*client, *number), (index, result));
             }
             Entry::Expiry => {
-                for (client, number) in &self.at_expiry {
+                for (client, number) in &self.sessions_at_expiry {
                     if self.sessions.get(client) == Some(number) {
                         self.sessions.remove(client);
                         self.expired_up_to = self.expired_up_to.max(Some(*client));
                     }
                 }
-                self.at_expiry = self.sessions.clone();
+                self.sessions_at_expiry = self.sessions.clone();
                 // Client ids from `of_node(NodeId(0))` on belong to servers, whose sessions never expire.
-                self.at_expiry.retain(|client, _| *client < ClientId::of_node(NodeId(0)));
+                self.sessions_at_expiry.retain(|client, _| *client < ClientId::of_node(NodeId(0)));
             }
             Entry::Call(..) | Entry::Nothing => {}
         }

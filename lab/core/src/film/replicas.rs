@@ -26,7 +26,7 @@ use crate::simulated::{Simulated, simulation};
 /// The nodes of a trace, as they are after the steps that were read so far.
 pub(super) struct Replicas<N: Node> {
     pub(super) config: N::Config,
-    /// The new settings of a mixed run, and the configuration that says which boots have them.
+    /// If nodes differ in their settings, this has the new ones, and the run's configuration, which says which boots use them.
     mixed: Option<(N::Config, Config)>,
     holds: Box<dyn Holds<N>>,
     replicas: Vec<Replica<N>>,
@@ -109,7 +109,8 @@ impl<N: Node> Replicas<N> {
     /// Takes the step at its node, and returns what the node holds then. There are no rows if the node does not reach the recorded view: a
     /// wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
-        // All nodes of an untimed run boot at its start, so a place that appears later is that of an old disk.
+        // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced disk that boots again.
+        // It runs as a twin: a second copy of its node, with the same identity.
         if self.is_untimed
             && self.replicas.len() == id.0 as usize
             && let Some((node, replica)) = self.replaced.take()
@@ -198,8 +199,8 @@ impl<N: Node> Observer<N> for RowCollector<'_, N> {
                 return Ok(());
             }
             let id = NodeId(moment.node);
-            let is_the_same = moment.at.is_none_or(|at| at == step.at.0);
-            let Some(node) = nodes.get(id).filter(|_| is_the_same) else { break };
+            let has_recorded_time = moment.at.is_none_or(|at| at == step.at.0);
+            let Some(node) = nodes.get(id).filter(|_| has_recorded_time) else { break };
             (self.found)(self.next, self.holds.rows(id, node));
             self.next += 1;
         }

@@ -10,20 +10,21 @@ use super::{Workload, example};
 
 /// Makes a read of the machine, in the JSON of its algorithm's requests. The text is empty if the workload has no reads.
 pub fn read<N: Replica<Machine: Workload>>() -> String {
-    let request = example::<N::Machine>(true).map(N::request_for);
+    let is_read = true;
+    let request = example::<N::Machine>(is_read).map(N::request_for);
     request.and_then(|request| codec::to_text(&request).ok()).unwrap_or_default()
 }
 
-/// Packs a recovered machine, from which `seed` writes the first records of each node.
+/// Packs a recovered machine, from which `write_first_records` writes the first records of each node.
 pub fn salvaged<M: StateMachine>(
     machine: M,
     position: String,
-    seed: fn(&M, &Json, NodeId, &mut FirstRecords<'_>),
+    write_first_records: fn(&M, &Json, NodeId, &mut FirstRecords<'_>),
 ) -> Salvaged {
     let mut digest = Digest::new(0);
     machine.hash(&mut digest);
     let seed = Box::new(move |settings: &Json, id, records: &mut FirstRecords<'_>| {
-        seed(&machine, settings, id, records)
+        write_first_records(&machine, settings, id, records)
     });
     Salvaged { keys: 0, position, digest: digest.finish(), seed }
 }

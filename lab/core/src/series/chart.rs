@@ -1,4 +1,6 @@
 //! Draws counts over time: as SVG for `synod measure` and the timeline, and as text for a terminal.
+//!
+//! Each row of a `Series` covers one interval of time.
 use std::fmt::{self, Write};
 
 use synod_film::text::escaped;
@@ -31,10 +33,10 @@ impl Series {
         let lines: Vec<Vec<f64>> = self.names().iter().map(|name| self.per_second(name)).collect();
         let seconds = (self.rows() as u64 * self.seconds_per_row()).max(1) as f64;
         let max = lines.iter().flatten().copied().fold(1.0, f64::max);
-        let step = round_step(max / 4.0);
-        let top = (max / step).ceil() * step;
+        let count_step = round_step(max / 4.0);
+        let axis_max = (max / count_step).ceil() * count_step;
         let x = |row: f64| LEFT + WIDTH * row / self.rows().max(1) as f64;
-        let y = |count: f64| TOP + HEIGHT * (1.0 - count / top);
+        let y = |count: f64| TOP + HEIGHT * (1.0 - count / axis_max);
         writeln!(
             out,
             r#"<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 1000 214" role="img" font-family="sans-serif" font-size="12" fill="currentColor">
@@ -58,18 +60,18 @@ impl Series {
             }
             row += band.len() as f64;
         }
-        for count in (0..=(top / step) as u32).map(|nth| f64::from(nth) * step) {
+        for count in (0..=(axis_max / count_step) as u32).map(|nth| f64::from(nth) * count_step) {
             let at = y(count);
-            let label = LEFT - 6.0;
+            let label_x = LEFT - 6.0;
             writeln!(out, r#"<path d="M{LEFT} {at:.1}h{WIDTH}" stroke="gray" opacity="0.35"/>"#)?;
-            writeln!(out, r#"<text x="{label}" y="{:.1}" text-anchor="end">{count}/s</text>"#, at + 4.0)?;
+            writeln!(out, r#"<text x="{label_x}" y="{:.1}" text-anchor="end">{count}/s</text>"#, at + 4.0)?;
         }
-        let step = round_step(seconds / 12.0);
-        for second in (0..=(seconds / step) as u32).map(|nth| f64::from(nth) * step) {
+        let seconds_step = round_step(seconds / 12.0);
+        for second in (0..=(seconds / seconds_step) as u32).map(|nth| f64::from(nth) * seconds_step) {
             let at = LEFT + WIDTH * second / seconds;
             writeln!(out, r#"<text x="{at:.1}" y="207" text-anchor="middle">{second} s</text>"#)?;
         }
-        let mut left = LEFT;
+        let mut legend_x = LEFT;
         for (index, (name, line)) in self.names().iter().zip(&lines).enumerate() {
             // Earlier lines are wider, so that they stay visible where later ones have the same values.
             let width = [5.0, 3.0].get(index).unwrap_or(&1.5);
@@ -77,7 +79,7 @@ impl Series {
             let colour = COLOURS[index % COLOURS.len()];
             write!(
                 out,
-                r#"<path fill="none" stroke="{colour}" stroke-width="{width}" stroke-dasharray="{dashes}" stroke-linejoin="round" d="M{left} 12h18"#
+                r#"<path fill="none" stroke="{colour}" stroke-width="{width}" stroke-dasharray="{dashes}" stroke-linejoin="round" d="M{legend_x} 12h18"#
             )?;
             for (row, count) in line.iter().enumerate() {
                 write!(
@@ -88,11 +90,11 @@ impl Series {
                     y(*count)
                 )?;
             }
-            writeln!(out, r#""/><text x="{}" y="16">{}</text>"#, left + 23.0, escaped(name))?;
-            left += 38.0 + 7.0 * name.chars().count() as f64;
+            writeln!(out, r#""/><text x="{}" y="16">{}</text>"#, legend_x + 23.0, escaped(name))?;
+            legend_x += 38.0 + 7.0 * name.chars().count() as f64;
         }
-        writeln!(out, r#"<path d="M{left} 6h18v12h-18z" fill="gray" opacity="0.35"/>"#)?;
-        writeln!(out, r#"<text x="{}" y="16">faults</text></svg>"#, left + 23.0)
+        writeln!(out, r#"<path d="M{legend_x} 6h18v12h-18z" fill="gray" opacity="0.35"/>"#)?;
+        writeln!(out, r#"<text x="{}" y="16">faults</text></svg>"#, legend_x + 23.0)
     }
 
     /// Draws a line of bars for each count, all on one scale, and below them the faults and the time.

@@ -99,6 +99,7 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
             self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
             for (effect, number) in step.what.effects().iter().zip(0..) {
                 let Effect::Send(to, message) = effect else { continue };
+                // An `Address` names a message in flight, and `saying` adds the hash of its content.
                 let address = Address::new(step.place, Place::Node(*to), message.kind());
                 waiting
                     .insert((step.number, number), address.saying(&Input::<N>::Message(id, message.clone())));

@@ -24,7 +24,8 @@ pub(super) fn report(
     lines.extend(counterexample.replayed_headline(subject, unshrunk_length));
     lines.extend(note);
     lines.push(String::new());
-    lines.extend(counterexample.diagram(subject, MOST_ROWS).0);
+    let (diagram, _steps) = counterexample.diagram(subject, MOST_ROWS);
+    lines.extend(diagram);
     lines.push(String::new());
     lines.extend(repeat_command.map(|command| format!("  again: {command}")));
     match file {

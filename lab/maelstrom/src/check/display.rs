@@ -38,8 +38,9 @@ pub(super) fn describe_actions(
                 clients.push((*script, 0));
                 clients.len() - 1
             });
-            let request = scripts[usize::from(*script)][clients[client].1];
-            clients[client].1 += 1;
+            let (_, calls_made) = &mut clients[client];
+            let request = scripts[usize::from(*script)][*calls_made];
+            *calls_made += 1;
             format!("{} receives {} from c{}.", node(*via), steps.summarise(request), client + 1)
         }
         Action::Deliver { packet, again } => {

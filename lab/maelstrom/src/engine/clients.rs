@@ -35,6 +35,7 @@ pub(super) struct Client {
     /// The requests to which a node has sent a reply.
     pub(super) answered: BTreeSet<u64>,
     pending: Option<Pending>,
+    /// Jepsen's process number in the history. It is unrelated to the engine's `processes`, which run the nodes.
     process: u64,
     /// The workload's state for this client, which turns planned operations into requests and may add follow-up requests.
     session: Box<dyn Session>,
@@ -286,7 +287,8 @@ impl Engine<'_> {
     pub(super) fn note_stray_reply(&mut self, message: &Message, why: &str) {
         let Message { src, dest, body } = message;
         let first = || (format!("a reply of {src} to {dest} {why}: {}", truncate_for_report(body)), 0);
-        self.run.stray_replies.get_or_insert_with(first).1 += 1;
+        let (_, count) = self.run.stray_replies.get_or_insert_with(first);
+        *count += 1;
     }
 
     fn caller(&self, index: usize) -> Caller {

@@ -1,7 +1,7 @@
 //! Reads the snapshot and the segments of a data folder, and changes nothing.
 //!
 //! A *sealed* segment has a successor, and so must be complete. The last one must have the records that its marks have *promised* to be
-//! durable, and may end in a torn one.
+//! durable, and may end in a torn one. The marks are the segment's header, and its records follow from the offset `FRAMES` on.
 use super::{
     SEALED, SEGMENT, SNAPSHOT, damage_error, disk_error, file_name, file_numbers, io_error_or_damage,
     open_tracking_errors,
@@ -12,6 +12,9 @@ use crate::{
     snapshot_file,
 };
 
+const VERIFY_CHECKSUMS: bool = true;
+
+/// The sizes and positions that `read_all` has found.
 pub(super) struct Contents {
     pub(super) snapshot_bytes: u64,
     /// The first record of each segment after the snapshot.
@@ -51,6 +54,7 @@ impl Replay for RefusalTracker<'_> {
     }
 }
 
+/// Replays the snapshot and all later records. `names` lists the folder, and `snapshot` is the number of records that the snapshot covers.
 pub(super) fn read_all(
     dir: &dyn Folder,
     names: &[String],
@@ -74,9 +78,9 @@ pub(super) fn read_all(
     }
     let last = file_name(SEGMENT, first);
     let file = open_tracking_errors(dir, &last)?;
-    // `true` verifies the checksums.
-    let scanned = check_last(&file)
-        .and_then(|promised| segment::scan(&file, Position::first(first), promised, true, &mut take));
+    let scanned = check_last(&file).and_then(|promised| {
+        segment::scan(&file, Position::first(first), promised, VERIFY_CHECKSUMS, &mut take)
+    });
     let end = scanned.map_err(io_error_or_damage(dir, &last, &file))?.end;
     Ok(Contents { snapshot_bytes, segments, sealed_bytes, end })
 }
@@ -85,8 +89,8 @@ pub(super) fn read_all(
 fn read_sealed(dir: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
     let name = file_name(SEGMENT, first);
     let file = open_tracking_errors(dir, &name)?;
-    // All records before `next` must be there. `true` verifies their checksums.
-    let end = segment::scan(&file, Position::first(first), next, true, take)
+    // All records before `next` must be there.
+    let end = segment::scan(&file, Position::first(first), next, VERIFY_CHECKSUMS, take)
         .map_err(io_error_or_damage(dir, &name, &file))?
         .end;
     if end.records != next {

@@ -16,6 +16,7 @@ const CLOCK_READ_NS: u8 = 100;
 const SLOT: u64 = 64;
 const CODE_SEGMENT_OF_64_BITS: u64 = 0x33;
 
+/// Replaces the random bytes and the clock of a stopped process, and returns a handle to its memory.
 pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> {
     let registers = ptrace::getregs(process)?;
     if registers.cs != CODE_SEGMENT_OF_64_BITS {
@@ -46,6 +47,7 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> 
     Ok(memory)
 }
 
+/// Returns the addresses of the mapping with this name, given the text of `/proc/PID/maps`.
 fn mapping(maps: &str, name: &str) -> Option<Range<u64>> {
     let mut bounds = maps.lines().find(|line| line.ends_with(name))?.split(['-', ' ']);
     let mut next = || u64::from_str_radix(bounds.next()?, 16).ok();
@@ -88,6 +90,8 @@ fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
     Ok(symbols)
 }
 
+/// Returns the machine code that replaces a function of the vDSO, if it needs any.
+///
 /// Programs call `clock_gettime` very often, so it counts in the word at `clock` and needs no stop.
 fn replacement(name: &[u8], clock: u64) -> Option<Vec<u8>> {
     // mov eax, number; syscall; ret
