@@ -21,9 +21,9 @@ pub(crate) struct Stall {
 #[derive(Clone)]
 struct Pace {
     /// Distinguishes this slow phase from others, whose events may still be queued.
-    number: u64,
+    slow_phase: u64,
     /// The range of a step's duration. `key` seeds the draws from it, and `steps` counts them.
-    step: DrawRange,
+    step_duration: DrawRange,
     key: DrawKey,
     steps: u64,
     /// A step is in progress.
@@ -72,16 +72,23 @@ impl Engine<'_> {
         let pace = stall.pace.get_or_insert_with(|| {
             self.stalls.slow_phases += 1;
             let key = DrawKey::new(self.config.seed, Site::Pace, id.0.into(), server.incarnation);
-            let step = DrawRange::new(&self.config.process.slow_step);
-            Pace { number: self.stalls.slow_phases, step, key, steps: 0, is_busy: false, takes_next: false }
+            let step_duration = DrawRange::new(&self.config.process.slow_step);
+            Pace {
+                slow_phase: self.stalls.slow_phases,
+                step_duration,
+                key,
+                steps: 0,
+                is_busy: false,
+                takes_next: false,
+            }
         });
         if is_paused {
             pace.takes_next = false;
         } else if pause_has_ended && !pace.is_busy {
             // The node handles one by one what arrived during the pause.
             pace.is_busy = true;
-            let number = pace.number;
-            self.step_done(id, number);
+            let slow_phase = pace.slow_phase;
+            self.step_done(id, slow_phase);
         }
     }
 
@@ -105,8 +112,8 @@ impl Engine<'_> {
         }
         if !pace.is_busy {
             pace.is_busy = true;
-            let done = pace.next(self.now);
-            self.queue.push(done, Event::StepDone(id, pace.number));
+            let done = pace.begin_step(self.now);
+            self.queue.push(done, Event::StepDone(id, pace.slow_phase));
             return false;
         }
         true
@@ -130,16 +137,16 @@ impl Engine<'_> {
     }
 
     /// A slow node has finished a step, and takes the next event from its inbox unless it is paused.
-    pub(crate) fn step_done(&mut self, id: NodeId, number: u64) {
+    pub(crate) fn step_done(&mut self, id: NodeId, slow_phase: u64) {
         let now = self.now;
         let Some(stall) = &mut self.servers[node_index(id)].stall else { return };
-        let Some(pace) = stall.pace.as_mut().filter(|pace| pace.number == number) else { return };
+        let Some(pace) = stall.pace.as_mut().filter(|pace| pace.slow_phase == slow_phase) else { return };
         let Some(event) = stall.inbox.pop_front_if(|_| !stall.is_paused) else {
             pace.is_busy = false;
             return;
         };
-        let done = pace.next(now);
-        self.queue.push(done, Event::StepDone(id, number));
+        let done = pace.begin_step(now);
+        self.queue.push(done, Event::StepDone(id, slow_phase));
         let is_queued = self.requeue(event);
         if let Some(pace) = self.servers[node_index(id)].stall.as_mut().and_then(|stall| stall.pace.as_mut())
         {
@@ -160,8 +167,8 @@ impl Engine<'_> {
 
 impl Pace {
     /// Returns the end time of a step that begins now.
-    fn next(&mut self, now: Time) -> Time {
+    fn begin_step(&mut self, now: Time) -> Time {
         self.steps += 1;
-        Time(now.0 + self.step.at(self.key.bits(self.steps)).max(1))
+        Time(now.0 + self.step_duration.at(self.key.bits(self.steps)).max(1))
     }
 }

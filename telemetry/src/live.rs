@@ -125,6 +125,7 @@ fn protocol_name(endpoint: &str) -> &'static str {
     if endpoint.trim_end_matches('/').matches('/').count() > 2 { "HTTP" } else { "gRPC" }
 }
 
+/// Names the usual port of the protocol. Each message closes the parenthesis with ` by default)`.
 fn port(endpoint: &str) -> &'static str {
     if protocol_name(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
 }
@@ -220,7 +221,7 @@ impl Exporter {
                 Some(Err(failure)) => failure,
                 None => return Err(format!("it took longer than {patience:?}")),
             };
-            match self.wait(&failure, attempt, waited, Duration::MAX) {
+            match self.back_off(&failure, attempt, waited, Duration::MAX) {
                 Some(wait) => waited += wait,
                 None => return Err(failure.why),
             }
@@ -307,7 +308,7 @@ impl Exporter {
                 }
             };
             self.has_answered |= !failure.is_unanswered;
-            if let Some(wait) = self.wait(&failure, attempt, waited, self.target.time_left(began)) {
+            if let Some(wait) = self.back_off(&failure, attempt, waited, self.target.time_left(began)) {
                 waited += wait;
                 continue;
             }
@@ -327,7 +328,7 @@ impl Exporter {
     }
 
     /// Sleeps before the next attempt, and returns the delay. Returns `None` if no attempt is left.
-    fn wait(
+    fn back_off(
         &self,
         failure: &FailedAttempt,
         attempt: u32,

@@ -174,25 +174,25 @@ impl Trace {
     /// steps share a timestamp, but viewers sort siblings by their start in microseconds, and draw no bar for a span of zero length.
     pub(crate) fn spread(&mut self) {
         const MICROSECOND: u64 = 1_000;
-        // The index of each span, and the start of its latest child.
+        // The index of each span, and the earliest start of its next child.
         let mut known = HashMap::<SpanId, (usize, Time)>::with_capacity(self.spans.len());
-        for number in 0..self.spans.len() {
-            let Span { id, parent, kind, mut start, mut end, .. } = self.spans[number];
-            if let Some((above, latest)) = parent.and_then(|parent| known.get_mut(&parent)) {
-                let above = &mut self.spans[*above];
+        for index in 0..self.spans.len() {
+            let Span { id, parent, kind, mut start, mut end, .. } = self.spans[index];
+            if let Some((parent_index, next_start)) = parent.and_then(|parent| known.get_mut(&parent)) {
+                let parent_span = &mut self.spans[*parent_index];
                 start = match kind {
-                    Kind::Consumer => above.end,
-                    _ => start.max(above.start).max(*latest),
+                    Kind::Consumer => parent_span.end,
+                    _ => start.max(parent_span.start).max(*next_start),
                 };
-                *latest = Time(start.0 + MICROSECOND);
-                if above.kind != Kind::Producer {
-                    above.end = above.end.max(start);
+                *next_start = Time(start.0 + MICROSECOND);
+                if parent_span.kind != Kind::Producer {
+                    parent_span.end = parent_span.end.max(start);
                 }
             }
             end = end.max(Time(start.0 + MICROSECOND));
-            self.spans[number].start = start;
-            self.spans[number].end = end;
-            known.insert(id, (number, start));
+            self.spans[index].start = start;
+            self.spans[index].end = end;
+            known.insert(id, (index, start));
         }
         let end = self.spans.iter().map(|span| span.end).max();
         self.spans[0].end = end.unwrap_or_default();

@@ -74,6 +74,7 @@ impl SharedSearch<'_> {
         row_bytes(self.model.spec.vars.len() + 1)
     }
 
+    /// Counts these bytes as used, and fails if the total exceeds the limit.
     fn take_memory(&self, bytes: usize) -> EvalResult<()> {
         self.budget.used_bytes.fetch_add(bytes, Relaxed);
         self.budget.fits(0)
@@ -82,6 +83,7 @@ impl SharedSearch<'_> {
 
 struct Search<'s, 'a> {
     shared: &'a SharedSearch<'a>,
+    /// The workers. `pool.own` is that of the calling thread.
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
@@ -149,6 +151,7 @@ impl Search<'_, '_> {
 
     fn explore(&mut self) -> Result<(), Failure> {
         let SharedSearch { model, budget, .. } = self.shared;
+        // The successors of `None` are the initial states.
         let initial = self.pool.own.expand(iter::once(None));
         self.admit(vec![initial])?;
         self.graph.initial = self.parents.len();
@@ -198,9 +201,10 @@ impl Search<'_, '_> {
         failure.map_or(Ok(()), Err)
     }
 
+    /// Numbers the new states of a chunk, which is a part of a batch that one worker has expanded, and records its edges.
     fn add(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
-        let expected = states.len() + chunk.new.len();
+        let len_if_all_new = states.len() + chunk.new.len();
         let number = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
             states.find(row, hash).unwrap_or_else(|| {
@@ -213,7 +217,7 @@ impl Search<'_, '_> {
         self.shared
             .budget
             .used_bytes
-            .fetch_sub((expected - states.len()) * self.shared.state_bytes(), Relaxed);
+            .fetch_sub((len_if_all_new - states.len()) * self.shared.state_bytes(), Relaxed);
         for targets in chunk.edges {
             self.shared.budget.used_bytes.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
             // Every state may stutter.
@@ -241,7 +245,7 @@ impl Search<'_, '_> {
     fn finish(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
         let mut violated = Vec::new();
-        let open = match self.liveness(&mut violated) {
+        let undecided_verdicts = match self.liveness(&mut violated) {
             Err(Cause::InCheck(ref name, ref stop))
                 if let (Stop::Limit(limit), false) = (&**stop, violated.is_empty()) =>
             {
@@ -264,7 +268,7 @@ impl Search<'_, '_> {
             },
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
-        report.verdicts = open;
+        report.verdicts = undecided_verdicts;
         report.warnings.extend(self.why_all_excluded());
         let has_fired: Vec<_> =
             self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
@@ -324,15 +328,15 @@ impl Search<'_, '_> {
             steps.into_iter().find(|it| it.state == states[index])
         };
         let steps: Vec<_> = (0..states.len()).map(step).collect();
-        let named = || steps.iter().map(|it| Some(Called::new(model, it.as_ref()?.call()?)));
+        let step_calls = || steps.iter().map(|it| Some(Called::new(model, it.as_ref()?.call()?)));
         let trace_state = |(state, call): (&State, Option<Called>)| Moment {
             action: call.map(|it| it.name),
             state: iter::zip(&model.spec.vars, state)
                 .map(|(name, it)| (name.to_string(), it.to_string()))
                 .collect(),
         };
-        let trace = iter::zip(&states, named()).map(trace_state).collect();
-        let arguments = named().map(|it| it?.arguments).collect();
+        let trace = iter::zip(&states, step_calls()).map(trace_state).collect();
+        let arguments = step_calls().map(|it| it?.arguments).collect();
         let calls =
             steps.iter().map(|it| it.iter().flat_map(|it| Called::all(model, it)).collect()).collect();
         let verdict = Verdict::Violated(Violation { property: Some(property.into()), story: trace });

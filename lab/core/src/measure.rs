@@ -144,9 +144,9 @@ impl RowBuilder {
 
     fn into_row(self, value: &str) -> Row {
         let RowBuilder { mut readings, waits, violated, undecided } = self;
-        if let Some(Waits { half_ns, most_ns, .. }) = Waits::of(waits) {
-            readings.sample("p50_ms", half_ns as f64 / 1e6);
-            readings.sample("p99_ms", most_ns as f64 / 1e6);
+        if let Some(Waits { half_ns: p50_ns, most_ns: p99_ns, .. }) = Waits::of(waits) {
+            readings.sample("p50_ms", p50_ns as f64 / 1e6);
+            readings.sample("p99_ms", p99_ns as f64 / 1e6);
         }
         Row { value: value.to_owned(), readings, violated, undecided }
     }

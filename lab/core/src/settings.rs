@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use synod_simulator::{Config, Fault, Override, Scenario};
 
 use crate::{
-    commands::span,
+    commands::span as format_duration,
     draw::{check_size, make_time_for_liveness, time_for_liveness},
     node_knobs,
     run::{configure, spread_calls},
@@ -138,8 +138,8 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         }
     }
     if config.liveness.within < time_for_liveness(config) / 2 {
-        let within = span(config.liveness.within);
-        let think = span(config.client.think.end);
+        let within = format_duration(config.liveness.within);
+        let think = format_duration(config.client.think.end);
         warnings.push(format!(
             "clients think for up to {think}, so they may not make {} calls in liveness.within={within}, and a correct cluster may \
              be reported as overloaded; raise liveness.within, or leave it out",

@@ -18,13 +18,16 @@ const MAX_WIDTH: usize = 72;
 
 /// Parses a state that was printed with `{:#?}` into fields. Unparsable text becomes one field without a name.
 pub fn fields(state: &str) -> Vec<Field> {
-    let mut parser = Parser(state);
-    let Some(value) = parser.value().filter(|_| parser.0.trim().is_empty()) else {
+    let mut parser = Parser { unread: state };
+    let Some(value) = parser.value().filter(|_| parser.unread.trim().is_empty()) else {
         return vec![Field { name: String::new(), value: state.lines().map(str::to_owned).collect() }];
     };
     let mut fields = Vec::new();
-    match value.unwrapped().0.group() {
-        Some(group) if group.has_names() => group.items.iter().for_each(|item| item.field("", &mut fields)),
+    let (inner, _) = value.innermost();
+    match inner.group() {
+        Some(group) if group.is_struct() => {
+            group.items.iter().for_each(|item| item.push_fields("", &mut fields));
+        }
         _ => fields.push(Field { name: String::new(), value: vec![value.to_string()] }),
     }
     fields
@@ -41,7 +44,7 @@ pub fn lines(fields: &[Field]) -> Vec<String> {
     rows.collect()
 }
 
-/// A value: text, and what is in brackets. A range of two indexes has several of both.
+/// A value is a sequence of texts and groups in brackets. `Index(1)..Index(4)` has two of each.
 #[derive(Debug, Default)]
 struct Value(Vec<Part>);
 
@@ -65,7 +68,9 @@ struct Item {
     value: Value,
 }
 
-struct Parser<'a>(&'a str);
+struct Parser<'a> {
+    unread: &'a str,
+}
 
 impl Parser<'_> {
     /// Reads up to the end of a value: a comma, a closing bracket, or the colon after a key. `None`: a bracket is missing.
@@ -73,7 +78,7 @@ impl Parser<'_> {
         let mut parts = Vec::new();
         loop {
             let text = self.text();
-            let close = match self.0.chars().next() {
+            let close = match self.unread.chars().next() {
                 Some('{') => '}',
                 Some('(') => ')',
                 Some('[') => ']',
@@ -87,25 +92,25 @@ impl Parser<'_> {
             if !text.is_empty() {
                 parts.push(Part::Text(text));
             }
-            let open = self.0.chars().next()?;
-            self.0 = &self.0[1..];
+            let open = self.unread.chars().next()?;
+            self.unread = &self.unread[1..];
             let mut items = Vec::new();
             loop {
-                self.0 = self.0.trim_start();
-                if let Some(rest) = self.0.strip_prefix(close) {
-                    self.0 = rest;
+                self.unread = self.unread.trim_start();
+                if let Some(rest) = self.unread.strip_prefix(close) {
+                    self.unread = rest;
                     break;
                 }
                 let mut item = Item { key: None, value: self.value()? };
-                if let Some(rest) = self.0.strip_prefix(':') {
-                    self.0 = rest;
+                if let Some(rest) = self.unread.strip_prefix(':') {
+                    self.unread = rest;
                     item = Item { key: Some(item.value), value: self.value()? };
                 }
                 items.push(item);
-                self.0 = self.0.trim_start();
-                match self.0.strip_prefix(',') {
-                    Some(rest) => self.0 = rest,
-                    None if self.0.starts_with(close) => {}
+                self.unread = self.unread.trim_start();
+                match self.unread.strip_prefix(',') {
+                    Some(rest) => self.unread = rest,
+                    None if self.unread.starts_with(close) => {}
                     None => return None,
                 }
             }
@@ -115,7 +120,7 @@ impl Parser<'_> {
 
     /// Reads text up to the next bracket. Brackets inside quotation marks count as text.
     fn text(&mut self) -> String {
-        let text = self.0.trim_start();
+        let text = self.unread.trim_start();
         let mut end = text.len();
         let mut is_quoted = false;
         let mut letters = text.char_indices().peekable();
@@ -135,7 +140,7 @@ impl Parser<'_> {
                 _ => {}
             }
         }
-        self.0 = &text[end..];
+        self.unread = &text[end..];
         text[..end].to_owned()
     }
 }
@@ -157,7 +162,7 @@ impl Value {
     }
 
     /// Returns the innermost value of wrappers such as `Stable(Persistent(…))`, and the names of the wrappers and the value.
-    fn unwrapped(&self) -> (&Value, Vec<&str>) {
+    fn innermost(&self) -> (&Value, Vec<&str>) {
         let mut value = self;
         let mut names = vec![self.name()];
         while let Some(Group { open: '(', items, .. }) = value.group()
@@ -173,7 +178,7 @@ impl Value {
 
 impl Group {
     /// Returns whether this is a struct with named fields, as opposed to a map.
-    fn has_names(&self) -> bool {
+    fn is_struct(&self) -> bool {
         let is_name = |item: &Item| {
             let key = item.key.as_ref().map(Value::name).unwrap_or_default();
             key.starts_with(|first: char| first.is_ascii_lowercase() || first == '_')
@@ -185,25 +190,25 @@ impl Group {
 
 impl Item {
     /// Adds this field, or, if its value is a struct, the fields of that.
-    fn field(&self, within: &str, fields: &mut Vec<Field>) {
+    fn push_fields(&self, within: &str, fields: &mut Vec<Field>) {
         let key = self.key.as_ref().map(Value::to_string).unwrap_or_default();
         let name = if within.is_empty() { key.clone() } else { format!("{within}.{key}") };
-        let (value, names) = self.value.unwrapped();
+        let (value, names) = self.value.innermost();
         // The type name in `config: Config` is redundant, but the variant in `role: Leader` is not.
-        let is_plain = names.iter().any(|name| is_type_of(name, &key));
+        let is_type_implied = names.iter().any(|name| is_type_of(name, &key));
         let variant =
-            names.first().filter(|name| !is_plain && !name.is_empty()).map(|name| (*name).to_owned());
+            names.first().filter(|name| !is_type_implied && !name.is_empty()).map(|name| (*name).to_owned());
         let line = self.short_value();
         match value.group() {
-            Some(group) if group.has_names() => {
+            Some(group) if group.is_struct() => {
                 fields.extend(variant.map(|variant| Field { name: name.clone(), value: vec![variant] }));
-                group.items.iter().for_each(|item| item.field(&name, fields));
+                group.items.iter().for_each(|item| item.push_fields(&name, fields));
             }
             Some(group) if line.chars().count() > MAX_WIDTH => {
-                let items = group.items.iter().flat_map(|item| wrapped(&item.to_string()));
+                let items = group.items.iter().flat_map(|item| wrap_line(&item.to_string()));
                 fields.push(Field { name, value: variant.into_iter().chain(items).collect() });
             }
-            _ => fields.push(Field { name, value: wrapped(&line) }),
+            _ => fields.push(Field { name, value: wrap_line(&line) }),
         }
     }
 
@@ -229,7 +234,7 @@ fn is_type_of(name: &str, field: &str) -> bool {
 }
 
 /// Cuts a long line after commas.
-fn wrapped(line: &str) -> Vec<String> {
+fn wrap_line(line: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for part in line.split_inclusive(", ") {
         let last = lines.last().map_or(0, |last| last.chars().count());
@@ -272,7 +277,7 @@ impl fmt::Display for Value {
 impl fmt::Display for Group {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let items: Vec<String> = self.items.iter().map(Item::to_string).collect();
-        let pad = if self.has_names() { " " } else { "" };
+        let pad = if self.is_struct() { " " } else { "" };
         write!(f, "{}{pad}{}{pad}{}", self.open, items.join(", "), self.close)
     }
 }

@@ -44,12 +44,13 @@ pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
 pub(crate) struct PeerTable {
-    peers: Arc<Mutex<TableState>>,
+    state: Arc<Mutex<TableState>>,
     /// The thread that writes the file holds this.
     writing: Arc<tokio::sync::Mutex<()>>,
 }
 
 struct TableState {
+    /// This node's own data folder.
     data: PathBuf,
     first_members: FirstMembers,
     /// This node's own greeting. Its `to` means nothing.
@@ -73,8 +74,9 @@ pub(super) struct PeerHandshake {
     /// The first release sends none.
     pub(super) origin: Option<Origin>,
     pub(super) profile: Option<Profile>,
-    /// The length of its log, if the call is a report.
+    /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
+    /// Whether its release can read addresses in the replicated log.
     pub(super) reads_addresses: bool,
 }
 
@@ -145,7 +147,7 @@ pub(super) fn identity(data: &Path) -> Option<Identity> {
 
 impl PeerTable {
     pub(super) fn read(data: &Path, first_members: &FirstMembers) -> Result<PeerTable, Error> {
-        let peers = TableState {
+        let state = TableState {
             data: data.to_owned(),
             first_members: first_members.clone(),
             hello: Hello::default(),
@@ -157,24 +159,24 @@ impl PeerTable {
             heard_lineage: Lineage::default(),
             newest: HashMap::new(),
         };
-        Ok(PeerTable { peers: Arc::new(Mutex::new(peers)), writing: Arc::default() })
+        Ok(PeerTable { state: Arc::new(Mutex::new(state)), writing: Arc::default() })
     }
 
     /// Sets the folder with which this node greets its peers from now on.
     pub(super) fn set_own(&self, hello: &Hello, origin: &Origin) {
-        let peers = &mut *self.lock();
-        peers.hello = hello.clone();
-        peers.origin = origin.clone();
-        peers.has_records = origin.records > 0;
+        let state = &mut *self.lock();
+        state.hello = hello.clone();
+        state.origin = origin.clone();
+        state.has_records = origin.records > 0;
     }
 
     /// Forgets all peers. A folder without records may have met only other empty ones, which are no cluster.
     pub(super) fn forget(&self) -> io::Result<()> {
-        let peers = &mut *self.lock();
-        peers.folders.clear();
-        peers.stored_lineage = Lineage::default();
-        write_json(&peers.data, LINEAGE, &peers.stored_lineage)?;
-        write_json(&peers.data, PEERS, &peers.folders)
+        let state = &mut *self.lock();
+        state.folders.clear();
+        state.stored_lineage = Lineage::default();
+        write_json(&state.data, LINEAGE, &state.stored_lineage)?;
+        write_json(&state.data, PEERS, &state.folders)
     }
 
     pub(super) fn note_own_records(&self, records: u64) {
@@ -186,9 +188,10 @@ impl PeerTable {
     }
 
     fn lock(&self) -> MutexGuard<'_, TableState> {
-        self.peers.lock().expect("no thread panics with the lock")
+        self.state.lock().expect("no thread panics with the lock")
     }
 
+    /// Says whether this envelope or a newer one has arrived from the sender's folder. `life` is the sender's incarnation.
     pub(super) fn has_seen(&self, sender: &Hello, parcel: &Parcel) -> bool {
         let key = (sender.from, sender.folder);
         self.lock().newest.get(&key).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)
@@ -211,11 +214,11 @@ impl PeerTable {
             let write_guard = self.writing.clone().lock_owned().await;
             // Check again, because another admission may have changed the table during the wait for the lock.
             let changes = check()?;
-            let known = self.clone();
+            let table = self.clone();
             let (done, written) = tokio::sync::oneshot::channel();
             // The event loop must not wait for an fsync, which may hang.
             thread::spawn(move || {
-                let result = known.store(from, changes);
+                let result = table.store(from, changes);
                 drop((write_guard, done.send(result)));
             });
             let written = written.await.unwrap_or_else(|error| Err(io::Error::other(error)));
@@ -250,8 +253,8 @@ impl PeerTable {
     }
 
     fn path_and_folders(&self) -> (PathBuf, BTreeMap<u32, Folder>) {
-        let peers = self.lock();
-        (peers.data.clone(), peers.folders.clone())
+        let state = self.lock();
+        (state.data.clone(), state.folders.clone())
     }
 
     /// Returns the peers whose latest known boot was of the first release.

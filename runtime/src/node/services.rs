@@ -129,6 +129,7 @@ impl Services {
         let deadline = rpc.extensions().get().map(|Deadline(deadline)| deadline.into_std());
         let session = rpc.get_ref().session();
         let parent = trace_parent(rpc);
+        // `has_names` is not about keys: it says that the node encodes fields and variants by name, and not by position.
         let is_typed = self.info.greeting.has_names && rpc.metadata().contains_key(TYPED_CLIENT);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
@@ -273,17 +274,17 @@ fn done(response: kv_json::Response) -> Option<Done> {
     matches!(response, kv_json::Response::Done).then_some(Done {})
 }
 
-fn was_set(response: kv_json::Response) -> Option<proto::CompareAndSetResponse> {
+fn cas_response(response: kv_json::Response) -> Option<proto::CompareAndSetResponse> {
     let kv_json::Response::WasSet(was_set) = response else { return None };
     Some(proto::CompareAndSetResponse { was_set })
 }
 
-fn value(response: kv_json::Response) -> Option<proto::GetResponse> {
+fn get_response(response: kv_json::Response) -> Option<proto::GetResponse> {
     let kv_json::Response::Value(value) = response else { return None };
     Some(proto::GetResponse { value: kv_json::value_as_text(value) })
 }
 
-fn page(response: kv_json::Response) -> Option<proto::ListResponse> {
+fn list_response(response: kv_json::Response) -> Option<proto::ListResponse> {
     let kv_json::Response::Page { names, more, unnamed } = response else { return None };
     Some(proto::ListResponse { keys: names, more, unnamed })
 }
@@ -291,7 +292,8 @@ fn page(response: kv_json::Response) -> Option<proto::ListResponse> {
 #[tonic::async_trait]
 impl Kv for Services {
     async fn get(&self, request: Request<proto::GetRequest>) -> RpcResult<proto::GetResponse> {
-        self.call_translated("/synod.v1.Kv/Get", request, |it| named_request(&it.key, Op::Get), value).await
+        self.call_translated("/synod.v1.Kv/Get", request, |it| named_request(&it.key, Op::Get), get_response)
+            .await
     }
 
     async fn put(&self, request: Request<proto::PutRequest>) -> RpcResult<Done> {
@@ -325,7 +327,7 @@ impl Kv for Services {
     ) -> RpcResult<proto::CompareAndSetResponse> {
         let cas: fn(&proto::CompareAndSetRequest) -> kv_json::Request<'_> =
             |it| named_request(&it.key, Op::Cas { from: Some(&it.expected), to: &it.value });
-        self.call_translated("/synod.v1.Kv/CompareAndSet", request, cas, was_set).await
+        self.call_translated("/synod.v1.Kv/CompareAndSet", request, cas, cas_response).await
     }
 
     async fn put_if_absent(
@@ -334,13 +336,13 @@ impl Kv for Services {
     ) -> RpcResult<proto::CompareAndSetResponse> {
         let cas: fn(&proto::PutRequest) -> kv_json::Request<'_> =
             |it| named_request(&it.key, Op::Cas { from: None, to: &it.value });
-        self.call_translated("/synod.v1.Kv/PutIfAbsent", request, cas, was_set).await
+        self.call_translated("/synod.v1.Kv/PutIfAbsent", request, cas, cas_response).await
     }
 
     async fn list(&self, request: Request<proto::ListRequest>) -> RpcResult<proto::ListResponse> {
         let list: fn(&proto::ListRequest) -> kv_json::Request<'_> =
             |it| kv_json::Request::List { prefix: &it.prefix, after: it.after.as_deref(), limit: it.limit };
-        self.call_translated("/synod.v1.Kv/List", request, list, page).await
+        self.call_translated("/synod.v1.Kv/List", request, list, list_response).await
     }
 }
 

@@ -43,6 +43,7 @@ pub(super) struct Startup<'a> {
     pub(super) peer_table: &'a PeerTable,
     /// The operator has passed `--replaced-disk` without a number.
     pub(super) has_lost_disk: bool,
+    /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the cluster begins.
     pub(super) begins_with_all: bool,
     /// Whether the node encodes fields and variants by name, and not by position.
     pub(super) has_names: bool,
@@ -54,7 +55,7 @@ type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<GreetingReply>, E
 /// A peer admits the node, or says why it does not.
 pub(super) type GreetingReply = (NodeId, Result<Option<Profile>, Status>);
 
-/// Returns what the peer has told, whether or not it admits the node.
+/// Returns the profile in which the peer describes itself, whether or not it admits the node.
 pub(super) fn profile_in((_, answer): &GreetingReply) -> Option<Profile> {
     answer.as_ref().map_or_else(|refusal| Profile::read(refusal.metadata()), Clone::clone)
 }
@@ -71,11 +72,11 @@ pub(super) struct OpenedFolder {
 impl OpenedFolder {
     /// Aborts the startup if a peer refuses the node.
     pub(super) fn check_refusals(&mut self, answers: &[GreetingReply]) -> Result<(), Error> {
-        let is_new = self.meta.first_members.is_none();
+        let is_unbound = self.meta.first_members.is_none();
         for (peer, answer) in answers {
             let Err(error) = answer else { continue };
             // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
-            if error.code() == Code::Aborted && is_new {
+            if error.code() == Code::Aborted && is_unbound {
                 return Err(Error::Setup(reason(error)));
             }
             if let Some(refusal) = self.greeting.peer_table.refusal_in(*peer, error) {
@@ -112,6 +113,7 @@ impl Startup<'_> {
                 self.data.display()
             )));
         }
+        // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the wrong one.
         self.review_refusal(&identity, &mut meta)?;
         let new_disk = self.replace_if_unsound(&identity, meta)?;
         self.join(new_disk, replay)
@@ -120,8 +122,9 @@ impl Startup<'_> {
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
     fn read_folder(&self, data: &Path, node: u32) -> Option<Result<(Identity, Meta), Error>> {
         let NodeOptions { config, algorithm, .. } = self.options;
-        let is_its = |it: &Identity| (&it.cluster, &it.algorithm, it.node) == (&config.name, algorithm, node);
-        let identity = identity(data).filter(is_its)?;
+        let belongs_to_node =
+            |it: &Identity| (&it.cluster, &it.algorithm, it.node) == (&config.name, algorithm, node);
+        let identity = identity(data).filter(belongs_to_node)?;
         Some(Meta::read(data, &identity).map(|meta| (identity, meta)))
     }
 
@@ -151,7 +154,7 @@ impl Startup<'_> {
     fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let mut data_folder = self.boot(replaced_disk, replay)?;
         let id = self.options.id;
-        let is_new = data_folder.meta.first_members.is_none();
+        let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
@@ -164,19 +167,19 @@ impl Startup<'_> {
                  lost their folders, none can lead: `synod admin restore` makes a new cluster from a surviving folder or from a backup"
             ));
         }
-        if is_new && is_empty && self.begins_with_all {
+        if is_unbound && is_empty && self.begins_with_all {
             // `wait_for_all` greets the peers.
             return Ok(data_folder);
         }
         let answers = (self.greet)(
             &data_folder.greeting,
-            if is_new { PING_TIMEOUT } else { RESTART_GREETING_TIMEOUT },
+            if is_unbound { PING_TIMEOUT } else { RESTART_GREETING_TIMEOUT },
         )?;
         data_folder.check_refusals(&answers)?;
         // A folder of an earlier release must not be bound to settings that a peer disputes.
         let is_disputed =
             answers.iter().any(|(_, it)| it.as_ref().is_err_and(|it| it.code() == Code::Aborted));
-        if is_new || !is_disputed && data_folder.meta.settings.as_ref() != Some(&self.members.settings) {
+        if is_unbound || !is_disputed && data_folder.meta.settings.as_ref() != Some(&self.members.settings) {
             data_folder.bind_to_members(self.members)?;
         }
         Ok(data_folder)

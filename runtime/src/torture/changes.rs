@@ -96,7 +96,7 @@ impl<'a> MemberChanges<'a> {
         self.roles.iter().filter(|(_, role)| **role != Some(Role::Voter)).map(|(node, _)| *node).collect()
     }
 
-    /// Begins to take the vote from `victim`, or to give one back, and says which. `None`: the cluster is not ready for that.
+    /// Begins to remove or demote `victim`, or to make a node a voter again, and says which. `None`: the cluster is not ready for that.
     pub(super) async fn begin(&mut self, victim: NodeId, demotes: bool) -> Option<String> {
         if self.open_call.is_some() {
             return None;

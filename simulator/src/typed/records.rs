@@ -46,7 +46,7 @@ impl<N: Node> Records<N> {
         self.folded + self.unfolded.len() as u64
     }
 
-    /// Encodes the newest record. A built-in algorithm has only the compact form, and its boot shows whether that reads back.
+    /// Encodes the newest record. A built-in algorithm has only the compact encoding, and its boot shows whether that reads back.
     pub(super) fn write_newest(
         &self,
         id: NodeId,
@@ -106,6 +106,7 @@ impl<N: Node> Records<N> {
                 return Ok(ReadBack { records: Err(violation), was_torn: false });
             }
         };
+        // `read.records` follow the first `read.known` records, which an earlier boot has decoded.
         let was_torn = read.was_torn;
         if verify_checksums && !self.agrees_with(&read) {
             let known = read.known;

@@ -37,6 +37,7 @@ pub(super) const PAIRS_UP_TO: usize = 64;
 /// Minimises a list that fails: it ends in the same violation, with fewer actions, in a smaller cluster, with lower ids. The same list
 /// gives the same result, to the byte.
 ///
+/// `judge` creates the clusters in which lists are executed, and the observers that check them.
 /// `budget` is how many actions may be executed in all; some millions take a second.
 ///
 /// Returns `None` if the list does not fail: then the violation needs the times of the run that it came
@@ -78,8 +79,8 @@ fn reused_responses<N: Node, J: Judge<N>>(
     actions: &[Action<N>],
 ) -> Vec<Option<usize>> {
     let Some(repeat) = judge.repeats() else { return Vec::new() };
-    let watch = RefCell::new(judge.watch());
-    let mut cluster = judge.world(nodes, &watch, RandomChoices::of(actions));
+    let observer = RefCell::new(judge.watch());
+    let mut cluster = judge.world(nodes, &observer, RandomChoices::of(actions));
     let mut repeated = Vec::new();
     for action in actions {
         repeated.push(match action {
@@ -96,8 +97,8 @@ fn reused_responses<N: Node, J: Judge<N>>(
 /// Rewrites the list to say exactly what happens. A timer may contain a call number that shrinking has changed, so it is replaced by the
 /// timer that really fires. On links like TCP, a delivery implies all earlier ones, so these get actions of their own.
 fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Action<N>>) -> Vec<Action<N>> {
-    let watch = RefCell::new(judge.watch());
-    let mut cluster = judge.world(nodes, &watch, RandomChoices::of(&actions));
+    let observer = RefCell::new(judge.watch());
+    let mut cluster = judge.world(nodes, &observer, RandomChoices::of(&actions));
     let mut explicit = Vec::new();
     for mut action in actions {
         while let Some(earlier) = cluster.delivered_before(&action) {

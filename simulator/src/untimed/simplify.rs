@@ -92,8 +92,11 @@ fn replace_crash(
     at: usize,
 ) -> bool {
     let Action::Crash { node, .. } = actions[at] else { return false };
-    let is_back = |action: &InternedAction| matches!(action, Action::Boot { node: other } if *other == node);
-    let Some(boot) = actions[at..].iter().position(is_back).map(|offset| at + offset) else { return false };
+    let is_restart =
+        |action: &InternedAction| matches!(action, Action::Boot { node: other } if *other == node);
+    let Some(boot) = actions[at..].iter().position(is_restart).map(|offset| at + offset) else {
+        return false;
+    };
     let mut without = actions.clone();
     without.remove(boot);
     without.remove(at);
@@ -114,10 +117,10 @@ pub(super) fn merge_retries(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &m
     let mut at = 0;
     while let Some(action) = actions.get(at) {
         at += 1;
-        let Action::Retry { client: retries, via, .. } = *action else { continue };
-        let first = actions[..at]
-            .iter()
-            .rposition(|action| matches!(action, Action::Request { client, .. } if *client == retries));
+        let Action::Retry { client: retrying_client, via, .. } = *action else { continue };
+        let first = actions[..at].iter().rposition(
+            |action| matches!(action, Action::Request { client, .. } if *client == retrying_client),
+        );
         let Some(first) = first else { continue };
         let mut candidate = actions.clone();
         let mut request = candidate.remove(first);
@@ -133,22 +136,22 @@ pub(super) fn merge_retries(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &m
     }
 }
 
-/// Finds the smallest part of the cluster in which the list still fails.
+/// Finds the smallest subset of the cluster in which the list still fails.
 pub(super) fn smaller_cluster(
     shrinker: &mut Shrinker<'_>,
     nodes: &mut u32,
     actions: &mut Vec<InternedAction>,
 ) {
-    let mut parts = NodeSet::smaller_than(*nodes);
-    parts.retain(|part| part.size() >= shrinker.runner.least_nodes());
-    parts.sort_by_key(|part| part.size());
-    for part in parts {
-        let size = part.size();
-        // The place of an old disk stays in every part, and so still follows the last node.
-        let part = old_disk_place(*nodes, actions).map_or(part, |place| part.with(place));
-        let within = actions.iter().filter(|action| action.nodes().all(|id| part.contains(id)));
+    let mut subsets = NodeSet::smaller_than(*nodes);
+    subsets.retain(|subset| subset.size() >= shrinker.runner.least_nodes());
+    subsets.sort_by_key(|subset| subset.size());
+    for subset in subsets {
+        let size = subset.size();
+        // The id of an old disk stays in every subset, and so still follows the last node.
+        let subset = old_disk_place(*nodes, actions).map_or(subset, |place| subset.with(place));
+        let within = actions.iter().filter(|action| action.nodes().all(|id| subset.contains(id)));
         let candidate: Vec<_> =
-            within.map(|action| action.renamed(|id| NodeId(part.rank(id)), |client| client)).collect();
+            within.map(|action| action.renamed(|id| NodeId(subset.rank(id)), |client| client)).collect();
         if candidate.is_empty() {
             continue;
         }
@@ -201,12 +204,12 @@ impl NodeSet {
     }
 }
 
-/// Returns the place at which an old disk may boot, if the list replaces a disk.
+/// Returns the extra node id under which an old disk may boot beside its replacement, if the list replaces a disk.
 fn old_disk_place(nodes: u32, actions: &[InternedAction]) -> Option<NodeId> {
     actions.iter().any(|action| matches!(action, Action::Wipe { .. })).then_some(NodeId(nodes + 1))
 }
 
-/// Tries the list with one action moved forward. With fewer nodes a quorum is reached sooner, so that a message may come too
+/// Tries the list with one action moved earlier. With fewer nodes a quorum is reached sooner, so that a message may come too
 /// late that came in time before.
 fn try_moving_one(
     shrinker: &mut Shrinker<'_>,
@@ -252,6 +255,7 @@ fn simpler_forms(actions: &[InternedAction], index: usize) -> Vec<InternedAction
     let mut forms = Vec::new();
     match &actions[index] {
         Action::Deliver(address) => {
+            // `older: 0` selects the newest packet of its kind, and `again: false` leaves no duplicate in flight.
             // Each form that still fails replaces the one before, so the simplest comes last.
             forms.push(Action::Deliver(Address { older: 0, ..address.clone() }));
             forms.push(Action::Deliver(Address { again: false, ..address.clone() }));

@@ -16,22 +16,22 @@ use crate::ids::mix;
 
 const COUNTER_BITS: u32 = 19;
 const PACKET_BITS: u32 = 7 + COUNTER_BITS;
-const CHECK: u64 = 0xff << PACKET_BITS;
+const CHECK_MASK: u64 = 0xff << PACKET_BITS;
 
 pub(super) struct SpanIds {
     node: u64,
-    state: u64,
-    packets: u64,
+    random_state: u64,
+    packet_counter: u64,
 }
 
 impl SpanIds {
     pub(super) fn new(node: NodeId, seed: u64) -> SpanIds {
-        SpanIds { node: u64::from(node.0 % 127 + 1), state: seed, packets: seed }
+        SpanIds { node: u64::from(node.0 % 127 + 1), random_state: seed, packet_counter: seed }
     }
 
     pub(super) fn random(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(1);
-        mix(self.state).max(1)
+        self.random_state = self.random_state.wrapping_add(1);
+        mix(self.random_state).max(1)
     }
 
     pub(super) fn root(&mut self, trace: u128) -> u64 {
@@ -40,9 +40,9 @@ impl SpanIds {
 
     /// Returns a new id for a packet's span. If `root` is `None`, the id encodes that the root is unknown.
     pub(super) fn packet(&mut self, trace: u128, root: Option<u64>) -> u64 {
-        self.packets = self.packets.wrapping_add(1);
-        let root = root.unwrap_or_else(|| self.root(trace) ^ CHECK);
-        root | self.node << COUNTER_BITS | self.packets & ((1 << COUNTER_BITS) - 1)
+        self.packet_counter = self.packet_counter.wrapping_add(1);
+        let root = root.unwrap_or_else(|| self.root(trace) ^ CHECK_MASK);
+        root | self.node << COUNTER_BITS | self.packet_counter & ((1 << COUNTER_BITS) - 1)
     }
 }
 
@@ -55,5 +55,5 @@ pub(super) fn root_of(packet: Context) -> Option<u64> {
 /// Makes the id of a root from the first 30 bits.
 fn root_with_check_bits(trace: u128, bits: u64) -> u64 {
     let random = bits >> (PACKET_BITS + 8) << (PACKET_BITS + 8);
-    random | mix(random ^ trace as u64) & CHECK
+    random | mix(random ^ trace as u64) & CHECK_MASK
 }

@@ -49,6 +49,7 @@ impl Compiler {
                     _ => Box::new(move |m| Ok(a(m)? == b(m)?)),
                 }
             }
+            // TLC stops at a true disjunct only once every variable has its next value.
             Expr::StrictOr(parts) => {
                 let parts: Vec<_> = parts.iter().map(|it| self.test(it)).collect();
                 Box::new(move |m| {
@@ -68,6 +69,7 @@ impl Compiler {
             Expr::Eq(a, b) => self.equality(a, b, true),
             Expr::Neq(a, b) => self.equality(a, b, false),
             Expr::In(element, set) => self.membership(element, set),
+            // The third part of `x' \in S` is its plain test of membership.
             Expr::AssignFromSet(parts) => self.test(&parts[2]),
             Expr::HasShape(value, shape) => self.shape(value, shape),
             Expr::Subset(part, whole) => {
@@ -135,6 +137,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles a test of the outermost form of a value, such as whether it is a natural number or a record with certain fields.
     fn shape(&mut self, value: &Expr, shape: &Shape) -> Test {
         let value = self.value(value);
         let keys = match shape {
@@ -145,7 +148,7 @@ impl Compiler {
         let shape = shape.clone();
         Box::new(move |m| {
             let value = value.run(m)?;
-            let others = match (&shape, value.view()) {
+            let expected_kind = match (&shape, value.view()) {
                 (Shape::Nat, View::Int(number)) => return Ok(number >= 0),
                 (Shape::Int, View::Int(_)) | (Shape::String, View::Str(_)) => return Ok(true),
                 (Shape::Nat | Shape::Int | Shape::String, _) => "the elements of a set of numbers or strings",
@@ -164,7 +167,7 @@ impl Compiler {
                 (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
                 (Shape::Record(_), _) => return Ok(false),
             };
-            m.order.has_other_kind(&value, others).map(|()| false)
+            m.order.has_other_kind(&value, expected_kind).map(|()| false)
         })
     }
 
@@ -188,6 +191,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles `\E` or `\A`. A strict quantifier has `visits`, which says at which elements TLC evaluates the body.
     fn quantifier(&mut self, expr: &Expr, visits: Option<Visits>) -> Test {
         let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
             unreachable!("only a quantifier is thorough")
@@ -226,10 +230,10 @@ impl Compiler {
             self.binding(&choice.name, |it| it.in_uncertain_order(|it| it.test(&choice.condition)));
         let search = ElementSearch { slot, body, sought: true };
         let at = choice.at.clone();
-        let is_free = choice.is_free;
+        let may_take_any = choice.is_free;
         Code::new(move |m| {
             let set = set.run(m)?;
-            let chosen = match if is_free { Some(set.clone()) } else { m.order.sorted(&set) } {
+            let chosen = match if may_take_any { Some(set.clone()) } else { m.order.sorted(&set) } {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
                 None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_refusal())?[..] {
                     [] => None,
@@ -247,6 +251,7 @@ const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` 
 
 /// Looks for an element for which the body has the value `sought`.
 struct ElementSearch {
+    /// The machine's slot for the bound name.
     slot: usize,
     body: Test,
     sought: bool,

@@ -71,7 +71,7 @@ impl<'a> Graph<'a> {
         let progress = test.options.progress.map(|(after, on_progress)| (after, on_progress, cfg.clone()));
         let budget = Budget::new(Limits { progress, ..Limits::of_memory(test.options.memory) });
         let mut evaluator = Evaluator::new(model, budget.clone());
-        let mut tests =
+        let mut compile_all =
             |all: &NamedFormulas| all.iter().map(|(_, test)| evaluator.compile(|it| it.test(test))).collect();
         let mut graph = Graph {
             model,
@@ -80,8 +80,8 @@ impl<'a> Graph<'a> {
             states: Rows::default(),
             labels: Rows::default(),
             naming: Naming::new(model, &test.actions).map_err(|why| test.model_error(why))?,
-            constraints: tests(&model.constraints),
-            action_constraints: tests(&model.action_constraints),
+            constraints: compile_all(&model.constraints),
+            action_constraints: compile_all(&model.action_constraints),
             init: evaluator.compile(|it| it.relation(init, Position::Init)),
             next: evaluator.compile(|it| it.relation(next, Position::Top)),
             codec: Codec::new(store, &evaluator.compiler.literals, test.options.memory),
@@ -116,6 +116,7 @@ impl<'a> Graph<'a> {
         Ok(true)
     }
 
+    /// Returns the indices of a state's edges, and expands the state first if necessary.
     pub(super) fn edges_of(&mut self, state: u32) -> Result<Range<usize>, TestError> {
         if let Some(range) = &self.ranges[state as usize] {
             return Ok(range.clone());
@@ -127,8 +128,10 @@ impl<'a> Graph<'a> {
         self.edges.extend(edges);
         self.ranges.resize(self.states.len(), None);
         self.ranges[state as usize] = Some(range.clone());
-        let values = mem::take(&mut self.codec.added_bytes);
-        self.take_memory(values + 2 * (range.len() * size_of::<Edge>() + size_of::<Option<Range<usize>>>()))?;
+        let value_bytes = mem::take(&mut self.codec.added_bytes);
+        self.take_memory(
+            value_bytes + 2 * (range.len() * size_of::<Edge>() + size_of::<Option<Range<usize>>>()),
+        )?;
         Ok(range)
     }
 
@@ -220,6 +223,7 @@ impl<'a> Graph<'a> {
         host.open_choice.take().map(|at| format!("{}:{}", at.file, at.line))
     }
 
+    /// Says whether the edge leads back to the state that it leaves.
     pub(super) fn is_loop(&self, edge: usize) -> bool {
         self.ranges[self.edges[edge].target as usize].as_ref().is_some_and(|it| it.contains(&edge))
     }

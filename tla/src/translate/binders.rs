@@ -30,6 +30,7 @@ impl<'a> Lowering<'a> {
         Expr::Implicit(self.at.clone(), set.into())
     }
 
+    /// Translates `[a : S]` if `is_set`, and otherwise `[a |-> e]`.
     pub(super) fn lower_record(
         &mut self,
         is_set: bool,
@@ -51,6 +52,7 @@ impl<'a> Lowering<'a> {
         })
     }
 
+    /// Translates a value without requiring a certain kind.
     pub(super) fn lower_any(&mut self, node: &'a Node, cx: Context) -> Lowered {
         self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.kind))
     }
@@ -94,6 +96,7 @@ impl<'a> Lowering<'a> {
         Ok((Expr::Except(function.into(), all), whole))
     }
 
+    /// Translates a form that binds names. `sign` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
     pub(super) fn lower_binding(
         &mut self,
         sign: &str,
@@ -118,9 +121,10 @@ impl<'a> Lowering<'a> {
             return Ok((all, self.kinds.set(kind)));
         }
         if sign == r"\A" || sign == r"\E" {
-            let of_sets = self.level;
+            // `self.level` is the highest TLA+ level among the parts that are translated so far.
+            let level_of_sets = self.level;
             let body = self.formula(body, cx)?;
-            if of_sets > Level::Constant && self.level == Level::Temporal {
+            if level_of_sets > Level::Constant && self.level == Level::Temporal {
                 return Err(self
                     .at
                     .refuse("a temporal formula within a quantifier over a set that is not constant"));
@@ -130,7 +134,7 @@ impl<'a> Lowering<'a> {
             let is_value =
                 cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model_check();
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
-            // deciding one.
+            // deciding one. A bundled line is from a spec of this crate, which TLC is known to evaluate without an error.
             let is_unordered = (is_guard || is_value)
                 && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
                 && !self.is_bundled_line();

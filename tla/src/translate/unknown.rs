@@ -18,21 +18,22 @@ const EXTERNAL_MODULES: &str = "Reals RealTime Randomization Toolbox Json TLAPS 
 
 impl SymbolTable<'_> {
     pub(super) fn unknown_name_error(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
-        let has_it =
+        // A standard module lists its operators as `name/signature`, separated by spaces.
+        let has_operator =
             |list: &&str| list.split(' ').any(|it| it.split_once('/').is_some_and(|(it, _)| it == name));
-        let standard = STANDARD.iter().find(|(_, lists)| lists.iter().any(has_it));
+        let standard = STANDARD.iter().find(|(_, lists)| lists.iter().any(has_operator));
         let mut units = self.modules.values().flat_map(|module| &module.units);
-        let later = units.find(|unit| {
+        let later_definition = units.find(|unit| {
             unit.at.file == at.file
                 && unit.at.line >= at.line
                 && matches!(&unit.what, UnitKind::Definition(it) if it.name == name)
         });
-        let hint = if let Some(unit) = later {
+        let hint = if let Some(unit) = later_definition {
             format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
         } else if let Some((module, _)) = standard {
             format!("; add {module} to EXTENDS")
-        } else if let Some((_, default)) = FOREIGN_OPERATORS.iter().find(|(foreign, _)| *foreign == name) {
-            format!("; did you mean `{default}`?")
+        } else if let Some((_, in_tla)) = FOREIGN_OPERATORS.iter().find(|(foreign, _)| *foreign == name) {
+            format!("; did you mean `{in_tla}`?")
         } else {
             // In a cfg, a misspelled keyword is read as one more name of the section before it.
             let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));

@@ -45,11 +45,12 @@ pub(crate) fn mixed_run(
     }
     let old = overrides.node(subject, timed).ok()?.unwrap_or_else(|| (subject.drawn_node)(timed));
     let search = SettingsSearch { subject, timed, overrides, old: &old };
+    // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(timed, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
-    let are_given = timed.new_values().next().is_some();
-    let mut config = if are_given {
+    let has_user_values = timed.new_values().next().is_some();
+    let mut config = if has_user_values {
         timed.clone()
     } else if let Some(config) = search.of_one_setting() {
         config
@@ -63,7 +64,7 @@ pub(crate) fn mixed_run(
     };
     if isolates {
         // Scaled values are the larger ones, so a run that starts with them lowers its timeouts.
-        let starts_new = !are_given || draws.chance(0.5);
+        let starts_new = !has_user_values || draws.chance(0.5);
         config = isolated::run(&config, mixing.has_leader, starts_new, draws).unwrap_or(config);
     }
     if !config.is_mixed() {
@@ -81,11 +82,11 @@ pub(crate) fn mixed_run(
 fn draw_boots(config: &mut Config, draws: &mut Draws) {
     let mut nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     draws.shuffle(&mut nodes);
-    let changed = 1 + draws.below(u64::from(config.nodes.max(2) - 1)) as usize;
+    let starting_new = 1 + draws.below(u64::from(config.nodes.max(2) - 1)) as usize;
     for (index, node) in nodes.into_iter().enumerate() {
-        let mut boots = vec![index < changed];
-        boots.resize_with(BOOTS, || draws.chance(0.5));
-        config.set_mixed_boots(node, &boots);
+        let mut is_new_at_boot = vec![index < starting_new];
+        is_new_at_boot.resize_with(BOOTS, || draws.chance(0.5));
+        config.set_mixed_boots(node, &is_new_at_boot);
     }
 }
 
@@ -131,6 +132,7 @@ impl SettingsSearch<'_> {
         let with = |setting: &str, value: Json| {
             let mut new = self.old.clone();
             *field(&mut new, setting).ok()? = value;
+            // This call fails if the new settings are invalid.
             (mixing.has_same_model)(self.old, &new, self.timed.nodes).ok()?;
             self.run_with((mixing.adapted_to_faults)(self.timed, &new)?)
         };
@@ -160,9 +162,10 @@ impl SettingsSearch<'_> {
     /// divided, because a shorter timeout or a smaller margin could be wrong for the run's network and clocks.
     fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
         let mixing = &self.subject.table().mixing;
+        // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the properties.
         let has_same_model = |new: &Json| (mixing.has_same_model)(self.old, new, self.timed.nodes);
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
-        let mut all = self.old.clone();
+        let mut all_scaled = self.old.clone();
         let mut valid_alone = self.old.clone();
         for (setting, value) in leaves(self.old).into_iter().filter(|(setting, _)| mixing.may_differ(setting))
         {
@@ -172,18 +175,18 @@ impl SettingsSearch<'_> {
             let mut alone = self.old.clone();
             field(&mut alone, &setting).ok()?.clone_from(&scaled);
             let same_model = has_same_model(&alone);
-            let is_kept = !unscaled_up_to.is_zero()
+            let stays_unscaled = !unscaled_up_to.is_zero()
                 && durations::in_settings(value).iter().any(|(_, it)| it.end <= unscaled_up_to);
-            if value.is_array() || is_kept || same_model == Ok(false) {
+            if value.is_array() || stays_unscaled || same_model == Ok(false) {
                 continue;
             }
             if same_model.is_ok() || !value.is_number() {
                 field(&mut valid_alone, &setting).ok()?.clone_from(&scaled);
             }
-            *field(&mut all, &setting).ok()? = scaled;
+            *field(&mut all_scaled, &setting).ok()? = scaled;
         }
         let mut config =
-            [all, valid_alone].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
+            [all_scaled, valid_alone].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
                 let new = self.with_overrides((mixing.adapted_to_faults)(self.timed, new)?)?;
                 // A lease that is scaled must not outgrow a timeout that is not.
                 (order_of_times(&new) == order_of_times(self.old)).then(|| self.run_with(new))?

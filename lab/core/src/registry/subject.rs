@@ -44,6 +44,7 @@ impl AlgorithmTable {
 impl Subject {
     /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Subject {
+        // These adapters give newer functions the signatures of the released fields.
         let views = Views {
             seed: |config, node| compat::seed_view(timed_run::<A>(config, node)),
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
@@ -59,6 +60,7 @@ impl Subject {
             least_nodes: A::LEAST_NODES,
             serves_within: A::SERVES_WITHIN,
             tolerance: A::tolerance_under,
+            // Despite its released name, this field holds the whole private part of a `Subject`.
             liars: Traits::new(AlgorithmTable::of::<A>(), views, why_only_timed::<A>()),
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),

@@ -81,6 +81,7 @@ pub(super) fn judge(
 }
 
 struct Recovery<'a> {
+    /// The cache of the program's steps, which also holds the text of each `TextId`.
     steps: &'a mut StepCache,
     nodes: Vec<NodeState>,
     /// The undelivered messages, each with the index of its receiver.
@@ -107,12 +108,12 @@ impl Recovery<'_> {
         self.handle(node, message);
         self.deliver();
         for _ in 0..ROUNDS {
-            if self.replies.iter().any(|reply| reply.0 == call) {
+            if self.replies.iter().any(|(number, _)| *number == call) {
                 break;
             }
             self.round();
         }
-        self.replies.iter().find(|reply| reply.0 == call).map(|reply| reply.1)
+        self.replies.iter().find(|(number, _)| *number == call).map(|(_, body)| *body)
     }
 
     /// Fires each armed timer once. The messages that one timer causes all arrive before the next timer expires.

@@ -13,14 +13,16 @@ use crate::{Call, Findings, Outcome, Test, finding_kind, verdict::quantiles};
 pub(super) struct Set {
     name: &'static str,
     add_type: &'static str,
-    element: &'static str,
-    elements: &'static [&'static str],
+    /// The field of a request that holds the value to add.
+    add_field: &'static str,
+    /// The only field of a read's reply, which lists the values.
+    read_fields: &'static [&'static str],
 }
 
 pub(super) const BROADCAST: Set =
-    Set { name: "broadcast", add_type: "broadcast", element: "message", elements: &["messages"] };
+    Set { name: "broadcast", add_type: "broadcast", add_field: "message", read_fields: &["messages"] };
 pub(super) const G_SET: Set =
-    Set { name: "g-set", add_type: "add", element: "element", elements: &["value"] };
+    Set { name: "g-set", add_type: "add", add_field: "element", read_fields: &["value"] };
 
 #[derive(Default)]
 struct Element {
@@ -50,14 +52,14 @@ impl Workload for Set {
 
     fn requests(&self, _: &Test) -> Requests {
         let add_type = self.add_type;
-        let element = self.element;
+        let add_field = self.add_field;
         let mut added = 0;
         Box::new(move |random| {
             if random.below(2) == 0 {
                 return json!({"type": "read"});
             }
             added += 1;
-            json!({"type": add_type, element: added - 1})
+            json!({"type": add_type, add_field: added - 1})
         })
     }
 
@@ -66,14 +68,14 @@ impl Workload for Set {
     }
 
     fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
-        Some(if kind == "read" { self.elements } else { &[] })
+        Some(if kind == "read" { self.read_fields } else { &[] })
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut elements = Vec::new();
         let mut index_of_value = HashMap::new();
         for (index, call) in calls.iter().enumerate() {
-            if let Some(value) = integer(&call.request[self.element]) {
+            if let Some(value) = integer(&call.request[self.add_field]) {
                 if index_of_value.insert(value, elements.len()).is_some() {
                     return findings.unknown.push(format!("the plan adds {value} twice"));
                 }
@@ -84,10 +86,10 @@ impl Workload for Set {
         for (index, read) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("read")) {
             let body = read.body();
             // Go prints an empty slice as null, and Maelstrom accepts that.
-            let values = match &body[self.elements[0]] {
+            let values = match &body[self.read_fields[0]] {
                 Value::Array(values) => &values[..],
                 Value::Null => &[],
-                _ => return findings.malformed(index, &format!("a list in `{}`", self.elements[0])),
+                _ => return findings.malformed(index, &format!("a list in `{}`", self.read_fields[0])),
             };
             for value in values {
                 let element =

@@ -51,6 +51,7 @@ impl TestNode {
         }
     }
 
+    /// Returns the caller if the call is admitted, and otherwise the reason in its refusal.
     fn offer(&mut self, session: Option<Session>, timeout: Duration) -> Result<Caller, Option<Reason>> {
         let (reply, mut receiver) = oneshot::channel();
         let deadline = self.now + timeout;
@@ -209,7 +210,7 @@ fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
     assert_eq!((node.calls.expired, node.calls.len()), (2, 0));
 }
 
-/// Offers writes as the server does, and returns how many of them reach the event loop.
+/// Offers writes as the server does, and returns how many of them reach the event loop. The shedder refuses the others before that.
 fn count_reaching_loop(node: &mut TestNode, writes: usize) -> usize {
     let mut reached = 0;
     for _ in 0..writes {

@@ -19,6 +19,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Takes what the address names from the network. If it still waits at its node, it leaves first.
     fn take(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
         let Flight { ticket, packet, .. } = self.flights.list.find(address)?;
+        // Tickets number the flights in ascending order, so all earlier outputs of the sender leave too.
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
             self.release_outputs(sender, &|waiting| waiting.ticket <= ticket);
@@ -38,16 +39,17 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let Some(packet) = flight.packet else { return };
         // `again` asks for a duplicate that stays in flight.
         if address.again {
-            let twin = self.new_packet();
-            self.emit(Place::Network, StepKind::Duplicated { packet, twin });
+            let duplicate = self.new_packet();
+            self.emit(Place::Network, StepKind::Duplicated { packet, twin: duplicate });
             if flight.is_early {
-                self.flights.add_early(link, flight.kind, twin, content.clone());
+                self.flights.add_early(link, flight.kind, duplicate, content.clone());
             } else {
-                self.flights.add(link, flight.kind, flight.digest, Some(twin), content.clone());
+                self.flights.add(link, flight.kind, flight.digest, Some(duplicate), content.clone());
             }
             self.set_sender_disk(link, flight.disk);
         }
         match (address.to, content) {
+            // The receiver may refuse a message because of the disk with which its sender has booted.
             (Place::Node(to), Content::Input(input)) if self.is_fenced(to, flight.disk, &input) => {
                 self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
             }
@@ -125,6 +127,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.effects = effects;
     }
 
+    /// Seeds the random choices of the node's next step, and dictates those that are pinned.
     fn prepare_choices(&mut self, id: NodeId) {
         let (seed, pinned) = self.random_choices.of_step(id);
         self.effects.seed_choices(seed);
@@ -143,6 +146,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.failure.get_or_insert(Failure::panic(id, Some(self.now), input, assertion));
     }
 
+    /// Carries out the effects of the step whose number is `cause`.
     fn execute_effects(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
         if let Some(kinds) = &mut self.effect_kinds {
             *kinds |= effects.as_slice().iter().fold(0, |kinds, effect| kinds | kind_bit(effect));
@@ -161,15 +165,15 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                         self.flights.add_early((Place::Node(id), to), kind, packet, content);
                         self.emit(Place::Node(id), StepKind::Sent { packet, to, cause, effect: number });
                     } else {
-                        self.output(id, cause, number, to, kind, content);
+                        self.queue_output(id, cause, number, to, kind, content);
                     }
                     self.set_sender_disk((Place::Node(id), to), disk);
                 }
                 Effect::Reply(caller, answer) => {
-                    // A node that is a client of other nodes has no name in the list.
+                    // A node that is a client of other nodes has no name in the list of actions.
                     let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
                     let content = Content::Answer(caller, answer);
-                    self.output(id, cause, number, Place::Client(name), Address::ANSWER, content);
+                    self.queue_output(id, cause, number, Place::Client(name), Address::ANSWER, content);
                 }
                 Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
@@ -192,7 +196,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.release_outputs(id, &|waiting| waiting.after_records <= synced);
     }
 
-    fn output(
+    fn queue_output(
         &mut self,
         id: NodeId,
         cause: u64,
@@ -218,7 +222,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             if let Some(flight) = self.flights.list.get_mut(link, ticket) {
                 flight.packet = Some(packet);
                 let flight = *flight;
-                // The client may have another name in the list.
+                // The client may have another name in the list of actions.
                 let to = match self.flights.content(&flight) {
                     Some(Content::Answer(caller, _)) => Place::Client(caller.client),
                     _ => link.1,
@@ -247,7 +251,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Crashes a node. Every output that waits for no lost record is sent, because an undelivered output is equivalent to an unsent one. So
-    /// the number of lost records fully describes the crash (rule 2).
+    /// the number of lost records fully describes the crash.
     pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
         let host = &self.hosts[node_index(id)];
         let records = host.written() - lose.min(host.unsynced.len() as u64);

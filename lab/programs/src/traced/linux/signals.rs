@@ -37,15 +37,16 @@ impl TracedProgram {
     }
 
     pub(super) fn send_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let next = self.call_with_real_id(call);
+        let decision = self.call_with_real_id(call);
         self.signals_sent = true;
         // If the signal has killed a process, its death must be complete before another thread runs.
         self.await_killed()?;
-        next
+        decision
     }
 
     pub(super) fn wait_for_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [set, _, timeout, ..] = call.arguments;
+        // `blocked` replaces the thread's signal mask during the wait, and the call takes `accepted` signals without a handler.
         let (blocked, accepted) = match call.number {
             libc::SYS_pause => (None, 0),
             libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
