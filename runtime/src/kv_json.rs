@@ -48,7 +48,7 @@ impl<'a> Request<'a> {
     }
 
     /// Says whether a node of the first release cannot read this request.
-    pub(crate) fn needs_names(self) -> bool {
+    pub(crate) fn needs_named_keys(self) -> bool {
         matches!(self, Request::Named { .. } | Request::List { .. })
     }
 
@@ -68,7 +68,7 @@ impl<'a> Request<'a> {
 
 /// Says whether the JSON of a call is a [`Request::Named`] or a [`Request::List`]. A chain passes a listing on to its tail, so an old
 /// node can get one although no log has it.
-pub(crate) fn needs_names(json: &str) -> bool {
+pub(crate) fn needs_named_keys(json: &str) -> bool {
     let json: Json = serde_json::from_str(json).unwrap_or_default();
     let command = json.get("Command").unwrap_or(&json);
     command.get("named").or(command.get("list")).is_some()
@@ -278,10 +278,10 @@ mod tests {
             r#"{"list":{}}"#,
             r#"{"Command":{"named":{"name":"a","op":"get"}}}"#,
         ] {
-            assert!(needs_names(json), "{json}");
+            assert!(needs_named_keys(json), "{json}");
         }
         for json in [r#"{"get":{"key":1}}"#, r#""list""#, "{"] {
-            assert!(!needs_names(json), "{json}");
+            assert!(!needs_named_keys(json), "{json}");
         }
     }
 

@@ -12,8 +12,10 @@ pub use error::Error;
 pub use synod_runtime_log::LogError;
 
 mod node;
+// `Booting` is a node that has not booted yet. `LAYOUT` lists the settings that divide nodes and keys into groups. `next_disk` returns
+// the number for a replacement disk.
 pub use node::{
-    Booting, Embedding, Hosting, LAYOUT, NodeOptions, RunningNode, next_disk, serve, serve_file,
+    Booting, EmbeddedChannels, LAYOUT, NodeOptions, RunningNode, ServeOptions, next_disk, serve, serve_file,
     stored_first_members,
 };
 pub mod metrics;
@@ -42,9 +44,9 @@ pub mod torture;
 
 mod markers;
 #[doc(hidden)]
-pub use markers::NAMESAKES;
-mod logs;
-pub use logs::{flush_log, log_to_stderr, warn};
+pub use markers::OTHER_CLUSTER_DETAIL;
+mod diagnostics;
+pub use diagnostics::{flush_log, log_to_stderr, warn};
 
 pub use synod_runtime_driver as driver;
 

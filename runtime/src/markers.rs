@@ -12,6 +12,6 @@ pub(crate) const AWAITS_ADDITION: &str = " is not a first member, and takes part
 /// In the error of a process whose node has a later disk.
 pub(crate) const WAS_REPLACED: &str = " was replaced";
 /// Names the detail of a status that lists the peers at whose addresses another cluster answers.
-pub const NAMESAKES: &str = "other_cluster_at";
+pub const OTHER_CLUSTER_DETAIL: &str = "other_cluster_at";
 /// Begins the reason why a node with a hung disk is not ready.
 pub(crate) const DISK_HANGS: &str = "its disk hangs";

@@ -63,7 +63,7 @@ mod hand_over;
 mod reload;
 mod addresses;
 
-pub use embedded::{Embedding, RunningNode};
+pub use embedded::{EmbeddedChannels, RunningNode};
 #[cfg(unix)]
 pub(crate) use peer_table::is_known_to_all;
 pub use peer_table::next_disk;
@@ -162,7 +162,7 @@ fn incarnation(disk: u64, boots: u64) -> u64 {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    Hosting::default().serve(options, booting)
+    ServeOptions::default().serve(options, booting)
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
@@ -170,20 +170,20 @@ pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    Hosting { file: Some(file), ..Hosting::default() }.serve(options, booting)
+    ServeOptions { file: Some(file), ..ServeOptions::default() }.serve(options, booting)
 }
 
 /// The options of a node for which [`NodeOptions`] has no room.
 #[doc(hidden)]
 #[derive(Default)]
-pub struct Hosting {
+pub struct ServeOptions {
     pub file: Option<ConfigFile>,
-    pub embedding: Option<Embedding>,
+    pub embedding: Option<EmbeddedChannels>,
     /// This works like [`NodeOptions::replaced_disk`], and the node asks its peers for the number.
     pub has_lost_disk: bool,
 }
 
-impl Hosting {
+impl ServeOptions {
     /// Runs the node until a signal or its handle stops it.
     ///
     /// # Errors
@@ -206,7 +206,7 @@ impl Hosting {
 fn run(
     mut options: NodeOptions,
     mut booting: Booting,
-    Hosting { file, embedding, has_lost_disk }: Hosting,
+    ServeOptions { file, embedding, has_lost_disk }: ServeOptions,
     locked: &mut Option<Weak<dyn Folder>>,
 ) -> Result<(), Error> {
     if booting.needs_connections() {
@@ -274,7 +274,7 @@ fn run(
         peer_table: &peer_table,
         has_lost_disk,
         begins_with_all,
-        has_names: booting.has_names(),
+        encodes_field_names: booting.has_names(),
     };
     let mut data_folder = start.open(&mut *booting)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));

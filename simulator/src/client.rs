@@ -311,7 +311,7 @@ impl Engine<'_> {
         self.set_alarm(slot, alarm);
         self.counts.sent += 1;
         self.counts.tries += 1;
-        let packet = self.cluster.try_call(&mut self.stream, self.now, call, caller, packet);
+        let packet = self.cluster.request_packet(&mut self.stream, self.now, call, caller, packet);
         // `carry` queues the arrivals: none if the link loses the request, and two if it duplicates it.
         let copies = self.carry(packet, delivery, || Event::Request(packet, caller));
         if let Some(open) = &mut self.clients.slots[slot as usize].open {

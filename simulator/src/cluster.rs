@@ -127,7 +127,7 @@ pub(crate) trait Cluster {
     fn is_write(&self, call: usize) -> bool;
 
     /// Creates the request packet for one try of a call: its first attempt, or a retry.
-    fn try_call(
+    fn request_packet(
         &mut self,
         stream: &mut StepStream,
         now: Time,

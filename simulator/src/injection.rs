@@ -13,7 +13,7 @@ use crate::scenario::When;
 
 impl Engine<'_> {
     pub(crate) fn start_nemesis(&mut self) {
-        FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Class(fault)));
+        FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Random(fault)));
         if let Some(scenario) = &self.config.scenario {
             let rules = scenario.rules.len() as u16;
             let heal_at = scenario.heal_at;
@@ -41,7 +41,7 @@ impl Engine<'_> {
             return;
         }
         let injection = match source {
-            FaultSource::Class(fault) => {
+            FaultSource::Random(fault) => {
                 let preferred_targets = self.cluster.preferred_targets();
                 self.nemesis.draw_for_class(fault, &preferred_targets, &self.config, self.now)
             }

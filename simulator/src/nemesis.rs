@@ -20,8 +20,8 @@ use crate::scenario::{Action, Target, When, Who};
 /// The origin of an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FaultSource {
-    /// The schedule of one kind of fault. The settings call a kind a class.
-    Class(FaultKind),
+    /// The schedule of one kind of fault.
+    Random(FaultKind),
     /// A rule of the scenario, counted from 0.
     Rule(u16),
     /// A fault that a shrunk run lists with its time and victims, in `Config::deviations`. These are counted from 0.
@@ -32,11 +32,11 @@ impl FaultSource {
     /// Returns the key for this source's draws. Seeds depend on these numbers.
     fn draw_key(self) -> u64 {
         match self {
-            FaultSource::Class(FaultKind::Partition) => 1,
-            FaultSource::Class(FaultKind::OneWay) => 2,
-            FaultSource::Class(FaultKind::Crash) => 3,
-            FaultSource::Class(FaultKind::Disk) => 4,
-            FaultSource::Class(kind) => 100 + kind as u64,
+            FaultSource::Random(FaultKind::Partition) => 1,
+            FaultSource::Random(FaultKind::OneWay) => 2,
+            FaultSource::Random(FaultKind::Crash) => 3,
+            FaultSource::Random(FaultKind::Disk) => 4,
+            FaultSource::Random(kind) => 100 + kind as u64,
             FaultSource::Rule(rule) => 10_000 + u64::from(rule),
             // A listed fault is fully specified, and needs no draws.
             FaultSource::Deviation(_) => 0,
@@ -118,7 +118,7 @@ impl Nemesis {
 
     fn state_of(&mut self, source: FaultSource) -> &mut SourceState {
         let (states, number) = match source {
-            FaultSource::Class(kind) => (&mut self.classes, kind as usize),
+            FaultSource::Random(kind) => (&mut self.classes, kind as usize),
             FaultSource::Rule(number) => (&mut self.rules, number.into()),
             FaultSource::Deviation(number) => (&mut self.deviations, number.into()),
         };
@@ -131,7 +131,7 @@ impl Nemesis {
     /// Plans the next fault of a source. Returns its time, unless there is none or it waits for a predicate.
     pub(crate) fn plan(&mut self, source: FaultSource, config: &Config, now: Time) -> Option<Time> {
         let when = match source {
-            FaultSource::Class(kind) => When::Every(self.schedules.get(&kind)?.pause.clone()),
+            FaultSource::Random(kind) => When::Every(self.schedules.get(&kind)?.pause.clone()),
             FaultSource::Rule(rule) => config.scenario.as_ref()?.rules.get(usize::from(rule))?.when.clone(),
             FaultSource::Deviation(_) => return None,
         };
@@ -230,7 +230,7 @@ impl Nemesis {
         now: Time,
     ) -> Option<Injection> {
         let lasts = &self.schedules.get(&kind)?.lasts.clone();
-        let mut draws = self.take_draws(FaultSource::Class(kind))?;
+        let mut draws = self.take_draws(FaultSource::Random(kind))?;
         let until = now.after(draws.within(lasts));
         let is_aimed = draws.chance(config.nemesis.at_favourite);
         let aimed_at = draws.pick(favourites).copied().filter(|_| is_aimed);

@@ -34,7 +34,7 @@ impl Config {
         self
     }
 
-    /// Draws the number of nodes and the load as well, and occasionally deliveries by priority.
+    /// Draws the faults as [`Config::swarm`] does, and also the number of nodes, the load, and occasionally deliveries by priority.
     #[must_use]
     pub fn swarm_of_all(self, faults: &[Fault]) -> Config {
         let mut config = self.swarm(faults);
@@ -48,6 +48,8 @@ impl Config {
         let per_client = log_interpolate(5.0, 200.0, load.unit());
         let longest = (per_client * f64::from(config.clients)).min(2_000.0);
         config.client.think = Duration::ZERO..Duration::from_millis(longest as u64);
+        // As in PCT (Burckhardt et al. 2010), the link with the highest priority delivers next. A link drops to the lowest priority
+        // at `change_points` of the first `among` deliveries. `slot` is the time between two deliveries.
         config.network.priorities = order.chance(0.2).then(|| Priorities {
             change_points: order.below(5) as u32,
             among: log_interpolate(100.0, 20_000.0, order.unit()) as u64,

@@ -383,7 +383,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         (self.hooks.is_write)(&self.calls[call])
     }
 
-    fn try_call(
+    fn request_packet(
         &mut self,
         stream: &mut StepStream,
         at: Time,

@@ -112,7 +112,7 @@ impl Story {
 }
 
 /// Returns the generic prefix of a title. It ends before the first colon, bracket, or word that contains a number or a value.
-pub(crate) fn generic_prefix(title: &str) -> &str {
+pub(crate) fn title_without_values(title: &str) -> &str {
     let is_particular = |c: char| c.is_ascii_digit() || ":=\"'([{".contains(c);
     let Some(particular) = title.find(is_particular) else { return title };
     match title[particular..].starts_with([':', '(', '[', '{']) {
@@ -429,7 +429,7 @@ pub trait Narrator<N: Node> {
 
     /// Names a call's span on a real node, such as `put`. The name must not contain a key or a value, which may be secret.
     fn request_name(&self, request: &N::Request) -> String {
-        first_word(&generic_prefix(&self.request_title(request)))
+        first_word(&title_without_values(&self.request_title(request)))
     }
 
     /// Returns a timer's name. The default is its `Debug` text.

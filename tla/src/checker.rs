@@ -88,7 +88,7 @@ fn fall_back_to_tlc(
                 Unfinished::SpecError(spec_error) => spec_error,
                 Unfinished::Limit(_, states, at) => {
                     // A refusal says what the built-in engine does not support, and so why TLC took over.
-                    at.refuse(format!("a model this large: it stopped after {states} states"))
+                    at.unsupported(format!("a model this large: it stopped after {states} states"))
                 }
             };
             return Ok(Report { refusal: Some(spec_error.refusal()), ..report });
@@ -98,7 +98,7 @@ fn fall_back_to_tlc(
             return Err(match why {
                 // Both engines reject the module, and the built-in one may have a suggestion.
                 Unfinished::SpecError(it) if it.is_mistake => {
-                    it.at.mistake(format!("{}\n{error}", it.what)).error(None)
+                    it.at.invalid(format!("{}\n{error}", it.what)).error(None)
                 }
                 _ => error,
             });

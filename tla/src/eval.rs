@@ -3,7 +3,7 @@
 //! The `Compiler` turns an `Expr` into closures, which run on a `Machine`. That keeps each variable and bound name in a numbered slot. A
 //! `Code` computes a value, a `Test` a Boolean, and a `Relation` enumerates the states or steps that satisfy a formula.
 //!
-//! A model check must fail wherever TLC does. So an evaluation may stop with a `mistake`, which TLC reports too, or as `undefined`, which
+//! A model check must fail wherever TLC does. So an evaluation may stop as `invalid`, which TLC reports too, or as `undefined`, which
 //! leaves the verdict to TLC.
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
 mod meter;
 pub(crate) use meter::{Budget, Limit, Limits};
 mod machine;
-pub(crate) use machine::{EvalResult, Machine, Stop, mistake, note_printed, undefined};
+pub(crate) use machine::{EvalResult, Machine, Stop, invalid, note_printed, undefined};
 mod values;
 pub(crate) use values::check_depth;
 mod order;
@@ -123,12 +123,12 @@ impl Stop {
         Ok(match self {
             Stop::Limit(limit) => return Err(limit),
             Stop::Failed(spec_error) => spec_error,
-            Stop::Mistake(why) => at.mistake(format!("{within}{why}")),
-            Stop::Unassigned(variable) => at.mistake(format!(
+            Stop::Mistake(why) => at.invalid(format!("{within}{why}")),
+            Stop::Unassigned(variable) => at.invalid(format!(
                 "{within}{variable} is read before it has a value; an earlier conjunct must have `{variable} = …`"
             )),
             Stop::Undefined(why) | Stop::Assertion(why) => {
-                at.refuse(format!("a formula that it cannot evaluate: {within}{why}"))
+                at.unsupported(format!("a formula that it cannot evaluate: {within}{why}"))
             }
             Stop::Enabled => unreachable!("`ENABLED` catches it"),
         })

@@ -60,8 +60,8 @@ fn validate(
 ) -> Result<LogReport, LogError> {
     with_a_deep_stack(&module.tla, || {
         let warnings = pluscal::warnings(&module.tla)?;
-        // Quotes are the source texts of conditions. Only the explanation of a rejection needs them.
-        let model = translate(&module.tla, &module.cfg, Purpose::Log { has_quotes: false })?;
+        // Only the explanation of a rejection needs the source text of conditions.
+        let model = translate(&module.tla, &module.cfg, Purpose::Log { keeps_source_text: false })?;
         let mut report = verdict::validate_lines(module, &model, input::Objects::new(log)?, options)?;
         report.warnings.extend(warnings);
         Ok(report)
@@ -188,7 +188,7 @@ impl From<SpecError> for LogError {
     fn from(spec_error: SpecError) -> Self {
         let what = format!("log validation does not support {}", spec_error.what);
         LogError::Spec(
-            if spec_error.is_mistake { spec_error } else { spec_error.at.mistake(what) }.error(None),
+            if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) }.error(None),
         )
     }
 }

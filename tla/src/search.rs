@@ -19,7 +19,7 @@ use std::{
 
 use crate::{
     Engine, Moment, Outcome, Report, Verdict, Violation,
-    eval::{Budget, EvalResult, Limit, Limits, State, Stop, mistake, never_fired, note_printed},
+    eval::{Budget, EvalResult, Limit, Limits, State, Stop, invalid, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
     report::{Called, not_checked},
@@ -159,7 +159,7 @@ impl Search<'_, '_> {
         if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
         {
             let why = self.why_all_excluded().unwrap_or("no state satisfies the initial predicate".into());
-            return Ok(mistake(format!("{why}, so no property can be checked"))?);
+            return Ok(invalid(format!("{why}, so no property can be checked"))?);
         }
         let mut next = 0;
         while next < self.parents.len() {

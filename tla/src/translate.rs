@@ -3,8 +3,7 @@
 //! The reader accepts a list of constructs, and refuses everything else with its place. Where the evaluator is more lenient than TLC, the
 //! translation adds a guard that ends the check. So the engine finds TLC's verdict or none.
 //!
-//! `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC. A kind is an inferred
-//! type.
+//! A kind is an inferred type.
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 
 use crate::expr::{Expr, Name};
@@ -59,10 +58,10 @@ pub(crate) enum Purpose<'a> {
         /// Further definitions to translate, if the module defines them.
         wanted: &'a [&'a str],
         /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
-        has_quotes: bool,
+        keeps_source_text: bool,
     },
     /// Validation of a log against an ordinary spec. Values are as in a trace, and every definition in the next-state relation has a label.
-    Log { has_quotes: bool },
+    Log { keeps_source_text: bool },
 }
 
 impl Purpose<'_> {
@@ -70,8 +69,11 @@ impl Purpose<'_> {
         matches!(self, Purpose::Model)
     }
 
-    fn has_quotes(self) -> bool {
-        matches!(self, Purpose::Trace { has_quotes: true, .. } | Purpose::Log { has_quotes: true })
+    fn keeps_source_text(self) -> bool {
+        matches!(
+            self,
+            Purpose::Trace { keeps_source_text: true, .. } | Purpose::Log { keeps_source_text: true }
+        )
     }
 
     fn is_log(self) -> bool {
@@ -187,7 +189,7 @@ pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
     let done = thread::scope(|scope| {
         thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).ok()?.join().ok()
     });
-    done.unwrap_or_else(|| Err(head_of(module).refuse("this module: the engine failed on it").into()))
+    done.unwrap_or_else(|| Err(head_of(module).unsupported("this module: the engine failed on it").into()))
 }
 
 /// Returns the first line of a file, as the place of an error about the whole file.
@@ -198,9 +200,10 @@ pub(crate) fn head_of(file: &Path) -> Location {
 /// Returns the name and the text of a file.
 fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     let at = head_of(path);
-    let bytes = fs::read(path).map_err(|error| at.refuse(format!("a file that cannot be read ({error})")))?;
+    let bytes =
+        fs::read(path).map_err(|error| at.unsupported(format!("a file that cannot be read ({error})")))?;
     if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
-        return Err(at.mistake("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
+        return Err(at.invalid("this file is in UTF-16, which TLC cannot read either; save it as UTF-8"));
     }
     Ok((at.file, crate::cfg::normalised_text(&bytes)))
 }
@@ -215,10 +218,10 @@ fn read_module(
     let module = Parser::new(&file, &tokens::of_module(&file, &text)?).module()?;
     let name = module.name.clone();
     if path.file_stem().is_none_or(|stem| *stem != *name) {
-        return Err(module.at.mistake(format!("the module {name} must be in the file {name}.tla")));
+        return Err(module.at.invalid(format!("the module {name} must be in the file {name}.tla")));
     }
     if path.with_extension("class").exists() {
-        return Err(module.at.refuse(format!("a module with Java code in {name}.class")));
+        return Err(module.at.unsupported(format!("a module with Java code in {name}.class")));
     }
     importers.push(name.clone());
     for unit in &module.units {
@@ -228,10 +231,12 @@ fn read_module(
         let sibling = path.with_file_name(format!("{other}.tla"));
         match (scope::is_standard(other), sibling.is_file()) {
             _ if importers.contains(other) => {
-                return Err(unit.at.mistake(format!("the module {other} extends or instantiates itself")));
+                return Err(unit.at.invalid(format!("the module {other} extends or instantiates itself")));
             }
             (true, true) => {
-                return Err(unit.at.refuse(format!("a file in the place of the standard module {other}")));
+                return Err(unit
+                    .at
+                    .unsupported(format!("a file in the place of the standard module {other}")));
             }
             _ if modules.contains_key(other) => {}
             (false, true) => drop(read_module(&sibling, read(&sibling)?, modules, importers)?),

@@ -6,6 +6,7 @@
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, deviations::Deviation};
 
+// `nothing` makes the placeholder that a replay file has instead of a violation if its run violated nothing.
 pub use crate::data::{Counterexample, Schedule, compat::nothing};
 use crate::{
     diagram::Rows,
@@ -95,27 +96,27 @@ impl Counterexample {
         self.len() == 0
     }
 
-    /// Returns the first lines of a report: the violation, the length of the run, and its faults. `before` is the length before shrinking.
-    pub fn headline(&self, before: Option<usize>) -> Vec<String> {
-        self.headline_parts(before).lines()
+    /// Returns the first lines of a report: the violation, the length of the run, and its faults.
+    pub fn headline(&self, unshrunk_len: Option<usize>) -> Vec<String> {
+        self.headline_parts(unshrunk_len).lines()
     }
 
     /// Returns the [headline](Counterexample::headline) with the notes that need a replay: which messages have outlived a lost record.
     #[doc(hidden)]
-    pub fn replayed_headline(&self, subject: &Subject, before: Option<usize>) -> Vec<String> {
+    pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
         let replayed = (subject.replay)(self, replay::Until::default()).ok();
         // The replay of code that has changed says nothing about the recorded violation.
         let rows = replayed.filter(|it| it.violation.is_some()).map(|it| it.rows);
-        self.describe(before, rows.as_ref()).lines()
+        self.describe(unshrunk_len, rows.as_ref()).lines()
     }
 
     /// Returns the [headline](Counterexample::headline) in parts, for a report that shows only some of them.
     #[doc(hidden)]
-    pub fn headline_parts(&self, before: Option<usize>) -> Headline {
-        self.describe(before, None)
+    pub fn headline_parts(&self, unshrunk_len: Option<usize>) -> Headline {
+        self.describe(unshrunk_len, None)
     }
 
-    fn describe(&self, before: Option<usize>, rows: Option<&Rows>) -> Headline {
+    fn describe(&self, unshrunk_len: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story: message } = &self.violation;
         // Only a run that violates nothing has an origin, which says how it was made.
@@ -127,22 +128,23 @@ impl Counterexample {
         let deviations = self.deviations().unwrap_or_default();
         let run = match &self.course {
             Schedule::Actions(actions) => {
-                let before = before.filter(|before| *before > actions.len());
-                let before = before.map(|before| format!(", shrunk from {before}")).unwrap_or_default();
+                let unshrunk_len = unshrunk_len.filter(|len| *len > actions.len());
+                let shrunk_from = unshrunk_len.map(|len| format!(", shrunk from {len}")).unwrap_or_default();
                 let actions = count(actions.len() as u64, "action");
                 format!(
-                    "  {actions}{before}, in a cluster of {nodes}; messages that are not shown never arrive"
+                    "  {actions}{shrunk_from}, in a cluster of {nodes}; messages that are not shown never arrive"
                 )
             }
             Schedule::Timed(config) => {
                 let nodes = count(nodes.into(), "node");
-                format!("  fails in a timed run of {nodes}, with {}", self.conditions(config, before))
+                format!("  fails in a timed run of {nodes}, with {}", self.conditions(config, unshrunk_len))
             }
         };
         let listed = deviations.iter().take(MAX_DEVIATIONS).map(|deviation| format!("    · {deviation}"));
         let left_out = deviations.len().saturating_sub(MAX_DEVIATIONS);
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
+        // An old disk is one that was replaced, and then boots again beside its replacement.
         let causes = self
             .open_loop_cause()
             .into_iter()
@@ -163,8 +165,8 @@ impl Counterexample {
     }
 
     /// Describes the faults of a timed run, as a phrase that follows "with".
-    fn conditions(&self, config: &Config, before: Option<usize>) -> String {
-        let before = before.map(|before| format!(" (shrunk from {before})")).unwrap_or_default();
+    fn conditions(&self, config: &Config, unshrunk_len: Option<usize>) -> String {
+        let shrunk_from = unshrunk_len.map(|len| format!(" (shrunk from {len})")).unwrap_or_default();
         let mut parts = Vec::new();
         match config.deviations.as_ref().map(Vec::len) {
             None => {
@@ -172,8 +174,8 @@ impl Counterexample {
                 parts.extend(config.scenario.as_ref().map(|_| "the faults of its scenario".to_owned()));
             }
             Some(0) => {}
-            Some(1) => parts.push(format!("1 fault or timing change{before}")),
-            Some(many) => parts.push(format!("{many} faults or timing changes{before}")),
+            Some(1) => parts.push(format!("1 fault or timing change{shrunk_from}")),
+            Some(many) => parts.push(format!("{many} faults or timing changes{shrunk_from}")),
         }
         parts.extend((!self.liars().is_empty()).then(|| "Byzantine faults".to_owned()));
         // The settings are mixed if some node may boot with new values, as in a rolling change of the configuration.
@@ -235,7 +237,8 @@ impl Counterexample {
     /// Names the load of an open loop. Its calls are not deviations, and the violation may need nothing else.
     fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = &self.course else { return None };
-        Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.safety))
+        let safety_phase_limit = config.safety;
+        Some(format!("    · calls arrive at client.rate = {} for {safety_phase_limit:?}", config.rate()?))
     }
 
     /// Returns the last `max` rows of the diagram, and its total number of steps.
@@ -252,7 +255,7 @@ impl Counterexample {
     ) -> (Vec<String>, usize, Option<NodeId>) {
         match (subject.replay)(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
-                // A timed run is full of heartbeats, which `telling` leaves out.
+                // A timed run is full of heartbeats, so `telling` selects its significant rows. `end` takes the last rows.
                 let lines = if self.needs_timing() { rows.telling(max) } else { rows.end(max) };
                 (lines, rows.len(), rows.last_node())
             }

@@ -182,18 +182,18 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
 }
 
 /// Returns whether a cluster of this size tolerates the loss of this node's disk.
-pub(crate) fn can_spare_disk(tolerance: &Tolerance, nodes: u32, node: NodeId) -> bool {
+pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: NodeId) -> bool {
     let needed = tolerance.needed.unwrap_or(majority(nodes as usize) as u32);
     needed < nodes && !tolerance.spared.contains(&node) && !tolerance.keep_disks.contains(&node)
 }
 
 /// Returns whether the algorithm survives the loss of this node's disk while all other nodes are healthy.
-pub(crate) fn tolerates_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
+pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
     let already_lost = [];
     A::FAULTS.contains(&Fault::Wipe)
         && !A::comes_back(node)
         && A::needed(config).is_none_or(|needed| needed < nodes)
-        && can_spare_disk(&A::tolerance_under(&WorkloadParams::new(), nodes), nodes, node)
+        && tolerance_allows_wipe(&A::tolerance_under(&WorkloadParams::new(), nodes), nodes, node)
         && A::groups(config).iter().all(|group| group.can_spare(node, &already_lost))
 }
 
@@ -284,7 +284,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         let rejoined = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
         self.liars.is_empty()
             && rejoined.count() + 1 == size as usize
-            && tolerates_wipe::<A>(&self.config(size), size, node)
+            && algorithm_survives_wipe::<A>(&self.config(size), size, node)
     }
 
     fn config(&self, nodes: u32) -> ConfigOf<A> {

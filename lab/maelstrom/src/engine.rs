@@ -115,7 +115,7 @@ enum Event<'a> {
 #[derive(Default)]
 struct Process {
     /// How many faults keep the node down, and how many keep it paused.
-    kills: u32,
+    active_kills: u32,
     pauses: u32,
     /// How often the node has been started. The count identifies its current incarnation.
     boot_count: u64,

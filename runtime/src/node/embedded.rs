@@ -25,7 +25,7 @@ pub struct RunningNode {
 
 /// The node's end of a [`RunningNode`].
 #[doc(hidden)]
-pub struct Embedding {
+pub struct EmbeddedChannels {
     pub(super) control: (mpsc::UnboundedSender<Control>, mpsc::UnboundedReceiver<Control>),
     /// Tells the program that the node has started.
     pub(super) listens: oneshot::Sender<()>,
@@ -46,12 +46,12 @@ impl RunningNode {
     /// The node cannot start.
     #[doc(hidden)]
     pub async fn spawn(
-        serve: impl FnOnce(Embedding) -> Result<(), Error> + Send + 'static,
+        serve: impl FnOnce(EmbeddedChannels) -> Result<(), Error> + Send + 'static,
     ) -> Result<RunningNode, Error> {
         let (control, controls) = mpsc::unbounded_channel();
         let (listens, listening) = oneshot::channel();
         let (ends, result) = oneshot::channel();
-        let embedding = Embedding { control: (control.clone(), controls), listens };
+        let embedding = EmbeddedChannels { control: (control.clone(), controls), listens };
         // The algorithm's types may be nested deeply, so the node gets the stack of a main thread.
         let thread = thread::Builder::new().name("node".into()).stack_size(8 << 20);
         let spawned = thread.spawn(move || drop(ends.send(serve(embedding))));

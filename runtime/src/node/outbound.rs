@@ -259,7 +259,7 @@ impl Peers {
     /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets names, because it would at
     /// worst refuse those, and might misread positions.
     pub(super) fn reads_names(&self, peer: NodeId) -> bool {
-        self.links.info.greeting.has_names
+        self.links.info.greeting.encodes_field_names
             && self.links.get(peer).is_none_or(|link| !link.state().needs_compact)
     }
 

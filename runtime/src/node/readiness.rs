@@ -40,6 +40,7 @@ pub(super) struct Readiness {
     /// `None`: the node is ready.
     pub(super) not_ready_reason: Option<String>,
     /// What the node tells its peers: whether it is ready, whether it leads, and its commit index or its epoch in a chain.
+    /// `leads` is set by a chain's master, and by a leader only once it knows what is committed.
     pub(super) standing: Standing,
     pub(super) is_stopping: bool,
     /// The last leader that the node knew, and its term.
@@ -78,6 +79,8 @@ impl Readiness {
     }
 
     /// Re-evaluates the node's readiness, and returns the lines to log.
+    ///
+    /// `pause_reason` is set while the event loop has paused the node, because its disk hangs or its clock cannot be trusted.
     pub(super) fn evaluate(
         &mut self,
         report: &Report,
@@ -124,24 +127,23 @@ impl Readiness {
                     _ => Ok(()),
                 }
             }
-            Need::Chain { masters, servers, least, is_in_chain, last } => {
+            Need::Chain { masters, servers, least, is_in_chain, last: last_index } => {
                 let epoch = report.term.unwrap_or(0);
                 let is_in_chain = *is_in_chain;
                 self.standing =
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
-                self.check_chain(masters, servers, *least, *last, peers, now)
+                self.check_chain(masters, servers, *least, *last_index, peers, now)
             }
             Need::Unmet(why) => Err((*why).into()),
             _ => Ok(()),
         }
     }
 
-    /// Checks that a node of a replicated log has caught up with a leader that it reaches, or says why not. `last` is the last index of
-    /// its log.
+    /// Checks that a node of a replicated log has caught up with a leader that it reaches, or says why not.
     fn check_replica(
         &mut self,
         report: &Report,
-        last: u64,
+        last_index: u64,
         peers: &[ReachablePeer],
         now: Instant,
     ) -> Result<(), String> {
@@ -173,11 +175,11 @@ impl Readiness {
                 if self.is_caught_up {
                     commit
                 } else {
-                    last
+                    last_index
                 }
             }
             None => return Err(format!("it does not reach its leader {leader}")),
-            Some((_, None)) => last,
+            Some((_, None)) => last_index,
             Some((_, Some(standing))) if standing.leads => standing.commit_index,
             Some(_) => return Err(format!("its leader {leader} has not said yet what is committed")),
         };
@@ -208,11 +210,11 @@ impl Readiness {
         masters: &[NodeId],
         servers: &[NodeId],
         min: usize,
-        last: u64,
+        last_index: u64,
         peers: &[ReachablePeer],
         now: Instant,
     ) -> Result<(), String> {
-        self.caught_up_index.get_or_insert(last);
+        self.caught_up_index.get_or_insert(last_index);
         let Standing { leads, epoch, is_in_chain, .. } = self.standing;
         if !is_in_chain && servers.contains(&self.id) {
             // In epoch 0 the server has heard of no chain yet. It may belong to the first one, and then has nothing to catch up on.
@@ -221,7 +223,7 @@ impl Readiness {
             }
             return Err("it has not joined the chain yet".into());
         }
-        self.end_catch_up(last, now);
+        self.end_catch_up(last_index, now);
         let count = |among: &[NodeId], holds: &dyn Fn(Standing) -> bool| {
             peers.iter().filter(|(peer, standing)| among.contains(peer) && standing.is_none_or(holds)).count()
         };

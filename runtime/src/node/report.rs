@@ -46,7 +46,7 @@ impl EventLoop {
         if peers_of_other_cluster.is_empty() {
             report
         } else {
-            report.list(crate::NAMESAKES, peers_of_other_cluster)
+            report.list(crate::OTHER_CLUSTER_DETAIL, peers_of_other_cluster)
         }
     }
 
@@ -141,7 +141,7 @@ impl EventLoop {
         ] {
             all.extend(value.map(|value| gauge(name, help, value)));
         }
-        let dropped = crate::logs::DROPPED.load(Relaxed);
+        let dropped = crate::diagnostics::DROPPED.load(Relaxed);
         all.push(counter("synod_log_lines_dropped_total", "Lines that stderr did not take.", dropped));
         let times = gauge("synod_call_seconds", "Time from a call's arrival to its status.", 0);
         all.push(Metric { value: Value::Histogram(stats.times), ..times });

@@ -129,8 +129,7 @@ impl Services {
         let deadline = rpc.extensions().get().map(|Deadline(deadline)| deadline.into_std());
         let session = rpc.get_ref().session();
         let parent = trace_parent(rpc);
-        // `has_names` is not about keys: it says that the node encodes fields and variants by name, and not by position.
-        let is_typed = self.info.greeting.has_names && rpc.metadata().contains_key(TYPED_CLIENT);
+        let is_typed = self.info.greeting.encodes_field_names && rpc.metadata().contains_key(TYPED_CLIENT);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
             TrySendError::Closed(_) => shut_down_error(),
@@ -178,7 +177,7 @@ impl Services {
         request: kv_json::Request<'_>,
     ) -> Result<String, Unanswered> {
         let mut next = Some(request);
-        if request.needs_names()
+        if request.needs_named_keys()
             && let Err(not_upgraded) = self.check_upgraded().await
         {
             next = Some(request.by_number().ok_or(not_upgraded)?);
@@ -435,9 +434,9 @@ impl Calls for Services {
         // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may
         // look like such a write.
         let by_name = match self.check_upgraded().await {
-            _ if self.info.greeting.has_names => None,
+            _ if self.info.greeting.encodes_field_names => None,
             Ok(()) => kv_json::rewrite_by_name(json),
-            Err(not_upgraded) if kv_json::needs_names(json) => return Err(not_upgraded),
+            Err(not_upgraded) if kv_json::needs_named_keys(json) => return Err(not_upgraded),
             Err(_) => None,
         };
         let is_rewritten = by_name.is_some();

@@ -46,7 +46,7 @@ pub(super) struct Startup<'a> {
     /// The config sets `begin_with_all`, so a node with an empty folder waits for all nodes before the cluster begins.
     pub(super) begins_with_all: bool,
     /// Whether the node encodes fields and variants by name, and not by position.
-    pub(super) has_names: bool,
+    pub(super) encodes_field_names: bool,
 }
 
 /// Greets the peers, and returns the answers that come in this time.
@@ -232,7 +232,7 @@ impl Startup<'_> {
                 .member(*id)
                 .filter(|_| self.members.are_replicated())
                 .map(|own| own.address.clone()),
-            has_names: self.has_names,
+            encodes_field_names: self.encodes_field_names,
             peer_table: self.peer_table.clone(),
         };
         self.peer_table.set_own(&greeting.hello, &greeting.origin);

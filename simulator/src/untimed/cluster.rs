@@ -1,6 +1,7 @@
 //! A cluster that executes a list of actions.
 //!
 //! Each action delivers a packet, fires a timer, crashes a node or makes a call, and is skipped if it is not enabled.
+//! An `Address` identifies a packet in flight by its link, its kind and the number of newer such packets.
 use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
@@ -30,7 +31,7 @@ mod old_disk;
 pub struct UntimedCluster<N: Node, O> {
     config: N::Config,
     /// The message that tells a node of a new connection, if the nodes ask for links like TCP.
-    notice: Option<N::Message>,
+    reconnect_notice: Option<N::Message>,
     observer: O,
     failure: Option<Failure>,
     now: Time,
@@ -56,7 +57,7 @@ pub struct UntimedCluster<N: Node, O> {
     pub(super) random_choices: RandomChoices,
     /// One bit for each Byzantine node.
     liars: u32,
-    /// The timers of nodes that count ticks, and flush their inputs a little later. Only the drawn schedules read this.
+    /// The timers of nodes that count ticks, and flush their inputs a little later. Only the random schedulers read this.
     #[doc(hidden)]
     pub tick_and_flush: Option<[N::Timer; 2]>,
     /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
@@ -71,7 +72,7 @@ pub struct UntimedCluster<N: Node, O> {
     /// Says whether a running node has recovered its state.
     #[doc(hidden)]
     pub has_rejoined: fn(&N) -> bool,
-    /// Whether the drawn schedules may duplicate messages.
+    /// Whether the random schedulers may duplicate messages.
     #[doc(hidden)]
     pub may_duplicate: bool,
     /// A set of bits for the kinds of effect that nodes had, if a guided search watches them.
@@ -159,16 +160,16 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         observer: O,
         random_choices: RandomChoices,
     ) -> Self {
-        let nodes = liars.places(nodes);
+        let nodes_and_twins = liars.places(nodes);
         install_hook();
         let mut down = Vec::new();
         let mut hosts = Vec::new();
-        for _ in 0..nodes {
+        for _ in 0..nodes_and_twins {
             down.push(None);
             hosts.push(NodeHost::empty(0));
         }
         let mut cluster = UntimedCluster {
-            notice: N::reconnected(&config),
+            reconnect_notice: N::reconnected(&config),
             config,
             observer,
             failure: None,
@@ -200,7 +201,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             let what = StepKind::Fault { what: compat::fault_text(&event).into() };
             cluster.emit_with(Place::Network, what, Some(&event));
         }
-        for id in (1..=nodes).map(NodeId) {
+        for id in (1..=nodes_and_twins).map(NodeId) {
             cluster.random_choices.before_first_boot(id);
             cluster.boot(id);
             cluster.random_choices.after_first_boot();
@@ -245,7 +246,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 if self.is_free_for_old_disk(*node) {
                     self.add_old_disk();
                 }
-                if self.notice.is_some() {
+                if self.reconnect_notice.is_some() {
                     self.reconnect(*node);
                 }
                 self.boot(*node);
@@ -348,7 +349,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             possible.push((Action::Deliver(address), describe_input(&self.observer, input)));
         }
         for address in self.notices_at(node) {
-            if let (Place::Node(peer), Some(notice)) = (address.from, self.notice.clone()) {
+            if let (Place::Node(peer), Some(notice)) = (address.from, self.reconnect_notice.clone()) {
                 possible.push((
                     Action::Deliver(address),
                     describe_input(&self.observer, &Input::Message(peer, notice)),

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     Detail,
     attribute::{Attribute, Value, key},
-    narrator::{Narrator, Story as TraceKey, TraceKind, TraceName, generic_prefix},
+    narrator::{Narrator, Story as TraceKey, TraceKind, TraceName, title_without_values},
 };
 
 /// Says which spans a [`NodeSpans`] makes, and where they go.
@@ -29,7 +29,7 @@ pub struct Settings {
     pub cluster: String,
     /// The node whose steps are traced.
     pub node: NodeId,
-    /// [`Detail::Stories`] counts as [`Detail::Messages`].
+    /// The level of detail. [`Detail::Stories`], which asks for summary traces only, counts as [`Detail::Messages`].
     pub detail: Detail,
     /// The share of traces that are kept, unless a client has decided that. Elections are rare, and are all kept unless this is 0.
     pub ratio: f64,
@@ -119,7 +119,7 @@ impl<N: Node> NodeSpans<N> {
                         let title = self.narrator.timer_title(*timer);
                         self.node_step(
                             step.number,
-                            Cause::Local(["timer ", generic_prefix(&title)], root),
+                            Cause::Local(["timer ", title_without_values(&title)], root),
                             effects,
                         );
                     }
@@ -208,8 +208,9 @@ impl<N: Node> NodeSpans<N> {
         let mut rounds = narrator.rounds();
         // An announcement is the round of messages in which a new leader reports its victory.
         let announcement = rounds.extract_if(.., |round| round.is_announcement).next();
-        let proposal_roots =
-            rounds.into_iter().filter_map(|round| open_spans.write_round(&round, scope.context));
+        let proposal_roots = rounds
+            .into_iter()
+            .filter_map(|round| open_spans.write_round_and_begin_batch(&round, scope.context));
         let proposal_root = proposal_roots.collect::<Vec<_>>().pop();
 
         // Only a step that handles a vote request needs a verdict, and the narrator may have to format a note to find one.
@@ -229,7 +230,7 @@ impl<N: Node> NodeSpans<N> {
                         verdict = narrator.verdict(node, event);
                     }
                     if scope.context.is_sampled {
-                        events.push((now, event.name(), fields(&scope, event)));
+                        events.push((now, event.name(), fields_if_collected(&scope, event)));
                     }
                     if let Some(turn) = narrator.turn(node, event) {
                         let (elections, mut writer) = open_spans.elections();
@@ -274,7 +275,7 @@ impl<N: Node> NodeSpans<N> {
                     };
                     let output =
                         open_spans.queue_output((number, index), scope, trace_keys, message.kind(), *to);
-                    output.attributes = fields(&output.scope, message);
+                    output.attributes = fields_if_collected(&output.scope, message);
                     output.note = note;
                     if let Some((what, note)) = &announcement
                         && narrator.question(message) == Some(what)
@@ -321,7 +322,8 @@ impl<N: Node> NodeSpans<N> {
     }
 }
 
-fn fields(scope: &SpanScope, value: &impl Serialize) -> Vec<Attribute> {
+/// Fields are slow to collect, so only the sampled traces of attempts, such as elections, have them.
+fn fields_if_collected(scope: &SpanScope, value: &impl Serialize) -> Vec<Attribute> {
     if scope.has_fields() { fields_without_strings(value) } else { Vec::new() }
 }
 

@@ -22,7 +22,7 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     ids::{hash, mix},
-    narrator::{Milestone, RootOwner, Round, Story as TraceKey, TraceKind, TraceName, generic_prefix},
+    narrator::{Milestone, RootOwner, Round, Story as TraceKey, TraceKind, TraceName, title_without_values},
     span_builder::loss_name,
 };
 
@@ -206,8 +206,12 @@ impl OpenSpans {
             return None;
         }
         let scope = self.new_trace(trace_key.trace_kind);
-        let root =
-            self.open_root(&scope, None, trace_key.trace_kind, generic_prefix(&trace_key.title()).to_owned());
+        let root = self.open_root(
+            &scope,
+            None,
+            trace_key.trace_kind,
+            title_without_values(&trace_key.title()).to_owned(),
+        );
         // A trace without an outcome is written at once, because its root would be lost if the process were killed.
         if trace_key.trace_kind != TraceKind::Attempt {
             self.write_root(&trace_key.id, &root, None);

@@ -6,7 +6,7 @@ use synod_protocol::{NodeId, Time};
 use super::{MessageTraces, Row, SpanIndex};
 use crate::{
     attribute::key,
-    narrator::{Story as TraceKey, generic_prefix},
+    narrator::{Story as TraceKey, title_without_values},
     span::Kind,
 };
 
@@ -37,7 +37,7 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Ro
 pub(super) fn of_call(recorded: &MessageTraces<'_>, call: &str) -> Vec<Row> {
     let row = |task: &RecordedTask| {
         let service = recorded.summary_input.nodes.get(&task.node)?;
-        let row = task.row(recorded, service).with_request_kind(generic_prefix(&task.title));
+        let row = task.row(recorded, service).with_request_kind(title_without_values(&task.title));
         let mut row = row.with_attribute(key::TASK, task.title.clone());
         row.children = task.request_rows(recorded, Some(service));
         Some(row)

@@ -10,7 +10,7 @@ use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, Nod
 use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Milestone, Narrator, RootOwner, Story as TraceKey, Turn, generic_prefix},
+    narrator::{Milestone, Narrator, RootOwner, Story as TraceKey, Turn, title_without_values},
     span::{Event, Kind, Link, SpanId},
 };
 
@@ -51,7 +51,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         view: &N::View,
     ) -> SpanIndex {
         let title = self.narrator.timer_title(timer);
-        let name = format!("timer {}", generic_prefix(&title));
+        let name = format!("timer {}", title_without_values(&title));
         // The narrator calls a trace's key a story.
         let trace_key = self.narrator.timer_story(node, timer, effects, view).unwrap_or_else(|| {
             let own_key = TraceKey::plain(RootOwner::Node(node), format!("step {}", self.number));

@@ -12,7 +12,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{RootOwner, Story as TraceKey, TraceKind, generic_prefix},
+    narrator::{RootOwner, Story as TraceKey, TraceKind, title_without_values},
     span::{Event, Kind, Link, Span, SpanId, Trace, TraceId},
 };
 
@@ -68,7 +68,7 @@ impl OpenTraces {
     pub(super) fn begin(&mut self, trace_key: TraceKey, service: usize, at: Time) -> usize {
         let index = self.traces.len();
         // A span needs a name even if its title begins with a number, as for a call that began in a gap of the recording.
-        let name = match generic_prefix(&trace_key.title()) {
+        let name = match title_without_values(&trace_key.title()) {
             "" if trace_key.trace_kind == TraceKind::Call => "call".to_owned(),
             "" => "attempt".to_owned(),
             class => class.to_owned(),

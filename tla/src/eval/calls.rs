@@ -172,7 +172,7 @@ impl RecursiveCall {
                 memo.borrow_mut().insert(key, value.clone());
                 Ok(value)
             }
-            Body::Action(_) => fail(operator.at.refuse("a recursive action in the place of a value")),
+            Body::Action(_) => fail(operator.at.unsupported("a recursive action in the place of a value")),
         })?;
         check_depth(&value).map(|()| value)
     }
@@ -207,15 +207,14 @@ impl RecursiveCall {
         let cell = self.cell();
         let operator = cell.get().expect("the operator is compiled");
         if self.may_rebind_argument {
-            return fail(operator.at.refuse("ENABLED in a recursive operator with a primed argument"));
+            return fail(operator.at.unsupported("ENABLED in a recursive operator with a primed argument"));
         }
         if m.depth >= MAX_CALL_DEPTH {
-            return fail(operator.at.refuse(format!("a recursion more than {MAX_CALL_DEPTH} deep")));
+            return fail(operator.at.unsupported(format!("a recursion more than {MAX_CALL_DEPTH} deep")));
         }
         m.meter.spend(2 + self.arguments.len())?;
         let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
         let mut values = Vec::with_capacity(parameters.len());
-        // A mistake is an error that TLC reports too, whereas a refusal names what only this engine cannot evaluate.
         let mut mistakes = Vec::new();
         for (slot, argument) in parameters.clone().zip(&self.arguments) {
             values.push(match argument.run(m) {

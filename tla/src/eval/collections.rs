@@ -236,7 +236,7 @@ impl Compiler {
     fn implicit(&mut self, at: Location, set: &ImplicitSet) -> Code {
         match set {
             ImplicitSet::All(_) | ImplicitSet::Sequences(_) => {
-                Code::new(move |_| fail(at.refuse("enumerating a set of infinitely many elements")))
+                Code::new(move |_| fail(at.unsupported("enumerating a set of infinitely many elements")))
             }
             ImplicitSet::Range(low, high) => {
                 let range = BindingSet::Range(self.value(low), self.value(high));
@@ -309,7 +309,7 @@ fn collection_bytes(width: usize) -> usize {
 /// Accounts for a set of `count` elements with `bytes` each, before it is built.
 fn check_allocation(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
     if count > MAX_ELEMENTS {
-        return fail(at.refuse(format!("enumerating a set of more than {MAX_ELEMENTS} elements")));
+        return fail(at.unsupported(format!("enumerating a set of more than {MAX_ELEMENTS} elements")));
     }
     m.check_allocation(count.saturating_mul(bytes))
 }

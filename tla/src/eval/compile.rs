@@ -12,7 +12,7 @@ use super::{
     calls::Definitions,
     host::Host,
     machine::{
-        EvalResult, Machine, Stop, UNCERTAIN_ASSERT, fail, mismatch, mistake, note_printed, undefined,
+        EvalResult, Machine, Stop, UNCERTAIN_ASSERT, fail, invalid, mismatch, note_printed, undefined,
     },
     values,
 };
@@ -346,7 +346,7 @@ impl Compiler {
                 Some(it) if has_32_bits && i32::try_from(it).is_err() => {
                     undefined(format!("a 32-bit overflow: {it}"))
                 }
-                None if b == 0 => mistake(format!("{a} {sign} 0 is undefined; guard it with `… # 0`")),
+                None if b == 0 => invalid(format!("{a} {sign} 0 is undefined; guard it with `… # 0`")),
                 result => result
                     .and_then(Value::checked_int)
                     .map_or_else(|| undefined(format!("{a} {sign} {b} is undefined or an overflow")), Ok),
@@ -360,7 +360,7 @@ impl Compiler {
         Code::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::bool(true)),
             Some(message) => Err(Stop::Assertion(message.run(m)?.to_string()).into()),
-            None => fail(at.refuse(UNCERTAIN_ASSERT)),
+            None => fail(at.unsupported(UNCERTAIN_ASSERT)),
         })
     }
 

@@ -1,10 +1,10 @@
 //! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the evaluator's `Machine`.
 //!
-//! A `mistake` is an error that TLC reports too. After an `undefined`, the verdict is left to TLC.
+//! After an `undefined`, the verdict is left to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
-    machine::{EvalResult, Machine, mistake, undefined},
+    machine::{EvalResult, Machine, invalid, undefined},
     values::{self, apply, sequence},
 };
 use crate::{
@@ -129,7 +129,7 @@ impl Compiler {
 }
 
 fn empty_sequence_error<T>(operator: &str) -> EvalResult<T> {
-    mistake(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
+    invalid(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
 }
 
 /// Returns `whole` with a new value at the end of the path. The old value is in `slot` while the new one is computed.

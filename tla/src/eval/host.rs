@@ -56,7 +56,7 @@ impl Compiler {
                     break;
                 }
             }
-            chosen.map_or_else(|| fail(at.mistake("no value satisfies this CHOOSE")), Ok)
+            chosen.map_or_else(|| fail(at.invalid("no value satisfies this CHOOSE")), Ok)
         })
     }
 }

@@ -167,7 +167,7 @@ impl Compiler {
                 (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
                 (Shape::Record(_), _) => return Ok(false),
             };
-            m.order.has_other_kind(&value, expected_kind).map(|()| false)
+            m.order.check_comparable_with_kind(&value, expected_kind).map(|()| false)
         })
     }
 
@@ -237,10 +237,12 @@ impl Compiler {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
                 None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_refusal())?[..] {
                     [] => None,
-                    all => Some(m.order.least(all).map_or_else(|| fail(at.refuse(UNCERTAIN_CHOICE)), Ok)?),
+                    all => {
+                        Some(m.order.least(all).map_or_else(|| fail(at.unsupported(UNCERTAIN_CHOICE)), Ok)?)
+                    }
                 },
             };
-            chosen.map_or_else(|| fail(at.mistake(NO_CHOICE)), Ok)
+            chosen.map_or_else(|| fail(at.invalid(NO_CHOICE)), Ok)
         })
     }
 }

@@ -51,7 +51,7 @@ pub(crate) fn undefined<T>(why: String) -> EvalResult<T> {
 }
 
 #[cold]
-pub(crate) fn mistake<T>(why: String) -> EvalResult<T> {
+pub(crate) fn invalid<T>(why: String) -> EvalResult<T> {
     Err(Stop::Mistake(why).into())
 }
 
@@ -175,7 +175,7 @@ impl Machine {
     fn incomplete(&self) -> EvalResult<()> {
         let first = self.target.unwrap_or(0);
         let name = &self.variables[self.slots[first..].iter().take_while(|it| it.is_some()).count()];
-        mistake(match first {
+        invalid(match first {
             0 => format!("the initial predicate gives {name} no value; write `{name} = …`"),
             _ => format!("a step gives {name}' no value; write `{name}' = …` or `UNCHANGED {name}`"),
         })

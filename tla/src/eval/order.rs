@@ -252,7 +252,7 @@ impl Order {
     }
 
     /// Fails unless TLC can tell that a value is none of these `others`, which are of another kind.
-    pub(super) fn has_other_kind(&self, value: &Value, others: &str) -> EvalResult<()> {
+    pub(super) fn check_comparable_with_kind(&self, value: &Value, others: &str) -> EvalResult<()> {
         if self.mixes_kinds && !matches!(value.view(), View::Model(_)) {
             incomparable(value, others)
         } else {

@@ -1,7 +1,7 @@
 //! The evaluator's operations on computed values: sets, functions, sequences and division.
 //!
-//! Their errors are a `mistake` if TLC reports one too. An `undefined` or a type `mismatch` leaves the verdict to TLC.
-use super::machine::{EvalResult, mismatch, mistake, undefined};
+//! An `undefined` or a type `mismatch` leaves the verdict to TLC.
+use super::machine::{EvalResult, invalid, mismatch, undefined};
 use crate::{
     translate::did_you_mean,
     value::{Value, View},
@@ -97,7 +97,7 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
         (View::Function(keys, _), View::Str(name)) => {
             match did_you_mean(name, keys.items().iter().filter_map(Value::as_str)) {
                 hint if hint.is_empty() => missing_key_error(key, &function.to_string(), false),
-                hint => mistake(format!("{function} has no field `{name}`{hint}")),
+                hint => invalid(format!("{function} has no field `{name}`{hint}")),
             }
         }
         _ if !function.is_function() => mismatch("a function", function),
@@ -108,7 +108,7 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
 pub(super) fn missing_key_error<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
     let remedy =
         if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };
-    mistake(format!("{key} is not in the domain of {function}; {remedy}"))
+    invalid(format!("{key} is not in the domain of {function}; {remedy}"))
 }
 
 /// Computes `one @@ other`, in which `one` wins for a key that both have.
@@ -129,7 +129,7 @@ pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> EvalResult<
     match items.get((first - 1) as usize..last as usize) {
         _ if first > last => Ok(Value::tuple(Vec::new())),
         Some(part) => Ok(Value::tuple(part.to_vec())),
-        None => mistake(format!("SubSeq is applied to {first}..{last}; keep that within 1..{}", items.len())),
+        None => invalid(format!("SubSeq is applied to {first}..{last}; keep that within 1..{}", items.len())),
     }
 }
 

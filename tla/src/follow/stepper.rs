@@ -79,7 +79,9 @@ impl<'a> Stepper<'a> {
         let trace_slot = evaluator.define(TRACE, trace.clone());
         for (location, assumption) in &model.assumptions {
             if !matches!(evaluator.holds(assumption), Ok(true)) {
-                return Err(to_tla_error(location.refuse("constants for which this assumption is not true")));
+                return Err(to_tla_error(
+                    location.unsupported("constants for which this assumption is not true"),
+                ));
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
@@ -183,15 +185,15 @@ impl<'a> Stepper<'a> {
 
     /// Describes a false conjunct of the next-state relation. That needs a translation which quotes the source text.
     pub(super) fn failing_in_step(&mut self, state: &State, next: Option<&State>) -> Option<String> {
-        let has_quotes = true;
-        let formula = self.spec.translate(has_quotes).ok()?.spec.next?;
+        let keeps_source_text = true;
+        let formula = self.spec.translate(keeps_source_text).ok()?.spec.next?;
         failing_conjunct(&mut self.evaluator, &formula, state, next)
     }
 
     /// Describes a false conjunct of this invariant.
     pub(super) fn failing_in_property(&mut self, property: &str, state: &State) -> Option<String> {
-        let has_quotes = true;
-        let invariants = self.spec.translate(has_quotes).ok()?.spec.invariants;
+        let keeps_source_text = true;
+        let invariants = self.spec.translate(keeps_source_text).ok()?.spec.invariants;
         let mut parts = invariants.iter().filter(|(name, _)| **name == *property);
         parts.find_map(|(_, formula)| failing_conjunct(&mut self.evaluator, formula, state, None))
     }

@@ -34,17 +34,17 @@ impl<'a> TraceSpec<'a> {
         TraceSpec { module, tla, cfg, constants }
     }
 
-    /// With `has_quotes`, the conditions carry their source text, by which a rejection is explained.
-    pub(super) fn translate(&self, has_quotes: bool) -> Result<TranslatedModel, TlaError> {
+    /// The source text of conditions serves to explain a rejection.
+    pub(super) fn translate(&self, keeps_source_text: bool) -> Result<TranslatedModel, TlaError> {
         let given: Vec<&str> = self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
-        let purpose = Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY], has_quotes };
+        let purpose = Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY], keeps_source_text };
         let model = translate(&self.tla, &self.cfg, purpose).map_err(to_tla_error)?;
         if !model.constraints.is_empty()
             || !model.action_constraints.is_empty()
             || !model.spec.has_only_invariants()
         {
             return Err(to_tla_error(
-                model.at.refuse("a cfg with a CONSTRAINT, or a PROPERTY that is not an invariant"),
+                model.at.unsupported("a cfg with a CONSTRAINT, or a PROPERTY that is not an invariant"),
             ));
         }
         Ok(model)
@@ -57,7 +57,7 @@ impl<'a> TraceSpec<'a> {
 
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
     let what = format!("trace validation does not support {}", spec_error.what);
-    if spec_error.is_mistake { spec_error } else { spec_error.at.mistake(what) }.error(None)
+    if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) }.error(None)
 }
 
 pub(super) fn bad_spec(module: &str, why: String) -> TlaError {

@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Returns the name that each such `CHOOSE` binds.
-pub(super) fn harmless_choices(spec: &Spec) -> BTreeSet<Name> {
+pub(super) fn order_only_choices(spec: &Spec) -> BTreeSet<Name> {
     let all = spec.init.iter().chain(&spec.next).flat_map(|it| descendants(it, None));
     all.filter_map(|it| if let Expr::Recursive(operator, _) = it { choice_of(operator) } else { None })
         .collect()

@@ -115,8 +115,10 @@ impl Narrowing<'_> {
     /// An argument such as `Head(queue)` or `x'` may have a value only after the action's conjuncts, so it is compared there again.
     fn with_arguments(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
-        let test_before = self.queries.register(Query::HasArguments { is_final: false }, arguments.clone());
-        let test_after = || self.queries.register(Query::HasArguments { is_final: true }, arguments.clone());
+        let test_before =
+            self.queries.register(Query::HasArguments { is_after_action: false }, arguments.clone());
+        let test_after =
+            || self.queries.register(Query::HasArguments { is_after_action: true }, arguments.clone());
         let guarded = and(test_before, action);
         let have_values = arguments.iter().all(|it| matches!(it, Expr::Var(_) | Expr::Lit(_)));
         if have_values { guarded } else { and(guarded, test_after()) }

@@ -1,12 +1,13 @@
 //! Lets a compiled action read the current line of a program's log, so that each action is compiled only once.
 //!
-//! `narrow` registers each `Query` with `LogQueries`, and puts an `Expr::HostQuery` into the formula. The evaluator calls back for the
-//! answer through its `Host` trait, by which it also reports each `CHOOSE` with several candidates.
+//! The module `narrow`, which specialises the next-state relation to one action, registers each `Query` with `LogQueries`, and puts an
+//! `Expr::HostQuery` into the formula. The evaluator calls back for the answer through its `Host` trait, by which it also reports each
+//! `CHOOSE` with several candidates.
 use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;
 
-use super::{folds::harmless_choices, line::LogLine, member_type::MemberType};
+use super::{folds::order_only_choices, line::LogLine, member_type::MemberType};
 use crate::{
     eval::{Code, EvalResult, Host, Machine},
     expr::{Expr, Name},
@@ -16,11 +17,12 @@ use crate::{
 };
 
 pub(super) enum Query {
-    /// Are the operands the logged arguments? An operand without a value is an error only in the final comparison.
-    HasArguments { is_final: bool },
+    /// Are the operands the logged arguments? An operand without a value is an error only after the action, which may assign it.
+    HasArguments { is_after_action: bool },
     /// Does the line have all these fields?
     IsLogged(Vec<LogField>),
     /// Which values of this type may the JSON in these fields stand for? The operands are the type's explicit sets.
+    /// A `MemberType` is the shape of a set's members, such as sequences of numbers.
     Decode(Vec<LogField>, MemberType),
 }
 
@@ -61,12 +63,13 @@ pub(crate) struct LogQueries {
     pub(super) line: RefCell<Rc<LogLine>>,
     /// The place of the first `CHOOSE` that had several candidates, and may affect a result.
     pub(crate) open_choice: RefCell<Option<Location>>,
-    harmless_choices: BTreeSet<Name>,
+    /// The name bound by each `CHOOSE` that only orders the terms of a fold, and so cannot affect its result.
+    order_only_choices: BTreeSet<Name>,
 }
 
 impl LogQueries {
     pub(crate) fn new(spec: &Spec) -> Self {
-        LogQueries { harmless_choices: harmless_choices(spec), ..LogQueries::default() }
+        LogQueries { order_only_choices: order_only_choices(spec), ..LogQueries::default() }
     }
 
     /// Returns an expression whose value is the answer.
@@ -88,12 +91,12 @@ impl Host for LogQueries {
     fn answer(&self, query: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value> {
         let line = self.line.borrow();
         match &self.all.borrow()[query] {
-            Query::HasArguments { is_final } => {
+            Query::HasArguments { is_after_action } => {
                 let Some(logged) = &line.arguments else { return Ok(Value::bool(true)) };
                 for (json, operand) in iter::zip(logged, operands) {
                     match operand.run(m) {
                         Ok(value) if !stands_for(json, &value) => return Ok(Value::bool(false)),
-                        Err(stop) if *is_final => return Err(stop),
+                        Err(stop) if *is_after_action => return Err(stop),
                         _ => {}
                     }
                 }
@@ -111,7 +114,7 @@ impl Host for LogQueries {
     }
 
     fn note_open_choice(&self, name: &Name, at: &Location) {
-        if !self.harmless_choices.contains(name) {
+        if !self.order_only_choices.contains(name) {
             self.open_choice.borrow_mut().get_or_insert_with(|| at.clone());
         }
     }

@@ -94,7 +94,7 @@ pub(super) struct Stepper<'a> {
 impl<'a> Stepper<'a> {
     pub(super) fn new(model: &'a TranslatedModel, max_states: usize) -> Result<Self, LogError> {
         if model.spec.next.is_none() {
-            return Err(model.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT").into());
+            return Err(model.at.invalid("the cfg needs either SPECIFICATION, or INIT and NEXT").into());
         }
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
         let queries = Rc::new(LogQueries::new(&model.spec));
@@ -103,10 +103,10 @@ impl<'a> Stepper<'a> {
             match evaluator.holds(assumption).map_err(|stop| stop.in_definition(None, at)) {
                 Ok(true) => {}
                 Ok(false) => {
-                    return Err(at.mistake("this ASSUME is false for the constants of the cfg").into());
+                    return Err(at.invalid("this ASSUME is false for the constants of the cfg").into());
                 }
                 Err(spec_error) => {
-                    return Err(spec_error.unwrap_or(at.refuse("an ASSUME this large")).into());
+                    return Err(spec_error.unwrap_or(at.unsupported("an ASSUME this large")).into());
                 }
             }
         }

@@ -111,14 +111,14 @@ impl Validation<'_> {
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
     fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<Misfit, LogError> {
-        let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { has_quotes: true })?;
+        let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
         Ok(match self.stepper.evaluation_error.clone() {
             _ if !self.possible.is_empty() => {
                 blame::explain_violation(&mut self.stepper, &quoted, line, &self.possible)
             }
             Some((at, why)) if at == line.number => return Err(LogError::Evaluation { line: at, why }),
             _ if line.action.is_none() && line.state.is_empty() => {
-                return Err(self.model.at.mistake("no state satisfies the initial predicate").into());
+                return Err(self.model.at.invalid("no state satisfies the initial predicate").into());
             }
             _ => blame::explain_line(&mut self.stepper, &quoted, line, before),
         })

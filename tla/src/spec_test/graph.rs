@@ -92,7 +92,7 @@ impl<'a> Graph<'a> {
         graph.states.add(&[], hash_of(&[]));
         for (at, assumption) in &model.assumptions {
             if !graph.evaluator.holds(assumption).map_err(|stop| graph.error(*stop))? {
-                return Err(at.mistake("this ASSUME is false").into());
+                return Err(at.invalid("this ASSUME is false").into());
             }
         }
         Ok(graph)
@@ -136,7 +136,7 @@ impl<'a> Graph<'a> {
     }
 
     /// Returns the edges with this label of a state that has been expanded.
-    pub(super) fn results(&self, state: u32, label: u32) -> Range<usize> {
+    pub(super) fn edges_with_label(&self, state: u32, label: u32) -> Range<usize> {
         let all = self.ranges[state as usize].clone().unwrap_or_default();
         let first = |label| all.start + self.edges[all.clone()].partition_point(|it| it.label < label);
         first(label)..first(label + 1)
@@ -193,7 +193,7 @@ impl<'a> Graph<'a> {
         let at = action.map_or(&self.model.at, |it| &it.at);
         if let Stop::Assertion(message) = stop {
             return at
-                .mistake(format!("the Assert {message} fails; a model check shows the path to it"))
+                .invalid(format!("the Assert {message} fails; a model check shows the path to it"))
                 .into();
         }
         match stop.in_definition(action.and_then(|it| it.qualified_name()).as_deref(), at) {

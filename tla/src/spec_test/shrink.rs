@@ -82,9 +82,8 @@ impl Walk<'_, '_> {
     fn attempt(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
-                // The results are the edges with the same action that leave the current node. After a cut, the planned edge may not be
-                // among them.
-                let Some(results) = walk.results(planned_edge)? else { break };
+                // After a cut, the planned edge may not leave the current node.
+                let Some(results) = walk.edges_with_same_label(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
                 let similar = || {
                     let inside =

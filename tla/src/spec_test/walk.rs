@@ -122,24 +122,30 @@ impl<'w, 'a> Walk<'w, 'a> {
         let key = |edge: usize| (label(edge), graph.edges[edge].target);
         all.sort_by_key(|it| key(*it));
         all.dedup_by_key(|it| key(*it));
-        let is_enabled =
-            |edges: &&[usize]| states.iter().all(|it| !graph.results(*it, label(edges[0])).is_empty());
+        let is_enabled = |edges: &&[usize]| {
+            states.iter().all(|it| !graph.edges_with_label(*it, label(edges[0])).is_empty())
+        };
         Ok(all.chunk_by(|a, b| label(*a) == label(*b)).filter(is_enabled).flatten().copied().collect())
     }
 
     /// Returns the results of an edge's label at the current node, or `None` if the subject may be in a state that does not enable it.
-    pub(super) fn results(&mut self, edge: usize) -> Result<Option<Vec<Range<usize>>>, TestError> {
+    pub(super) fn edges_with_same_label(
+        &mut self,
+        edge: usize,
+    ) -> Result<Option<Vec<Range<usize>>>, TestError> {
         let mut all = Vec::new();
         for state in self.nodes.get(self.at) {
             self.graph.edges_of(*state)?;
-            all.push(self.graph.results(*state, self.graph.edges[edge].label));
+            all.push(self.graph.edges_with_label(*state, self.graph.edges[edge].label));
         }
         Ok(Some(all).filter(|all| !all.is_empty() && !all.iter().any(Range::is_empty)))
     }
 
     /// Takes one of the current node's [candidate edges](Self::candidate_edges).
     pub(super) fn take(&mut self, planned_edge: usize) -> Result<MatchingEdges, Halt> {
-        let results = self.results(planned_edge)?.expect("each state of a node enables its candidate edges");
+        let results = self
+            .edges_with_same_label(planned_edge)?
+            .expect("each state of a node enables its candidate edges");
         self.coverage.steps += 1;
         let matching = self.subject.take(&mut self.graph, planned_edge, &results);
         self.path
@@ -174,7 +180,7 @@ impl<'w, 'a> Walk<'w, 'a> {
                 let matching = walk.take(planned_edge)?;
                 let target = |edge: usize| walk.graph.edges[edge].target;
                 let is_certain = match edges.get(step + 1) {
-                    Some(next) => walk.results(*next)?.is_some(),
+                    Some(next) => walk.edges_with_same_label(*next)?.is_some(),
                     None => matching.edges.iter().all(|it| target(*it) == target(planned_edge)),
                 };
                 if !is_certain || !matching.edges.contains(&planned_edge) {

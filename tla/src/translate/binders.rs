@@ -127,7 +127,7 @@ impl<'a> Lowering<'a> {
             if level_of_sets > Level::Constant && self.level == Level::Temporal {
                 return Err(self
                     .at
-                    .refuse("a temporal formula within a quantifier over a set that is not constant"));
+                    .unsupported("a temporal formula within a quantifier over a set that is not constant"));
             }
             let is_guard = self.evaluates_all_disjuncts(cx);
             let is_exists = sign == r"\E";
@@ -152,7 +152,7 @@ impl<'a> Lowering<'a> {
             return Ok((bound.into_iter().rfold(body, quantify), Kind::BOOLEAN));
         }
         let Some((name, set, kind)) = bound.pop().filter(|_| bound.is_empty()) else {
-            return Err(self.at.refuse("several bound names where one is needed"));
+            return Err(self.at.unsupported("several bound names where one is needed"));
         };
         let condition = self.lower_value(body, Kind::BOOLEAN, cx)?;
         if sign == "filter" {
@@ -198,7 +198,7 @@ impl<'a> Lowering<'a> {
         let mut scope = cx.scope;
         for Binder { names, is_tuple, set } in binders {
             let set = set.as_ref().ok_or_else(|| {
-                self.at.refuse(format!(r"a bound name without a set: `{} \in …`", names[0]))
+                self.at.unsupported(format!(r"a bound name without a set: `{} \in …`", names[0]))
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
@@ -208,7 +208,7 @@ impl<'a> Lowering<'a> {
                 if *is_tuple {
                     let fits =
                         |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
-                    let refusal = self.at.refuse("a tuple of names for a tuple of another length");
+                    let refusal = self.at.unsupported("a tuple of names for a tuple of another length");
                     // TLC also fails if the body uses none of the names.
                     if self.purpose.is_model_check() && !is_symbolic(&set) {
                         let each = fits(Expr::Var(name.clone()));

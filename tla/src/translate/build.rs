@@ -27,7 +27,7 @@ pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
 }
 
 /// Keeps an expression from being taken for an assignment, or being taken apart.
-pub(super) fn value_only(expr: Expr) -> Expr {
+pub(super) fn non_assigning(expr: Expr) -> Expr {
     unary_op(Expr::ValueOnly, expr)
 }
 

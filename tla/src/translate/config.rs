@@ -35,7 +35,7 @@ pub(super) enum Replacement {
 }
 
 impl Config {
-    /// Parses a cfg. A `mistake` is an error that TLC reports too, and `refuse` names a construct that this engine does not support.
+    /// Parses a cfg.
     pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, SpecError> {
         let tokens = tokens::of_cfg(file, text)?;
         let mut parser = Parser::new(file, &tokens);
@@ -51,7 +51,7 @@ impl Config {
             let mut names = Vec::new();
             while !parser.is(END) && !SECTIONS.contains(&&*parser.ahead(0).text) {
                 if parser.is(",") {
-                    return Err(parser.place().mistake(format!(
+                    return Err(parser.place().invalid(format!(
                         "the entries of {section} are separated by spaces; remove the `,`"
                     )));
                 }
@@ -61,21 +61,21 @@ impl Config {
                 if section != "CONSTANT" {
                     names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
                 } else if config.constants.iter().any(|(_, other, _)| *other == name) {
-                    return Err(at.mistake(format!("{name} has a value already")));
+                    return Err(at.invalid(format!("{name} has a value already")));
                 } else if parser.take("<-") {
                     if parser.is("[") {
-                        return Err(at.refuse("a replacement within one module, `<- [Module]`"));
+                        return Err(at.unsupported("a replacement within one module, `<- [Module]`"));
                     }
                     config.constants.push((at, name, Replacement::Definition(parser.name()?)));
                 } else {
                     if parser.is("(") {
-                        return Err(at.refuse("a value for an operator with these arguments"));
+                        return Err(at.unsupported("a value for an operator with these arguments"));
                     }
                     parser
                         .expect("=")
                         .map_err(|spec_error| misspelled_section(&at, &name).unwrap_or(spec_error))?;
                     if parser.is("[") && parser.is_ahead(2, "]") {
-                        return Err(at.refuse("a value within one module, `= [Module]`"));
+                        return Err(at.unsupported("a value within one module, `= [Module]`"));
                     }
                     let first = parser.next;
                     let value =
@@ -85,7 +85,7 @@ impl Config {
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
                     let is_expression = parser.ahead(0).kind == TokenKind::Sign && !ends;
                     let Some(value) = value.filter(|_| !is_expression) else {
-                        return Err(at.mistake(format!(
+                        return Err(at.invalid(format!(
                             "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
                              `MC{name} == …` in the module and write `{name} <- MC{name}`"
                         )));
@@ -107,13 +107,13 @@ impl Config {
                 "CONSTRAINT" | "CONSTRAINTS" => config.constraints.append(&mut names),
                 "ACTION_CONSTRAINT" | "ACTION_CONSTRAINTS" => config.action_constraints.append(&mut names),
                 "SYMMETRY" | "VIEW" | "ALIAS" if is_one => config.ignored.push((section, names.remove(0))),
-                "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.refuse("a POSTCONDITION")),
+                "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.unsupported("a POSTCONDITION")),
                 _ => {
                     let misspelled =
                         names.iter().skip(1).find_map(|it| misspelled_section(&it.at, name_of(it)));
                     let what = if section == "CHECK_DEADLOCK" { "TRUE or FALSE" } else { "one name" };
                     return Err(misspelled
-                        .unwrap_or_else(|| at.mistake(format!("{section} must appear once, with {what}"))));
+                        .unwrap_or_else(|| at.invalid(format!("{section} must appear once, with {what}"))));
                 }
             }
         }
@@ -161,10 +161,10 @@ fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
         (TokenKind::Name, truth @ ("TRUE" | "FALSE")) => Literal::Bool(truth == "TRUE"),
         // TLC gives a name such as `p_1` the type `p`, and refuses to compare it with values of other types.
         (TokenKind::Name, name) if name.len() > 2 && name.as_bytes()[1] == b'_' => {
-            return Err(parser.place().refuse(format!("the typed model value {name}")));
+            return Err(parser.place().unsupported(format!("the typed model value {name}")));
         }
         (TokenKind::Name, name) => Literal::Model(name.into()),
-        (TokenKind::Sign, "-") => return Err(parser.place().refuse("a negative number in a cfg")),
+        (TokenKind::Sign, "-") => return Err(parser.place().unsupported("a negative number in a cfg")),
         _ => return Err(parser.unexpected("a number, a string, a model value or a set of these")),
     };
     parser.next += 1;

@@ -30,12 +30,12 @@ pub(crate) struct SpecError {
 }
 
 impl Location {
-    pub(crate) fn refuse(&self, construct: impl Into<String>) -> SpecError {
+    pub(crate) fn unsupported(&self, construct: impl Into<String>) -> SpecError {
         SpecError { at: self.clone(), what: construct.into(), is_mistake: false }
     }
 
     /// Reports what TLC rejects too.
-    pub(crate) fn mistake(&self, sentence: impl Into<String>) -> SpecError {
+    pub(crate) fn invalid(&self, sentence: impl Into<String>) -> SpecError {
         SpecError { at: self.clone(), what: sentence.into(), is_mistake: true }
     }
 }

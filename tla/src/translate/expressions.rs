@@ -1,6 +1,6 @@
 //! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the TLA+ tools.
 //!
-//! A sign is an operator, bracket or keyword. `mistake` makes an error that TLC reports too, and `refuse` leaves a construct to TLC.
+//! A sign is an operator, bracket or keyword.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -94,7 +94,9 @@ impl Parser<'_> {
     fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
-            return Err(self.place().refuse(format!("an expression that nests more than {MAX_DEPTH} deep")));
+            return Err(self
+                .place()
+                .unsupported(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
         let start = self.next;
         let mut node = self.prefixed(left)?;
@@ -210,7 +212,7 @@ impl Parser<'_> {
                 it.is_local || !matches!(it.what, UnitKind::Definition(_) | UnitKind::Recursive(_))
             });
             if let Some(unit) = other {
-                return Err(unit.at.refuse("a LET with anything other than definitions"));
+                return Err(unit.at.unsupported("a LET with anything other than definitions"));
             }
             Form::Let(units, Box::new(self.expression_after("IN")?))
         } else if self.take("LAMBDA") {
@@ -271,7 +273,7 @@ impl Parser<'_> {
             (TokenKind::Number, digits) => {
                 let number = digits
                     .parse::<i32>()
-                    .map_err(|_| at.refuse(format!("{digits}, which needs more than 32 bits")))?;
+                    .map_err(|_| at.unsupported(format!("{digits}, which needs more than 32 bits")))?;
                 Form::Number(number.into())
             }
             (_, "@") => Form::Call(vec!["@".into()], Vec::new()),
@@ -440,7 +442,7 @@ impl Parser<'_> {
     }
 
     fn conflict(&self, left: Operator, right: Operator) -> SpecError {
-        self.place().mistake(format!(
+        self.place().invalid(format!(
             "`{}` and `{}` need parentheses, since neither binds tighter",
             left.sign, right.sign
         ))

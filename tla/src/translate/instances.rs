@@ -52,7 +52,7 @@ impl<'a> SymbolTable<'a> {
         let mut exports = self.exports(module, &mut module_group)?;
         if let Some((name, _)) = with.iter().find(|(name, _)| !module_group.declared.contains(&&**name)) {
             let hint = did_you_mean(name, module_group.declared);
-            return Err(at.mistake(format!("{module} has no constant or variable `{name}`{hint}")));
+            return Err(at.invalid(format!("{module} has no constant or variable `{name}`{hint}")));
         }
         self.instances[number].has_parameters = !module_group.declared.is_empty();
         if module_group.has_variables {
@@ -93,8 +93,8 @@ impl<'a> SymbolTable<'a> {
             None => self.lookup(outer, name).filter(|it| self.symbols[*it].arities.len() == arity).ok_or_else(|| {
                 let misspelled = with.iter().map(|(it, node)| (it, node, did_you_mean(it, [name]))).find(|(.., hint)| !hint.is_empty());
                 match misspelled {
-                    Some((it, node, hint)) => node.at.mistake(format!("this INSTANCE substitutes for `{it}`, and not for `{name}`{hint}")),
-                    None => unit.at.mistake(format!("an INSTANCE of this module has nothing for {name}; write `WITH {name} <- …` there")),
+                    Some((it, node, hint)) => node.at.invalid(format!("this INSTANCE substitutes for `{it}`, and not for `{name}`{hint}")),
+                    None => unit.at.invalid(format!("an INSTANCE of this module has nothing for {name}; write `WITH {name} <- …` there")),
                 }
             })?,
         };

@@ -126,7 +126,7 @@ impl Lowering<'_> {
                 for element in elements.iter() {
                     let kind = self.kind_of(element)?;
                     if !self.kinds.unify(kind, all) && self.purpose.is_model_check() {
-                        return Err(self.at.refuse("a set in the cfg with values of different kinds"));
+                        return Err(self.at.unsupported("a set in the cfg with values of different kinds"));
                     }
                 }
                 self.kinds.set(all)

@@ -36,7 +36,7 @@ fn joined(parts: &[LevelInfo]) -> LevelInfo {
 }
 
 fn level_error(at: &Location) -> SpecError {
-    at.mistake("a level error: a variable, prime or temporal operator appears where TLA+ allows none")
+    at.invalid("a level error: a variable, prime or temporal operator appears where TLA+ allows none")
 }
 
 impl SymbolTable<'_> {

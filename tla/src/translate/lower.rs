@@ -3,7 +3,7 @@
 //! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are pushed down to the variables.
 //! Only recursive definitions remain calls.
 //!
-//! A `Kind` is an inferred type. To `refuse` a construct is to report it as unsupported, without blaming the spec.
+//! A `Kind` is an inferred type.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -12,7 +12,7 @@ use std::{
 
 use super::{
     Action, Bound, Location, Purpose, Ranks, SpecError,
-    build::{and, binary_op, int, value_only},
+    build::{and, binary_op, int, non_assigning},
     config::Replacement,
     enabled::EnabledScope,
     kinds::{Kind, Kinds},
@@ -152,7 +152,7 @@ impl<'a> Lowering<'a> {
         self.size += 1;
         self.depth += 1;
         if self.size > MAX_NODES || self.depth > MAX_DEPTH {
-            return Err(node.at.refuse("definitions that grow this large when they are expanded"));
+            return Err(node.at.unsupported("definitions that grow this large when they are expanded"));
         }
         let outer_level = mem::replace(&mut self.level, Level::Constant);
         let outer_at = mem::replace(&mut self.at, &node.at);
@@ -183,7 +183,7 @@ impl<'a> Lowering<'a> {
             Form::Let(units, body) => self.lower_let(units, body, cx)?,
             Form::Except(function, updates) => self.lower_except(function, updates, cx)?,
             Form::Unreadable(spec_error) => return Err(spec_error.clone()),
-            Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
+            Form::Lambda(..) => return Err(self.at.unsupported("a LAMBDA where a value is needed")),
         };
         // For some purposes, a condition keeps its source text, so that an error can quote it.
         let expr = self.quoted(node, expr, kind, cx);
@@ -204,7 +204,7 @@ impl<'a> Lowering<'a> {
 
     /// Translates the use of a name. The arguments are symbols, too.
     pub(super) fn call(&mut self, symbol: usize, arguments: &[usize], cx: Context) -> Lowered {
-        if let Some(replacement) = self.replacement(symbol)? {
+        if let Some(replacement) = self.cfg_override(symbol)? {
             return match replacement {
                 Replacement::Value(value) => Ok((Expr::Lit(value.clone()), self.kind_of(value)?)),
                 Replacement::Definition(name) => {
@@ -235,7 +235,7 @@ impl<'a> Lowering<'a> {
             Meaning::Standard(name) => self.lower_standard(name, arguments, cx),
             // This name holds a value that was computed in one state, so a prime cannot be pushed into it.
             Meaning::Bound(_, Some(is_primed)) if is_primed != cx.is_primed => {
-                Err(self.at.refuse("a prime on `@`, or on a name that a recursive definition binds"))
+                Err(self.at.unsupported("a prime on `@`, or on a name that a recursive definition binds"))
             }
             Meaning::Bound(term, _) => {
                 self.level = self.level.max(term.level);
@@ -253,13 +253,13 @@ impl<'a> Lowering<'a> {
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
                         let (name, domain, key_kind, _) = self.as_one_binder(binders, cx.within(scope))?;
                         let (body, value_kind) =
-                            self.apply_recursive(symbol, (Expr::Var(name.clone()), key_kind), cx)?;
+                            self.apply_recursive_function(symbol, (Expr::Var(name.clone()), key_kind), cx)?;
                         (
                             Expr::FnDef(name, domain.into(), body.into()),
                             self.kinds.function(key_kind, value_kind),
                         )
                     }
-                    _ if is_recursive => self.call_recursive(symbol, definition, arguments, cx)?,
+                    _ if is_recursive => self.call_recursive_operator(symbol, definition, arguments, cx)?,
                     _ if arguments.is_empty() => {
                         self.lower_shared(symbol, &definition.body, cx.within(scope))?
                     }
@@ -273,7 +273,7 @@ impl<'a> Lowering<'a> {
                     // TLC computes a constant definition before the search, so it does not branch within one.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
-                        .map(|(expr, kind)| (value_only(expr), kind)),
+                        .map(|(expr, kind)| (non_assigning(expr), kind)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || self.purpose.is_log() => {
                         let arguments = self.shown_arguments(definition, arguments, cx);
@@ -286,7 +286,7 @@ impl<'a> Lowering<'a> {
                 }
             }
             Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
-                Err(self.at.refuse("a name without a value"))
+                Err(self.at.unsupported("a name without a value"))
             }
         }
     }
@@ -306,7 +306,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Returns the cfg's replacement for this symbol.
-    pub(super) fn replacement(&self, symbol: usize) -> Result<Option<&'a Replacement>, SpecError> {
+    pub(super) fn cfg_override(&self, symbol: usize) -> Result<Option<&'a Replacement>, SpecError> {
         let entry = &self.names.symbols[symbol];
         let is_same = |other: usize| match (&entry.meaning, &self.names.symbols[other].meaning) {
             (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
@@ -317,7 +317,7 @@ impl<'a> Lowering<'a> {
         };
         match self.replacements.iter().find(|(other, _)| is_same(*other)) {
             Some(_) if entry.instance.is_some() => {
-                Err(self.at.refuse("a definition that the cfg replaces, within an INSTANCE"))
+                Err(self.at.unsupported("a definition that the cfg replaces, within an INSTANCE"))
             }
             found => Ok(found.map(|(_, replacement)| *replacement)),
         }
@@ -359,19 +359,19 @@ impl<'a> Lowering<'a> {
                     and(iter::zip(after, before).map(|(a, b)| equal(a, b)))
                 }
                 (after @ Expr::Prime(_), _) => binary_op(Expr::Eq, after.clone(), before.clone()),
-                _ => value_only(binary_op(Expr::Eq, after.clone(), before.clone())),
+                _ => non_assigning(binary_op(Expr::Eq, after.clone(), before.clone())),
             }
         }
         let (after, kind) = self.primed(node, cx)?;
         let before = self.lower_value(node, kind, cx)?;
         // As a value, a tuple is compared whole, which fails if one of its variables has no next value yet.
         let is_whole = cx.role == Role::Value && self.purpose.is_model_check();
-        Ok(if is_whole { value_only(binary_op(Expr::Eq, after, before)) } else { equal(&after, &before) })
+        Ok(if is_whole { non_assigning(binary_op(Expr::Eq, after, before)) } else { equal(&after, &before) })
     }
 
     pub(super) fn primed(&mut self, node: &'a Node, cx: Context) -> Lowered {
         if cx.is_primed {
-            return Err(self.at.refuse("a prime on a primed expression"));
+            return Err(self.at.unsupported("a prime on a primed expression"));
         }
         let kind = self.kinds.unknown();
         Ok((self.lower_value(node, kind, Context { is_primed: true, ..cx })?, kind))

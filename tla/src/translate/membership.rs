@@ -11,7 +11,7 @@ use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
 impl Lowering<'_> {
     /// Translates `element \in set`, with the element computed once.
     pub(super) fn membership(&mut self, element: Expr, set: Expr) -> Expr {
-        after_evaluating(self.operands_of(&set), self.member_once(element, set))
+        after_evaluating(self.eager_parts_of(&set), self.member_once(element, set))
     }
 
     fn member_once(&mut self, element: Expr, set: Expr) -> Expr {
@@ -24,7 +24,7 @@ impl Lowering<'_> {
     }
 
     /// Returns the parts of a set that TLC computes before it tests membership, and that `member` may skip.
-    pub(super) fn operands_of(&self, set: &Expr) -> Vec<Expr> {
+    pub(super) fn eager_parts_of(&self, set: &Expr) -> Vec<Expr> {
         let mut operands = Vec::new();
         if self.purpose.is_model_check() && is_tested_by_parts(set) {
             add_operands(set, self.mixes_kinds, &mut operands);
@@ -130,7 +130,8 @@ impl Lowering<'_> {
         if !self.purpose.is_model_check() || self.is_bundled_line() {
             return shape;
         }
-        let refusal = self.at.refuse(format!("a value of another shape in a test of membership in {what}"));
+        let refusal =
+            self.at.unsupported(format!("a value of another shape in a test of membership in {what}"));
         binary_op(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
     }
 

@@ -2,7 +2,6 @@
 //! turns the syntax of each formula into an expression, and infers its type, or kind.
 //!
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
-//! Of the errors, `mistake` is for what TLC rejects too, and `refuse` for what this engine does not support.
 use std::{mem, sync::Arc};
 
 use super::{
@@ -28,7 +27,7 @@ pub(super) fn translate(
         _ if !model.mixes_kinds => Ok(model),
         Some((section, node)) => Err(node
             .at
-            .refuse(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
+            .unsupported(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
         // The formulas before the first conflict need guards too.
         None => translate_once(modules, root, config, purpose, true),
     }
@@ -63,7 +62,7 @@ fn translate_once(
         (Some(node), None, None) => {
             let formula = lowering.formula(node, cx.with(Role::Init))?;
             split_specification(&mut model.spec, formula)
-                .ok_or_else(|| node.at.refuse(UNSUPPORTED_SPECIFICATION))?;
+                .ok_or_else(|| node.at.unsupported(UNSUPPORTED_SPECIFICATION))?;
         }
         (None, Some(init), Some(next)) => {
             model.spec.init = Some(lowering.formula_up_to(Level::State, init, cx.with(Role::Init))?);
@@ -73,7 +72,7 @@ fn translate_once(
         (None, None, None)
             if model.spec.vars.is_empty() && config.invariants.is_empty() && config.properties.is_empty() => {
         }
-        _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
+        _ => return Err(root.at.invalid("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
     // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
@@ -88,7 +87,7 @@ fn translate_once(
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.symbols[it].level_info.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
-            return Err(node.at.mistake(format!(
+            return Err(node.at.invalid(format!(
                 "{name} is a temporal formula, not an invariant; write `PROPERTY {name}`"
             )));
         }
@@ -115,7 +114,7 @@ fn translate_once(
         let formula = lowering.formula(node, cx)?;
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         if !is_property(&formula) {
-            return Err(node.at.refuse(format!("the shape of the property {}", name_of(node))));
+            return Err(node.at.unsupported(format!("the shape of the property {}", name_of(node))));
         }
         if !is_temporal(&formula) {
             model.warnings.push(format!(
@@ -177,7 +176,7 @@ impl<'a> Lowering<'a> {
         if self.level > level {
             return Err(node
                 .at
-                .mistake("this formula has variables, primes or temporal operators where TLC allows none"));
+                .invalid("this formula has variables, primes or temporal operators where TLC allows none"));
         }
         Ok(formula)
     }
@@ -199,8 +198,8 @@ fn replacements<'a>(
             .map(|(at, it, _)| (at, it, did_you_mean(it, [*name])))
             .find(|(.., hint)| !hint.is_empty());
         return Err(match misspelled {
-            Some((at, it, hint)) => at.mistake(format!("there is no constant `{it}`{hint}")),
-            None => at.mistake(format!(
+            Some((at, it, hint)) => at.invalid(format!("there is no constant `{it}`{hint}")),
+            None => at.invalid(format!(
                 "the constant {name} has no value; write `CONSTANT {name} = …` into the cfg"
             )),
         });
@@ -211,7 +210,7 @@ fn replacements<'a>(
             Replacement::Value(_) if names.lookup(scope, name).is_none() => continue,
             Replacement::Value(_) => &[][..],
             Replacement::Definition(other) if is_set(other) => {
-                return Err(at.refuse("a chain of replacements"));
+                return Err(at.unsupported("a chain of replacements"));
             }
             Replacement::Definition(other) => &names.symbols[names.find(at, scope, other)?].arities,
         };
@@ -219,17 +218,17 @@ fn replacements<'a>(
         if names.symbols[symbol].arities != arities
             || matches!(names.symbols[symbol].meaning, Meaning::Variable(_))
         {
-            return Err(at.refuse(format!("this replacement of {name}")));
+            return Err(at.unsupported(format!("this replacement of {name}")));
         }
         if ["TRUE", "FALSE", "BOOLEAN", "STRING"].contains(&&**name) {
-            return Err(at.refuse(format!("a replacement of {name}, which is part of the language")));
+            return Err(at.unsupported(format!("a replacement of {name}, which is part of the language")));
         }
         if let (Meaning::Constant(_), Replacement::Definition(other)) =
             (&names.symbols[symbol].meaning, replacement)
             && arities.is_empty()
             && names.symbols[names.find(at, scope, other)?].level_info.level > Level::Constant
         {
-            return Err(at.refuse(format!("{other}, which is not constant, for the constant {name}")));
+            return Err(at.unsupported(format!("{other}, which is not constant, for the constant {name}")));
         }
         all.push((symbol, replacement));
     }

@@ -1,14 +1,15 @@
 //! Translates the operators of TLA+ and of its standard modules, and refuses those that the engine does not support.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`), and `value_only` keeps the evaluator
-//! from taking an expression for an assignment. A model check must fail wherever TLC does, so it gets more guards than trace validation.
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
+//! A model check must fail wherever TLC does, so it gets more guards than trace validation.
 //!
-//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword. `refuse` makes the error for an unsupported
-//! construct, and `mistake` for one that TLC rejects too.
+//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword.
 use super::{
     SpecError,
     actions::has_only_named_alternatives,
-    build::{after_evaluating, and, applied, binary_op, guarded, if_else, int, truth, unary_op, value_only},
+    build::{
+        after_evaluating, and, applied, binary_op, guarded, if_else, int, non_assigning, truth, unary_op,
+    },
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
@@ -37,7 +38,7 @@ impl<'a> Lowering<'a> {
             ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
             ("::", [inner]) => match self.lower(inner, cx)? {
                 Term { expr, kind, level: Level::Constant | Level::State } => Ok((expr, kind)),
-                _ => Err(self.at.refuse("a label on an action or a temporal formula")),
+                _ => Err(self.at.unsupported("a label on an action or a temporal formula")),
             },
             ("'", [inner]) => self.primed(inner, cx),
             ("IF", [condition, then, otherwise]) => {
@@ -68,7 +69,7 @@ impl<'a> Lowering<'a> {
                     self.unify(term.kind, kind);
                     arms.push((guard, term.expr));
                 }
-                let no_arm = self.at.mistake("this CASE has no true arm; add one, or `OTHER -> …`");
+                let no_arm = self.at.invalid("this CASE has no true arm; add one, or `OTHER -> …`");
                 arms.push((truth(true), Expr::Fail(no_arm.into())));
                 Ok((Expr::Case(arms), kind))
             }
@@ -124,13 +125,13 @@ impl<'a> Lowering<'a> {
                 let is_computed =
                     self.purpose.is_model_check() && self.recursive_function(function, cx.scope).is_none();
                 let function = self.lower_value(function, kind, cx)?;
-                let function = if is_computed { value_only(function) } else { function };
+                let function = if is_computed { non_assigning(function) } else { function };
                 Ok((unary_op(Expr::Domain, function), self.kinds.set(key)))
             }
             ("apply" | ".", [function, key]) => {
                 if let Some(symbol) = self.recursive_function(function, cx.scope) {
                     let key = self.lower_any(key, cx)?;
-                    return self.apply_recursive(symbol, key, cx);
+                    return self.apply_recursive_function(symbol, key, cx);
                 }
                 let (function, kind) = self.lower_any(function, cx)?;
                 let (key, kind) = self.lower_key(kind, key, cx)?;
@@ -191,7 +192,7 @@ impl<'a> Lowering<'a> {
                     _ => false,
                 };
                 let test = match sign {
-                    "=" if assigns => return Ok(binary_op(Expr::Eq, left, value_only(right))),
+                    "=" if assigns => return Ok(binary_op(Expr::Eq, left, non_assigning(right))),
                     r"\in" if assigns => {
                         let test = self.membership(left.clone(), right.clone());
                         return Ok(Expr::AssignFromSet([left, right, test].into()));
@@ -199,22 +200,22 @@ impl<'a> Lowering<'a> {
                     "=" => binary_op(Expr::Eq, left, right),
                     "#" => binary_op(Expr::Neq, left, right),
                     // A translation that quotes its source is used to explain rejections. That needs the operands, which `test` hides.
-                    r"\in" if self.purpose.has_quotes() => {
+                    r"\in" if self.purpose.keeps_source_text() => {
                         let test = self.membership(left.clone(), right.clone());
-                        value_only(Expr::AssignFromSet([left, right, test].into()))
+                        non_assigning(Expr::AssignFromSet([left, right, test].into()))
                     }
                     r"\in" => self.membership(left, right),
                     _ => unary_op(Expr::Not, self.membership(left, right)),
                 };
-                if cx.role == Role::Init || self.level == Level::Action { value_only(test) } else { test }
+                if cx.role == Role::Init || self.level == Level::Action { non_assigning(test) } else { test }
             }
             (r"\subseteq", [part, whole]) => {
                 let (part, element) = self.lower_set(part, cx)?;
                 let kind = self.kinds.set(element);
                 let whole = self.lower_value(whole, kind, cx)?;
                 // TLC evaluates these parts of the set first, so an error in one must show even if the subset test skips it.
-                let eager_parts = self.operands_of(&whole);
-                value_only(after_evaluating(eager_parts, self.subset(part, whole)))
+                let eager_parts = self.eager_parts_of(&whole);
+                non_assigning(after_evaluating(eager_parts, self.subset(part, whole)))
             }
             ("UNCHANGED", [inner]) => self.unchanged(inner, cx)?,
             ("[A]_v", [action, subscript]) => {
@@ -253,14 +254,14 @@ impl<'a> Lowering<'a> {
                 self.temporal_operand(one, cx)?,
                 self.temporal_operand(other, cx)?,
             )),
-            _ => Err(self.at.refuse(format!("`{sign}` in this place"))),
+            _ => Err(self.at.unsupported(format!("`{sign}` in this place"))),
         }
     }
 
     fn temporal_operand(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
         if term.level == Level::Action {
-            Err(self.at.refuse("an action under a temporal operator"))
+            Err(self.at.unsupported("an action under a temporal operator"))
         } else {
             Ok(term.expr)
         }
@@ -305,7 +306,7 @@ impl<'a> Lowering<'a> {
             "Print" => (&[key, item], item),
             "PrintT" => (&[item], Kind::BOOLEAN),
             "ToString" if self.purpose.is_model_check() || self.purpose.is_log() => (&[item], Kind::TEXT),
-            _ => return Err(self.at.refuse(format!("the operator {name}"))),
+            _ => return Err(self.at.unsupported(format!("the operator {name}"))),
         };
         let mut values = Vec::new();
         for (argument, parameter) in arguments.iter().zip(parameters) {
@@ -359,13 +360,13 @@ impl<'a> Lowering<'a> {
                     Expr::SetEnum(vec![a.clone(), b.clone()]),
                     Expr::SetEnum(vec![int(0)]),
                 );
-                guarded(is_defined, binary_op(Expr::Exp, a, b), &self.at.refuse("0^0"))
+                guarded(is_defined, binary_op(Expr::Exp, a, b), &self.at.unsupported("0^0"))
             }
             "%" if is_positive(&b) => binary_op(Expr::Mod, a, b),
             "%" => {
                 let error = self
                     .at
-                    .mistake("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
+                    .invalid("`%` is applied to a divisor that is not positive; guard it with `… > 0`");
                 guarded(binary_op(Expr::Gt, b.clone(), int(0)), binary_op(Expr::Mod, a, b), &error)
             }
             "<" => binary_op(Expr::Lt, a, b),
@@ -382,12 +383,12 @@ impl<'a> Lowering<'a> {
             "IsFiniteSet" => unary_op(Expr::IsFiniteSet, a),
             ":>" => binary_op(Expr::SingleFn, a, b),
             "@@" => binary_op(Expr::FnMerge, a, b),
-            "TLCEval" => value_only(a),
+            "TLCEval" => non_assigning(a),
             "Print" => binary_op(Expr::Print, a, b),
             "PrintT" => binary_op(Expr::Print, a, truth(true)),
             "ToString" => unary_op(Expr::ToString, a),
             _ if self.purpose.is_model_check() => Expr::Assert(self.at.clone(), a.into(), b.into()),
-            _ => guarded(a, truth(true), &self.at.refuse("an Assert that fails")),
+            _ => guarded(a, truth(true), &self.at.unsupported("an Assert that fails")),
         }
     }
 }

@@ -18,7 +18,7 @@ const MAX_TOKENS: usize = 80;
 impl Lowering<'_> {
     /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
     pub(super) fn quoted(&self, node: &Node, expr: Expr, kind: Kind, cx: Context) -> Expr {
-        if !self.purpose.has_quotes() {
+        if !self.purpose.keeps_source_text() {
             return expr;
         }
         // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.

@@ -23,8 +23,7 @@ fn is_one_of(signs: &str, token: &Token) -> bool {
 }
 
 impl Parser<'_> {
-    /// Returns the error for the next token. `expected` names what would fit in its place. `refuse` reports unsupported TLA+, and
-    /// `mistake` what TLC rejects too.
+    /// Returns the error for the next token. `expected` names what would fit in its place.
     pub(super) fn unexpected(&self, expected: &str) -> SpecError {
         let at = self.place();
         let token @ Token { text, column, kind, .. } = self.ahead(0);
@@ -33,23 +32,23 @@ impl Parser<'_> {
         let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
         let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
         if *kind == TokenKind::Unsupported {
-            return at.refuse(text);
+            return at.unsupported(text);
         } else if is_one_of(PROOF_KEYWORDS, token) {
-            return at.refuse("a proof");
+            return at.unsupported("a proof");
         } else if is_not_equal {
-            return at.mistake("`!=` is not a TLA+ operator; did you mean `#`?");
+            return at.invalid("`!=` is not a TLA+ operator; did you mean `#`?");
         } else if text == "!" && follows(")") {
-            return at.refuse("an INSTANCE with parameters");
+            return at.unsupported("an INSTANCE with parameters");
         } else if follows("!") || text == "!" {
-            return at.refuse("`!` that selects a part of a definition");
+            return at.unsupported("`!` that selects a part of a definition");
         } else if follows(".") && *kind == TokenKind::Number {
-            return at.refuse("a number with a decimal point");
+            return at.unsupported("a number with a decimal point");
         } else if is_one_of(UNSUPPORTED, token) && expected.is_empty() || is_one_of("_ :: MODULE", token) {
-            return at.refuse(format!("`{text}` in column {column}"));
+            return at.unsupported(format!("`{text}` in column {column}"));
         } else if is_operator && follows("( , <- WITH") && is_one_of(", ) <-", self.ahead(1))
             || follows("<-") && is_operator
         {
-            return at.refuse(format!("`{text}` in the place of a name"));
+            return at.unsupported(format!("`{text}` in the place of a name"));
         }
         let is_like_a_keyword = |it: &&Token| {
             it.kind == TokenKind::Name
@@ -75,7 +74,7 @@ impl Parser<'_> {
                 "" => String::new(),
                 _ => format!(", where {expected} is expected"),
             };
-            at.mistake(format!("syntax error at {found}{why}"))
+            at.invalid(format!("syntax error at {found}{why}"))
         })
     }
 

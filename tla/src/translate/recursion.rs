@@ -7,7 +7,7 @@ use std::iter;
 
 use super::{
     SpecError,
-    build::{guarded, value_only},
+    build::{guarded, non_assigning},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::{Meaning, Scope},
@@ -35,7 +35,7 @@ struct Specialisation {
     operators: Vec<usize>,
 }
 
-/// A definition that needs more specialisations than this within itself makes a new operator in each call.
+/// A definition that nests more specialisations than this is rejected as unsupported: it probably makes a new operator in each call.
 const MAX_SPECIALISATIONS: usize = 6;
 
 impl<'a> Lowering<'a> {
@@ -44,7 +44,7 @@ impl<'a> Lowering<'a> {
         let Form::Call(path, _) = &node.form else { return None };
         let symbol = self.resolve_alias(self.names.resolve(&node.at, scope, path).ok()?);
         let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning else { return None };
-        (definition.is_recursive_function && matches!(self.replacement(symbol), Ok(None))).then_some(symbol)
+        (definition.is_recursive_function && matches!(self.cfg_override(symbol), Ok(None))).then_some(symbol)
     }
 
     /// Follows an argument that is only a name to the symbol of that name.
@@ -59,11 +59,16 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    pub(super) fn apply_recursive(&mut self, symbol: usize, key: (Expr, Kind), cx: Context) -> Lowered {
-        self.recurse(symbol, vec![key], Vec::new(), cx.with(Role::Value))
+    pub(super) fn apply_recursive_function(
+        &mut self,
+        symbol: usize,
+        key: (Expr, Kind),
+        cx: Context,
+    ) -> Lowered {
+        self.lower_recursive_call(symbol, vec![key], Vec::new(), cx.with(Role::Value))
     }
 
-    pub(super) fn call_recursive(
+    pub(super) fn call_recursive_operator(
         &mut self,
         symbol: usize,
         definition: &Definition,
@@ -78,11 +83,11 @@ impl<'a> Lowering<'a> {
                 _ => operators.push(self.resolve_alias(*argument)),
             }
         }
-        self.recurse(symbol, values, operators, cx)
+        self.lower_recursive_call(symbol, values, operators, cx)
     }
 
     /// Lowers a call. The outermost call of a specialisation also lowers the body, and inner calls refer to that by name.
-    fn recurse(
+    fn lower_recursive_call(
         &mut self,
         symbol: usize,
         values: Vec<(Expr, Kind)>,
@@ -93,7 +98,7 @@ impl<'a> Lowering<'a> {
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        let in_role = |call| if role == Role::Value { value_only(call) } else { call };
+        let in_role = |call| if role == Role::Value { non_assigning(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result = outer.result;
@@ -105,13 +110,13 @@ impl<'a> Lowering<'a> {
             return Ok((in_role(call), result));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.symbols[symbol].meaning else {
-            return Err(self.at.refuse("a name without a value"));
+            return Err(self.at.unsupported("a name without a value"));
         };
         let at = definition.body.at.clone();
         if self.recursions.iter().filter(|it| it.specialisation.symbol == symbol).count()
             >= MAX_SPECIALISATIONS
         {
-            return Err(at.refuse("a recursive operator that passes a new operator to each call"));
+            return Err(at.unsupported("a recursive operator that passes a new operator to each call"));
         }
         let name = self.fresh(&definition.name);
         let result = self.kinds.unknown();
@@ -145,7 +150,7 @@ impl<'a> Lowering<'a> {
             self.unify(key, kinds[0]);
             let is_key = self.member(&Expr::Var(name.clone()), domain);
             let body = self.lower(body, cx.within(scope))?;
-            let domain_error = self.at.mistake(format!(
+            let domain_error = self.at.invalid(format!(
                 r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
                 definition.name
             ));

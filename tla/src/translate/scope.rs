@@ -1,8 +1,8 @@
 //! Name resolution: the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
-//! rejects these also where the model does not use the definition. Such an error is a `mistake`, whereas `refuse` reports what this
-//! engine does not support. A level says whether an expression is constant, or depends on a state, a step or a behaviour.
+//! rejects these also where the model does not use the definition.
+//! A level says whether an expression is constant, or depends on a state, a step or a behaviour.
 use std::{collections::HashMap, iter};
 
 use super::{
@@ -177,7 +177,7 @@ impl<'a> SymbolTable<'a> {
             }
         }
         if self.symbols[first..].iter().any(|symbol| matches!(symbol.meaning, Meaning::ForwardDeclared)) {
-            return Err(module.at.mistake("an operator is declared RECURSIVE, and never defined"));
+            return Err(module.at.invalid("an operator is declared RECURSIVE, and never defined"));
         }
         self.symbols[first..].iter_mut().for_each(|symbol| symbol.instance = symbol.instance.or(instance));
         Ok((scope, exports))
@@ -224,11 +224,11 @@ impl<'a> SymbolTable<'a> {
                 Some((old, ..)) if self.is_same_definition(old, symbol) => {}
                 // SANY only warns of some names that come twice from other modules.
                 Some((old, ..)) if [old, symbol].iter().any(|it| self.symbols[*it].instance.is_some()) => {
-                    return Err(at.refuse(format!("a second meaning for the name {name}")));
+                    return Err(at.unsupported(format!("a second meaning for the name {name}")));
                 }
                 Some(_) => {
                     return Err(
-                        at.mistake(format!("`{name}` is already defined; give this one another name"))
+                        at.invalid(format!("`{name}` is already defined; give this one another name"))
                     );
                 }
             }
@@ -287,7 +287,7 @@ impl<'a> SymbolTable<'a> {
                 let symbol = self.resolve(&node.at, scope, path)?;
                 let Symbol { arities, meaning, .. } = &self.symbols[symbol];
                 if matches!(meaning, Meaning::Instance(_)) {
-                    return Err(node.at.mistake(format!(
+                    return Err(node.at.invalid(format!(
                         "`{0}` is an INSTANCE; write `{0}!` and one of its definitions",
                         path.join("!")
                     )));
@@ -299,7 +299,7 @@ impl<'a> SymbolTable<'a> {
                     let plural = if takes == 1 { "" } else { "s" };
                     return Err(node
                         .at
-                        .mistake(format!("`{name}` takes {takes} argument{plural}, but is given {has}")));
+                        .invalid(format!("`{name}` takes {takes} argument{plural}, but is given {has}")));
                 }
                 let arities = arities.clone();
                 for (argument, arity) in iter::zip(arguments, arities) {
@@ -316,7 +316,7 @@ impl<'a> SymbolTable<'a> {
             Form::Record(_, fields) => {
                 for (index, (name, value)) in fields.iter().enumerate() {
                     if fields[..index].iter().any(|(other, _)| other == name) {
-                        return Err(node.at.mistake(format!("this record has the field {name} twice")));
+                        return Err(node.at.invalid(format!("this record has the field {name} twice")));
                     }
                     levels.push(self.check(value, scope)?);
                 }
@@ -336,7 +336,7 @@ impl<'a> SymbolTable<'a> {
                 let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
                 self.check(body, inner)
             }
-            Form::Lambda(..) => Err(node.at.refuse("a LAMBDA where a value is needed")),
+            Form::Lambda(..) => Err(node.at.unsupported("a LAMBDA where a value is needed")),
             Form::Except(function, updates) => {
                 levels.push(self.check(function, scope)?);
                 let inner = self.bind(scope, "@", Meaning::Formal);
@@ -370,7 +370,9 @@ impl<'a> SymbolTable<'a> {
                 let symbol = self.resolve(&node.at, scope, path)?;
                 self.level_of_call(&node.at, symbol, &[])
             }
-            _ => Err(node.at.refuse(format!("an argument that is not an operator with {arity} parameters"))),
+            _ => Err(node
+                .at
+                .unsupported(format!("an argument that is not an operator with {arity} parameters"))),
         }
     }
 
@@ -398,7 +400,7 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<usize, SpecError> {
         for name in &path[..path.len() - 1] {
             let Meaning::Instance(inner) = self.symbols[self.find(at, scope, name)?].meaning else {
-                return Err(at.refuse(format!("`{name}!`, which selects a part of a definition")));
+                return Err(at.unsupported(format!("`{name}!`, which selects a part of a definition")));
             };
             scope = inner;
         }

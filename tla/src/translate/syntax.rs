@@ -169,7 +169,7 @@ impl<'a> Parser<'a> {
         } else if self.take("ASSUME") {
             self.statement(UnitKind::Assumption)?
         } else if self.is("AXIOM") {
-            return Err(at.refuse("an AXIOM"));
+            return Err(at.unsupported("an AXIOM"));
         } else if self.take("THEOREM") {
             self.statement(UnitKind::Theorem)?
         } else {
@@ -215,7 +215,7 @@ impl<'a> Parser<'a> {
         let (name, parameters, binders) = self.head()?;
         if self.is("INSTANCE") {
             if !parameters.is_empty() || binders.is_some() {
-                return Err(at.refuse("an INSTANCE with parameters"));
+                return Err(at.unsupported("an INSTANCE with parameters"));
             }
             return self.instance(Some(name));
         }

@@ -83,7 +83,7 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecE
         |at: &usize| text[*at..].trim_start_matches('-').trim_start_matches(' ').starts_with("MODULE");
     let start = text.match_indices("----").map(|(at, _)| at).find(is_head);
     let start = start.ok_or_else(|| {
-        Location { file: file.clone(), line: 1 }.mistake("there is no line `---- MODULE Name ----`")
+        Location { file: file.clone(), line: 1 }.invalid("there is no line `---- MODULE Name ----`")
     })?;
     let mut lexer = Lexer::new(file, text);
     lexer.skip(start);
@@ -95,7 +95,7 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecE
             return Ok(tokens);
         }
     }
-    Err(lexer.mistake("the module lacks its last line, `====`"))
+    Err(lexer.invalid("the module lacks its last line, `====`"))
 }
 
 pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecError> {
@@ -222,7 +222,7 @@ impl<'a> Lexer<'a> {
             let sign =
                 (1..=MAX_SIGN).rev().filter_map(|length| rest.get(..length)).find(|it| KNOWN.contains(it));
             let sign =
-                sign.ok_or_else(|| self.mistake(&format!("the character `{first}` is not valid in TLA+")))?;
+                sign.ok_or_else(|| self.invalid(&format!("the character `{first}` is not valid in TLA+")))?;
             (TokenKind::Sign, sign.len(), sign)
         };
         let spelling = SPELLINGS.iter().find(|(other, _)| kind == TokenKind::Sign && *other == text);
@@ -259,7 +259,7 @@ impl<'a> Lexer<'a> {
                 None => is_supported = false,
             }
         }
-        Err(self.mistake("this string has no closing quotation mark"))
+        Err(self.invalid("this string has no closing quotation mark"))
     }
 
     fn skip_blanks(&mut self) -> Result<(), SpecError> {
@@ -285,7 +285,7 @@ impl<'a> Lexer<'a> {
         }
         if comment_depth > 0 {
             return Err(Location { file: self.file.clone(), line: comment_line }
-                .mistake("this comment has no end, `*)`"));
+                .invalid("this comment has no end, `*)`"));
         }
         Ok(())
     }
@@ -303,7 +303,7 @@ impl<'a> Lexer<'a> {
         self.offset += bytes;
     }
 
-    fn mistake(&self, what: &str) -> SpecError {
-        Location { file: self.file.clone(), line: self.line }.mistake(what)
+    fn invalid(&self, what: &str) -> SpecError {
+        Location { file: self.file.clone(), line: self.line }.invalid(what)
     }
 }

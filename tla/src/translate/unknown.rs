@@ -39,7 +39,7 @@ impl SymbolTable<'_> {
             let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));
             did_you_mean(name, self.visible(scope).map(|(name, _)| name).chain(keywords))
         };
-        at.mistake(format!("`{name}` is not defined{hint}"))
+        at.invalid(format!("`{name}` is not defined{hint}"))
     }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn misspelled_keyword<'a>(
     keywords: impl Iterator<Item = &'a str>,
 ) -> Option<SpecError> {
     let hint = did_you_mean(word, keywords);
-    (!hint.is_empty()).then(|| at.mistake(format!("`{word}` is not a keyword{hint}")))
+    (!hint.is_empty()).then(|| at.invalid(format!("`{word}` is not a keyword{hint}")))
 }
 
 /// Returns the error for a missing module. One that TLC may find in a jar is unsupported, and not a mistake.
@@ -64,11 +64,11 @@ pub(super) fn module(at: &Location, name: &str, beside: &Path) -> SpecError {
             || name.ends_with("Theorems")
             || EXTERNAL_MODULES.split(' ').any(|it| it == name) =>
         {
-            at.refuse(format!("the module {name}, which is not in this folder"))
+            at.unsupported(format!("the module {name}, which is not in this folder"))
         }
-        hint if hint.is_empty() => at.mistake(format!(
+        hint if hint.is_empty() => at.invalid(format!(
             "there is no module {name}; put {name}.tla beside the spec. TLC also finds modules in CLASSPATH"
         )),
-        hint => at.mistake(format!("there is no module {name}{hint}")),
+        hint => at.invalid(format!("there is no module {name}{hint}")),
     }
 }

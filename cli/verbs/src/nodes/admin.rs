@@ -110,7 +110,9 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let has_namesake = std::cell::Cell::new(false);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
-        has_namesake.update(|before| before || details.iter().any(|it| it.name == synod_runtime::NAMESAKES));
+        has_namesake.update(|before| {
+            before || details.iter().any(|it| it.name == synod_runtime::OTHER_CLUSTER_DETAIL)
+        });
         (declared.unwrap_or_else(|| role(status)), details.into_iter().map(|it| (it.name, it.value)))
     };
     let nodes = config.nodes.iter().zip(&statuses);

@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    ConfigFile, Embedding, Hosting, NodeOptions,
+    ConfigFile, EmbeddedChannels, NodeOptions, ServeOptions,
     config::{MOST_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
@@ -83,7 +83,7 @@ pub(super) fn node(mut args: NodeArgs) -> Result<Exit, Failure> {
 }
 
 /// Runs the node as this process, or inside another program.
-pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), Failure> {
+pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Result<(), Failure> {
     let NodeArgs { algorithm: entry, telemetry, replaced_disk, .. } = args;
     let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
     let id = NodeId(args.id);
@@ -171,7 +171,7 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), 
         meter,
     };
     let has_lost_disk = reuses_id || own.is_some_and(|it| it.disk.is_none());
-    let served = Hosting { file: Some(file), embedding, has_lost_disk }.serve(options, booting);
+    let served = ServeOptions { file: Some(file), embedding, has_lost_disk }.serve(options, booting);
     if let Some(export) = export {
         export.finish(Duration::from_secs(1));
         if export.dropped() > 0 {

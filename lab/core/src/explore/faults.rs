@@ -3,7 +3,7 @@ use synod_model_check::{BudgetError, FaultModel, Scope};
 use synod_protocol::NodeId;
 use synod_simulator::Fault;
 
-use crate::{load::WorkloadParams, simulated::Simulated, verdict::tolerates_wipe};
+use crate::{load::WorkloadParams, simulated::Simulated, verdict::algorithm_survives_wipe};
 
 /// Takes the limit `wipes` out of the text of a budget, because a [`Budget`](super::Budget) has no field for it.
 ///
@@ -50,7 +50,8 @@ pub(crate) fn with_wipes<A: Simulated>(
     let mut faults = without_wipes::<A>(scope);
     faults.wipes = wipes;
     let ids = (1..=scope.nodes).map(NodeId);
-    faults.keep_disks = ids.filter(|id| !tolerates_wipe::<A>(&scope.config, scope.nodes, *id)).collect();
+    faults.keep_disks =
+        ids.filter(|id| !algorithm_survives_wipe::<A>(&scope.config, scope.nodes, *id)).collect();
     let why = if !A::FAULTS.contains(&Fault::Wipe) {
         "does not tolerate a lost disk: its `FAULTS` lack `Fault::Wipe`"
     } else if !scope.liars.is_empty() {

@@ -32,7 +32,7 @@ use crate::{
         plan::Seeds,
         tally::{Tally, Violated},
     },
-    verdict::{DETERMINISM, can_spare_disk},
+    verdict::{DETERMINISM, tolerance_allows_wipe},
 };
 
 const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
@@ -287,7 +287,7 @@ impl Sweep {
         }
         let can_spare = |nodes: u32| {
             let tolerance = (subject.tolerance)(&Default::default(), nodes);
-            (1..=nodes).any(|node| can_spare_disk(&tolerance, nodes, NodeId(node)))
+            (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
         };
         if options.faults.contains(&Fault::Wipe) && !can_spare(subject.least_nodes.max(5)) {
             print_uncaptured(&format!(

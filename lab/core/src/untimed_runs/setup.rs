@@ -1,7 +1,14 @@
 //! `Setup` is the configuration of one untimed run: its size, its settings, its workload and its fault model.
 //!
-//! A seed of a sweep makes several kinds of untimed run, and each draws a `Setup` of its own. `run` is the configuration of the seed's
-//! timed run. The `Setup` then boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
+//! A seed of a sweep makes these kinds of untimed run:
+//!
+//! - random walks, and sometimes a guided search;
+//! - a run with late replies, which arrive while their receiver awaits the reply to a newer request;
+//! - a race, in which rivals take turns with the same voters;
+//! - sometimes a run with an old disk: a replaced disk that boots again.
+//!
+//! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result. `run` is the configuration of the
+//! seed's timed run.
 use synod_protocol::{NodeId, Nodes};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
@@ -15,7 +22,10 @@ use super::FailingRun;
 use crate::{
     load::{Load, compat::UntimedLimits, take_size},
     simulated::Simulated,
-    verdict::{CLIENTS, UntimedChecker, can_spare_disk, is_about_time, is_liveness_failure, tolerates_wipe},
+    verdict::{
+        CLIENTS, UntimedChecker, algorithm_survives_wipe, is_about_time, is_liveness_failure,
+        tolerance_allows_wipe,
+    },
 };
 
 pub(super) type ObservedCluster<'a, N> = untimed::UntimedCluster<N, DynObserver<'a, N>>;
@@ -43,17 +53,18 @@ impl<A: Simulated> Setup<A> {
     pub(super) fn for_walks(run: &Config, draws: &mut Draws) -> Self {
         let nodes = drawn_size(run, draws);
         let loses_disks = Self::may_lose_disks(run) && draws.chance(0.75);
-        Setup::new(run, nodes, loses_disks, draws.bits(), draws).with_any_workload(draws)
+        Setup::new(run, nodes, loses_disks, draws.bits(), draws).with_drawn_or_default_workload(draws)
     }
 
     /// A sweep has few searches, so each may lose disks if the algorithm tolerates that. Most styles of its walks keep them anyway.
     pub(super) fn for_search(run: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
         let nodes = nodes.unwrap_or_else(|| drawn_size(run, draws));
-        Setup::new(run, nodes, Self::may_lose_disks(run), draws.bits(), draws).with_any_workload(draws)
+        Setup::new(run, nodes, Self::may_lose_disks(run), draws.bits(), draws)
+            .with_drawn_or_default_workload(draws)
     }
 
     /// A drawn workload may spread its calls over more keys than a walk has calls, so half of the walks take the default one.
-    fn with_any_workload(self, draws: &mut Draws) -> Self {
+    fn with_drawn_or_default_workload(self, draws: &mut Draws) -> Self {
         if draws.chance(0.5) { Setup { load: Load::new(A::request), ..self } } else { self }
     }
 
@@ -69,13 +80,16 @@ impl<A: Simulated> Setup<A> {
     pub(super) fn for_old_disk(run: &Config, draws: &mut Draws) -> Self {
         let mut draw = || {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
-            Self::new(run, nodes, true, draws.bits(), draws).with_any_workload(draws)
+            Self::new(run, nodes, true, draws.bits(), draws).with_drawn_or_default_workload(draws)
         };
         for _ in 0..8 {
             let setup = draw();
             let UntimedChecker { nodes, ref config, .. } = setup.checker;
             for id in (1..=nodes).map(NodeId) {
-                if can_spare_disk(&setup.tolerance, nodes, id) && tolerates_wipe::<A>(config, nodes, id) {
+                // The first test covers the drawn workload, and the second the drawn settings.
+                if tolerance_allows_wipe(&setup.tolerance, nodes, id)
+                    && algorithm_survives_wipe::<A>(config, nodes, id)
+                {
                     return setup;
                 }
             }
@@ -96,7 +110,9 @@ impl<A: Simulated> Setup<A> {
         let nodes = take_size(&mut params).filter(|_| !has_fixed_size).unwrap_or(nodes);
         let mut tolerance = A::tolerance_under(&params, nodes);
         if !A::FAULTS.contains(&Fault::Crash) {
-            tolerance.spared.extend((1..=liars.places(nodes)).map(NodeId));
+            let nodes_and_twins = liars.places(nodes);
+            let never_crash = &mut tolerance.spared;
+            never_crash.extend((1..=nodes_and_twins).map(NodeId));
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::drawn_config(nodes, draws);
@@ -113,6 +129,7 @@ impl<A: Simulated> Setup<A> {
         }
     }
 
+    /// Boots a cluster with the algorithm's fault model, which the checker calls a world.
     pub(super) fn boot<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
         let mut cluster =
             self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
@@ -128,8 +145,9 @@ impl<A: Simulated> Setup<A> {
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
+        let reuse_response = A::repeats();
         self.run_scheduler(&mut |options, lost_disks| {
-            walker.walk(cluster, segments, options, A::repeats(), lost_disks)
+            walker.walk(cluster, segments, options, reuse_response, lost_disks)
         })
     }
 
@@ -138,8 +156,9 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
+        let reuse_response = A::repeats();
         self.run_scheduler(&mut |options, lost_disks| {
-            with_late_replies(cluster, seed, options, A::repeats(), lost_disks)
+            with_late_replies(cluster, seed, options, reuse_response, lost_disks)
         })
     }
 
@@ -148,8 +167,9 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
+        let reuse_response = A::repeats();
         self.run_scheduler(&mut |options, lost_disks| {
-            with_old_disk(cluster, seed, options, A::repeats(), lost_disks)
+            with_old_disk(cluster, seed, options, reuse_response, lost_disks)
         })
     }
 
@@ -158,14 +178,15 @@ impl<A: Simulated> Setup<A> {
         cluster: &mut ObservedCluster<'_, A::Node>,
         seed: u64,
     ) -> Vec<Action<A::Node>> {
-        self.run_scheduler(&mut |options, _| with_race(cluster, seed, options, A::repeats()))
+        let reuse_response = A::repeats();
+        self.run_scheduler(&mut |options, _| with_race(cluster, seed, options, reuse_response))
     }
 
     /// Runs a scheduler with the workload, and with the faults that the algorithm tolerates.
     fn run_scheduler(&self, scheduler: &mut Scheduler<'_, A::Node>) -> Vec<Action<A::Node>> {
         let nodes = self.checker.nodes;
         let may_wipe = |all: Nodes<'_, A::Node>, id| {
-            can_spare_disk(&self.tolerance, nodes, id) && self.checker.may_wipe(all, nodes, id)
+            tolerance_allows_wipe(&self.tolerance, nodes, id) && self.checker.may_wipe(all, nodes, id)
         };
         let lost_disks = LostDisks { may_wipe: &may_wipe, has_joined: A::has_rejoined };
         let spared = &self.tolerance.spared;

@@ -1,6 +1,6 @@
 //! Starts nodes, and begins and ends faults.
 //!
-//! Faults may overlap, so `kills` and `pauses` count those that affect a node, which resumes when the count reaches zero. `held` has the
+//! Faults may overlap, so a node resumes only when the last one that affects it ends. `held` has the
 //! messages that wait during a pause or during `init`, and `held_senders` says whose messages wait for `init`.
 use std::{mem, time::Duration};
 
@@ -46,8 +46,8 @@ impl<'a> Engine<'a> {
             let process = &mut self.processes[node];
             match fault {
                 Fault::Kill(_) => {
-                    process.kills += 1;
-                    if process.kills == 1 {
+                    process.active_kills += 1;
+                    if process.active_kills == 1 {
                         self.kill(node);
                     }
                 }
@@ -79,8 +79,8 @@ impl<'a> Engine<'a> {
             let process = &mut self.processes[node];
             match fault {
                 Fault::Kill(_) => {
-                    process.kills -= 1;
-                    if process.kills == 0 {
+                    process.active_kills -= 1;
+                    if process.active_kills == 0 {
                         self.boot(node)?;
                     }
                 }

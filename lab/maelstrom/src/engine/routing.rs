@@ -76,8 +76,7 @@ impl Engine<'_> {
         // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
-            // `kills` counts the faults that keep the node down now.
-            _ if process.kills > 0 => self.drop_packet(&packet, Loss::Down),
+            _ if process.active_kills > 0 => self.drop_packet(&packet, Loss::Down),
             Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
             }

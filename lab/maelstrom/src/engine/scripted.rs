@@ -47,7 +47,7 @@ impl Test {
         let logs = folder.map(files::prepare).transpose()?;
         let mut engine = self.engine(&plan, Some(start), logs.as_deref(), Trace::new(folder.is_some()));
         // The other nodes count as killed, so messages to them are lost.
-        engine.processes[up..].iter_mut().for_each(|process| process.kills = 1);
+        engine.processes[up..].iter_mut().for_each(|process| process.active_kills = 1);
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
         script(&mut scripted);

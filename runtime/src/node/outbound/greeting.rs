@@ -31,7 +31,7 @@ pub(crate) struct Greeting {
     /// The node's own address, if its algorithm replicates the members.
     pub(crate) address: Option<String>,
     /// Whether the node encodes the names of fields and variants, and wants messages with them.
-    pub(crate) has_names: bool,
+    pub(crate) encodes_field_names: bool,
     /// The table has the part of the handshake that changes while the node runs.
     pub(crate) peer_table: PeerTable,
 }
@@ -48,7 +48,7 @@ impl Greeting {
         }
         request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
         self.peer_table.profile_for(self.hello.to).write(request.metadata_mut());
-        if self.has_names {
+        if self.encodes_field_names {
             request.metadata_mut().insert(NAMES, MetadataValue::from_static("1"));
         }
         if let Some(address) = self.address.as_ref().and_then(|it| it.parse().ok()) {

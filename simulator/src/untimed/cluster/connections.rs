@@ -15,12 +15,12 @@ use crate::untimed::{Action, Address};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     pub(in crate::untimed) fn has_connections(&self) -> bool {
-        self.notice.is_some()
+        self.reconnect_notice.is_some()
     }
 
     /// Returns the sender and the receiver, if the address is on a connection.
     pub(in crate::untimed) fn connection(&self, address: &Address) -> Option<(NodeId, NodeId)> {
-        self.notice.as_ref()?;
+        self.reconnect_notice.as_ref()?;
         let (Place::Node(from), Place::Node(to)) = (address.from, address.to) else { return None };
         let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         (from != to && exists(from) && exists(to)).then_some((from, to))
@@ -28,20 +28,20 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the addresses of the notices that this node can get, one for each connection.
     pub(in crate::untimed) fn notices_at(&self, node: NodeId) -> Vec<Address> {
-        let Some(notice) = &self.notice else { return Vec::new() };
+        let Some(notice) = &self.reconnect_notice else { return Vec::new() };
         let address = |peer| Address::new(Place::Node(peer), Place::Node(node), notice.kind());
         self.peers(node).into_iter().map(address).collect()
     }
 
     pub(super) fn is_notice(&self, address: &Address) -> bool {
-        self.notice.as_ref().is_some_and(|notice| notice.kind() == address.kind)
+        self.reconnect_notice.as_ref().is_some_and(|notice| notice.kind() == address.kind)
             && self.connection(address).is_some()
     }
 
     /// Returns whether the connection broke, and `to` has not been notified.
     fn has_pending_notice(&self, from: NodeId, to: NodeId) -> bool {
         let first = self.flights.list.on((Place::Node(from), Place::Node(to))).first();
-        first.zip(self.notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
+        first.zip(self.reconnect_notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
     }
 
     /// Returns the delivery of the oldest message of the connection, if this action would deliver that message before the one that it
@@ -83,7 +83,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     pub(super) fn disconnect(&mut self, one: NodeId, other: NodeId) {
         for (from, to) in [(one, other), (other, one)] {
             self.discard(from, to, 0);
-            let Some(notice) = self.notice.clone() else { return };
+            let Some(notice) = self.reconnect_notice.clone() else { return };
             let kind = notice.kind();
             let content = Content::Input(Input::Message(from, notice));
             self.flights.add((Place::Node(from), Place::Node(to)), kind, digest(&content), None, content);

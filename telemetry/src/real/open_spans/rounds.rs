@@ -21,7 +21,11 @@ impl OpenSpans {
     }
 
     /// Writes the rows of a round that `step` ends. If the round has no voters, this returns the root of a trace for its messages.
-    pub(in crate::real) fn write_round(&mut self, round: &Round, step: Context) -> Option<SpanScope> {
+    pub(in crate::real) fn write_round_and_begin_batch(
+        &mut self,
+        round: &Round,
+        step: Context,
+    ) -> Option<SpanScope> {
         if round.calls.is_empty() && self.settings.ratio > 0.0 {
             self.elections.record_quorum(round, self.epoch, step);
         }

@@ -166,7 +166,7 @@ impl TracedProgram {
         }
         while self.next_stop(call.thread)?.is_some() {}
         if !self.threads.values().any(|state| state.process == call.process) {
-            return self.after_death(call.process);
+            return self.await_process_exit(call.process);
         }
         // The kernel has cleared the word on which `join` waits. Its own wake reaches no thread, because the driver keeps the waiters.
         self.wake_all(&|Parked { call: waiter, wait }| {
@@ -177,7 +177,7 @@ impl TracedProgram {
     }
 
     /// Waits for the rest of a process that is ending.
-    pub(super) fn after_death(&mut self, process: Pid) -> TraceResult<()> {
+    pub(super) fn await_process_exit(&mut self, process: Pid) -> TraceResult<()> {
         while self.process(process).is_ok() {
             self.next_event()?;
         }
@@ -185,16 +185,16 @@ impl TracedProgram {
     }
 
     /// Waits for the process of a thread that was killed.
-    pub(super) fn await_death(&mut self, thread: Pid) -> TraceResult<()> {
+    pub(super) fn await_process_exit_of_thread(&mut self, thread: Pid) -> TraceResult<()> {
         let process = self.thread(thread).map_or(thread, |state| state.process);
-        self.after_death(process)
+        self.await_process_exit(process)
     }
 
     /// SIGKILL ends stopped threads too. A thread that no longer answers to ptrace is on its way out.
     pub(super) fn await_killed(&mut self) -> TraceResult<()> {
         for process in self.processes.iter().map(|process| process.id).collect::<Vec<_>>() {
             if self.threads_of(process).iter().all(|&thread| ptrace::getevent(thread).is_err()) {
-                self.after_death(process)?;
+                self.await_process_exit(process)?;
             }
         }
         Ok(())

@@ -63,7 +63,7 @@ impl TracedProgram {
             // A parked thread with a pending signal goes first, before another thread can take that signal.
             let Some(thread) = self.interrupt_one().or_else(|| self.ready.pop_front()) else { break };
             match self.run(thread) {
-                Err(TraceError::Os(Errno::ESRCH)) => self.await_death(thread)?,
+                Err(TraceError::Os(Errno::ESRCH)) => self.await_process_exit_of_thread(thread)?,
                 result => result?,
             }
         }
@@ -93,7 +93,7 @@ impl TracedProgram {
         let mut calls = 0;
         loop {
             let should_continue = match self.resume(thread, signal.take())? {
-                None => return self.after_death(process),
+                None => return self.await_process_exit(process),
                 Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_SECCOMP))
                     if calls == CALLS_IN_A_TURN =>
                 {
