@@ -110,6 +110,8 @@ impl<'a> Lowering<'a> {
     }
 
     fn passed_action_error(&self) -> SpecError {
-        self.at.unsupported("an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable")
+        self.at.unsupported(
+            "an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable",
+        )
     }
 }
