@@ -94,3 +94,9 @@ fn a_call_without_a_return_needs_no_output() {
     let history = History::read_jsonl(line.as_bytes()).unwrap();
     assert_eq!(history.to_jsonl(), line.replace("}}", "},\"output\":null}\n"));
 }
+
+#[test]
+fn the_flag_for_an_unknown_argument_has_its_path() {
+    let error = error_of(&line(r#"{"f":"write","value":1,"ttl":10}"#, "null"));
+    assert!(error.contains("--column op.ttl=ignore"), "{error}");
+}

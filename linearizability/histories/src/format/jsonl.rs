@@ -244,8 +244,10 @@ impl Fields<'_> {
 
 fn syntax(line: usize, error: &serde_json::Error) -> HistoryError {
     let mut reason = complaint(error);
-    if let Some((name, _)) = reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`')) {
-        reason += &format!("; if it makes no difference, pass {}", flag("column", name, "ignore"));
+    if let Some((name, expected)) = reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`')) {
+        // Serde names no path, but only `op` expects the member `f`.
+        let path = if expected.contains("`f`") { format!("op.{name}") } else { name.to_owned() };
+        reason += &format!("; if it makes no difference, pass {}", flag("column", &path, "ignore"));
     }
     HistoryError::Syntax { line, column: error.column(), reason }
 }
