@@ -1,7 +1,7 @@
 //! Fails a client's call with `RESOURCE_EXHAUSTED` if the node has too many connections, or too many unread answers. Each connection has
 //! a `Slot`, which keeps the counts.
 //!
-//! An answer above 1 KiB counts against its connection until it is read, so clients that stop reading cannot use up the memory.
+//! An answer above 1 KiB counts against its connection until it is written to the socket, so clients that stop reading cannot use up the memory.
 use std::{collections::HashMap, sync::Arc};
 
 use http_body_util::{BodyExt, BodyStream, StreamBody};

@@ -233,9 +233,9 @@ impl Readiness {
         if peers.iter().any(|(_, standing)| standing.is_some_and(|it| it.epoch > epoch)) {
             return Err("it has not heard of the chain's latest epoch".into());
         }
-        let length = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
+        let reached = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
         match min {
-            min if length < min => Err(format!("the chain needs {min} servers, and has {length}")),
+            min if reached < min => Err(format!("the chain needs {min} servers, and has {reached}")),
             _ => Ok(()),
         }
     }

@@ -195,7 +195,7 @@ impl Reader<'_> {
                 let faults_with_field = faults_with_field.iter().map(|fault| fault.name());
                 return Err(self.error(
                     table.at,
-                    format!("{does} has no {field}; {} has", comma_separated(faults_with_field)),
+                    format!("{does} has no {field}; that applies to {}", comma_separated(faults_with_field)),
                 ));
             }
         }

@@ -254,7 +254,7 @@ fn errors_name_the_line_and_what_would_be_right() {
     expected a string, found integer
     there is no "who" "me"; valid names: any, favourite, leader, it, minority, majority, all, follower, n1, n2, …, or a list
     there is no shape "star"; valid names: halves, one, ring, bridge
-    crash has no shape; partition, flapping has
+    crash has no shape; that applies to partition, flapping
     there is no kind of message "Stor"; valid names: Store
     "#);
     let unknown_predicate = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");

@@ -244,7 +244,9 @@ impl Fields<'_> {
 
 fn syntax(line: usize, error: &serde_json::Error) -> HistoryError {
     let mut reason = complaint(error);
-    if let Some((name, expected)) = reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`')) {
+    if let Some((name, expected)) =
+        reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`'))
+    {
         // Serde names no path, but only `op` expects the member `f`.
         let path = if expected.contains("`f`") { format!("op.{name}") } else { name.to_owned() };
         reason += &format!("; if it makes no difference, pass {}", flag("column", &path, "ignore"));

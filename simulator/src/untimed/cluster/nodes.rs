@@ -19,9 +19,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Takes what the address names from the network. If it still waits at its node, it leaves first.
     fn take(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
         let Flight { ticket, packet, .. } = self.flights.list.find(address)?;
-        // Tickets number the flights in ascending order, so all earlier outputs of the sender leave too.
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
+            // Tickets number the flights in ascending order, so all earlier outputs of the sender leave too.
             self.release_outputs(sender, &|waiting| waiting.ticket <= ticket);
         }
         self.flights.take((address.from, address.to), ticket)
