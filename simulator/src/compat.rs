@@ -2,6 +2,9 @@
 //!
 //! Programs build the released structs field by field, and match on the released enums, so neither can grow. The encodings here are
 //! formats: replay files depend on them.
+//!
+//! `settings` and `decode` map `ExtraSettings` to texts, and `mixed` does so for settings that differ between nodes. `draws` stores where
+//! a random decision was made, and `tally` stores verdicts beside the coverage counts. `renamed` has the earlier names of methods.
 pub(crate) mod settings;
 mod decode;
 mod mixed;

@@ -118,12 +118,12 @@ impl<'a> Evaluator<'a> {
 
 impl Stop {
     /// Converts an evaluation error in the definition of this name and place. Only a mistake blames the spec.
-    pub(crate) fn in_definition(self, name: Option<&str>, at: &Location) -> Result<SpecError, Limit> {
+    pub(crate) fn into_spec_error(self, name: Option<&str>, at: &Location) -> Result<SpecError, Limit> {
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
         Ok(match self {
             Stop::Limit(limit) => return Err(limit),
             Stop::Failed(spec_error) => spec_error,
-            Stop::Mistake(why) => at.invalid(format!("{within}{why}")),
+            Stop::Invalid(why) => at.invalid(format!("{within}{why}")),
             Stop::Unassigned(variable) => at.invalid(format!(
                 "{within}{variable} is read before it has a value; an earlier conjunct must have `{variable} = …`"
             )),

@@ -295,7 +295,7 @@ impl Search<'_, '_> {
         if let Stop::Assertion(message) = *stop {
             return Ok(self.violation(&format!("the Assert {message}"), &path, failure.successor));
         }
-        Err(match stop.in_definition(name.as_deref(), at) {
+        Err(match stop.into_spec_error(name.as_deref(), at) {
             Ok(spec_error) => spec_error.into(),
             Err(limit) => Unfinished::Limit(limit, self.parents.len() as u64, model.at.clone()),
         })

@@ -1,4 +1,5 @@
-//! A shared test that the simulator and an algorithm keep the contract of `Node` (rules 7 and 8).
+//! A shared test that the simulator and an algorithm keep the contract of `Node`: handlers are deterministic (rule 7), and
+//! an action of the spec writes at most one record, before its outputs (rule 8).
 //!
 //! The contract's `Checker` observes a simulated run, and executes each step again to compare the results.
 use synod_lab_core::Simulated;

@@ -1,4 +1,6 @@
 //! Rewrites actions so that they name each packet by its age: the number of newer packets of its kind on its link.
+//!
+//! An action's address may also select its packet by a hash of the contents, but a file stores only ages.
 use std::cell::RefCell;
 
 use synod_protocol::Node;

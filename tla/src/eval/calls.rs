@@ -270,7 +270,7 @@ impl Machine {
 /// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read. Other errors cannot wait.
 fn defer_error(stop: Stop) -> EvalResult<Stop> {
     match stop {
-        Stop::Mistake(_) | Stop::Undefined(_) => Ok(stop),
+        Stop::Invalid(_) | Stop::Undefined(_) => Ok(stop),
         Stop::Failed(ref spec_error) if spec_error.is_mistake => Ok(stop),
         _ => Err(stop.into_refusal().into()),
     }

@@ -17,7 +17,7 @@ pub(crate) enum Stop {
     /// An operator got a value that it is not defined for in this engine.
     Undefined(String),
     /// An operator got a value that TLC rejects too.
-    Mistake(String),
+    Invalid(String),
     /// The variable of this name was read before it had a value.
     Unassigned(Name),
     /// An `Assert` of the spec failed with this message.
@@ -31,7 +31,7 @@ impl Stop {
     /// Turns an error that blames the spec into a refusal, because TLC may not evaluate the expression at all.
     pub(super) fn into_refusal(self) -> Stop {
         match self {
-            Stop::Mistake(why) => Stop::Undefined(why),
+            Stop::Invalid(why) => Stop::Undefined(why),
             Stop::Failed(spec_error) if spec_error.is_mistake => Stop::Undefined(spec_error.what),
             Stop::Unassigned(variable) => Stop::Undefined(format!("{variable} has no value yet")),
             Stop::Assertion(_) => Stop::Undefined(UNCERTAIN_ASSERT.into()),
@@ -52,7 +52,7 @@ pub(crate) fn undefined<T>(why: String) -> EvalResult<T> {
 
 #[cold]
 pub(crate) fn invalid<T>(why: String) -> EvalResult<T> {
-    Err(Stop::Mistake(why).into())
+    Err(Stop::Invalid(why).into())
 }
 
 #[cold]

@@ -260,7 +260,7 @@ impl<'a> Stepper<'a> {
         let model = self.evaluator.model;
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
         let location = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
-        match stop.in_definition(name, location) {
+        match stop.into_spec_error(name, location) {
             Ok(it) if it.is_mistake => {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))
             }

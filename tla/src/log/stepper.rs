@@ -100,7 +100,7 @@ impl<'a> Stepper<'a> {
         let queries = Rc::new(LogQueries::new(&model.spec));
         evaluator.compiler.host = Some(queries.clone());
         for (at, assumption) in &model.assumptions {
-            match evaluator.holds(assumption).map_err(|stop| stop.in_definition(None, at)) {
+            match evaluator.holds(assumption).map_err(|stop| stop.into_spec_error(None, at)) {
                 Ok(true) => {}
                 Ok(false) => {
                     return Err(at.invalid("this ASSUME is false for the constants of the cfg").into());
@@ -308,8 +308,8 @@ const LOG_INIT_REMEDY: &str = r#". Begin the log with {"action": "Init", "state"
 
 /// Writes an evaluation error with its own place, or else with this one.
 fn error_text(stop: Stop, at: &Location) -> String {
-    let stop = if let Stop::Undefined(why) = stop { Stop::Mistake(why) } else { stop };
-    match stop.in_definition(None, at) {
+    let stop = if let Stop::Undefined(why) = stop { Stop::Invalid(why) } else { stop };
+    match stop.into_spec_error(None, at) {
         Ok(spec_error) => {
             format!("{} ({}:{})", shortened(spec_error.what, 400), spec_error.at.file, spec_error.at.line)
         }

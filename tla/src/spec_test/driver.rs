@@ -14,7 +14,7 @@ use super::{
     Coverage, Difference, Step, TestError,
     graph::Graph,
     step::variable,
-    walk::{AllowedEdges, Deviation, Halt, MatchingEdges, Subject},
+    walk::{AllowedEdges, Deviation, Halt, MatchingEdges, SystemUnderTest},
 };
 use crate::{expr::Name, json::stands_for};
 
@@ -84,7 +84,7 @@ impl<'a, D, F> DriverSubject<'a, D, F> {
     }
 }
 
-impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for DriverSubject<'_, D, F> {
+impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for DriverSubject<'_, D, F> {
     fn take(
         &mut self,
         graph: &mut Graph<'_>,

@@ -196,7 +196,7 @@ impl<'a> Graph<'a> {
                 .invalid(format!("the Assert {message} fails; a model check shows the path to it"))
                 .into();
         }
-        match stop.in_definition(action.and_then(|it| it.qualified_name()).as_deref(), at) {
+        match stop.into_spec_error(action.and_then(|it| it.qualified_name()).as_deref(), at) {
             Ok(spec_error) => spec_error.into(),
             Err(limit) => TestError::Spec(TlaError::LimitReached {
                 engine: Engine::TlaChecker,

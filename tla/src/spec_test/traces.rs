@@ -1,6 +1,6 @@
 //! Writes the paths of a model-based test as files in the Informal Trace Format (ITF) of Apalache's ADR-015.
 //!
-//! `TraceWriter` stands in for the code under test, the `Subject`, and records each planned edge of the model's state graph.
+//! `TraceWriter` stands in for the code under test, the `SystemUnderTest`, and records each planned edge of the model's state graph.
 use std::{
     fs::{self, File},
     io::{self, Read},
@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use super::{
     SpecTest, TestError,
     graph::Graph,
-    walk::{AllowedEdges, Halt, MatchingEdges, Subject},
+    walk::{AllowedEdges, Halt, MatchingEdges, SystemUnderTest},
 };
 use crate::{TlaError, json::to_itf};
 
@@ -65,7 +65,7 @@ impl<'a> TraceWriter<'a> {
     }
 }
 
-impl Subject for TraceWriter<'_> {
+impl SystemUnderTest for TraceWriter<'_> {
     fn take(
         &mut self,
         graph: &mut Graph<'_>,

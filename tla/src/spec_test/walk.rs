@@ -1,4 +1,4 @@
-//! Runs the steps of a model-based test on a `Subject`, usually the user's code, and tracks the states of the model that it may be in.
+//! Runs the steps of a model-based test on a `SystemUnderTest`, usually the user's code, and tracks the states of the model that it may be in.
 //!
 //! A node is such a set of states. It has several if an action has several results, and the observed variables do not tell them apart. An
 //! action is applied only if all of them enable it, because correct code may refuse it otherwise.
@@ -23,7 +23,7 @@ pub(super) const ROOT: usize = 0;
 pub(super) type AllowedEdges = [Range<usize>];
 
 /// The code under test, or the writer of traces.
-pub(super) trait Subject {
+pub(super) trait SystemUnderTest {
     /// Applies the action of the edge `planned_edge`, which is among the `results`.
     fn take(
         &mut self,
@@ -73,7 +73,7 @@ pub(super) struct Move {
 pub(super) struct Walk<'w, 'a> {
     pub(super) graph: Graph<'a>,
     pub(super) test: &'w SpecTest,
-    subject: &'w mut dyn Subject,
+    subject: &'w mut dyn SystemUnderTest,
     /// The sorted states of each node, by the node's number.
     nodes: Rows,
     /// The current node.
@@ -84,7 +84,7 @@ pub(super) struct Walk<'w, 'a> {
 }
 
 impl<'w, 'a> Walk<'w, 'a> {
-    pub(super) fn new(graph: Graph<'a>, subject: &'w mut dyn Subject, test: &'w SpecTest) -> Self {
+    pub(super) fn new(graph: Graph<'a>, subject: &'w mut dyn SystemUnderTest, test: &'w SpecTest) -> Self {
         let mut nodes = Rows::default();
         nodes.add(&[START], hash_of(&[START]));
         Walk { graph, test, subject, nodes, at: ROOT, path: Vec::new(), coverage: Coverage::default() }

@@ -100,7 +100,7 @@ impl<'a> Lowering<'a> {
 
     /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there
     /// only through an argument.
-    pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), SpecError> {
+    pub(super) fn check_primed_root_variable(&self, cx: Context) -> Result<(), SpecError> {
         match cx.enabled_scope {
             Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => {
                 Err(self.passed_action_error())

@@ -222,7 +222,7 @@ impl<'a> Lowering<'a> {
         match self.names.symbols[symbol].meaning.clone() {
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
-                self.may_prime_root_variable(cx)?;
+                self.check_primed_root_variable(cx)?;
                 let kind = *self.variable_kinds.entry(name).or_insert_with(|| self.kinds.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
                 Ok((

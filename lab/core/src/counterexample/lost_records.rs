@@ -1,7 +1,7 @@
 //! The notes of a report about records that a crash has lost before their fsync.
 //!
 //! Every algorithm loses such records, which authors of invariants often overlook. But the loss is a bug if a message has promised the
-//! record, and only a replay shows whether one may have.
+//! record, and only a replay shows whether one may have. The rows of its diagram note each output that left before a record was durable.
 use synod_model_check::ASSERTION;
 
 use super::{Counterexample, Schedule};

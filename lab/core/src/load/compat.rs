@@ -38,7 +38,7 @@ pub(crate) fn remove_requirements(config: &mut Config) {
     });
 }
 
-/// Returns whether any setting `mixed.*` is given.
+/// Returns whether any setting `mixed.*` is given. These make the nodes differ in their settings.
 pub(crate) fn asks_for_mixing(config: &Config) -> bool {
     config.load.keys().any(|name| name.starts_with(MIXED))
 }
