@@ -99,11 +99,17 @@ impl Docs {
         let members = list(&block["items"]).map(|id| self.item(id));
         // A trait or type of another crate has no item here. rustdoc also lists `impl Trait<Public> for Private` under `Public`.
         let is_public = |id: &Value| self.item(id).is_null() || self.item(id)["visibility"] == "public";
+        // No user can name `From<Private>`.
+        let has_public_arguments = list(&block["trait"]["args"]["angle_bracketed"]["args"])
+            .all(|argument| is_public(&argument["type"]["resolved_path"]["id"]));
         if block["trait"].is_null() {
             members
                 .filter(|it| it["visibility"] == "public")
                 .for_each(|it| self.add_member(it, "", &header, to));
-        } else if is_public(&block["trait"]["id"]) && is_public(&block["for"]["resolved_path"]["id"]) {
+        } else if is_public(&block["trait"]["id"])
+            && has_public_arguments
+            && is_public(&block["for"]["resolved_path"]["id"])
+        {
             let name =
                 format!(" as {}", self.normalised(&block["trait"])["path"].as_str().unwrap_or_default());
             to.insert((name.clone(), self.normalised(&header).to_string()));
@@ -198,6 +204,22 @@ fn current_name(name: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_conversion_counts_only_from_a_public_type() {
+        let arguments =
+            json!({ "angle_bracketed": { "args": [{ "type": { "resolved_path": { "id": 1 } } }] } });
+        let block = json!({ "trait": { "id": 2, "path": "From", "args": arguments } });
+        for (visibility, expected) in [("public", 1), ("crate", 0)] {
+            let mut signatures = BTreeSet::new();
+            Docs(json!({ "index": { "1": { "visibility": visibility } } })).add_impl(
+                &block,
+                false,
+                &mut signatures,
+            );
+            assert_eq!(signatures.len(), expected, "{visibility}");
+        }
+    }
 
     #[test]
     fn a_bound_may_move_but_not_change() {
