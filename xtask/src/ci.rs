@@ -332,8 +332,9 @@ fn all_tlc() -> Result<()> {
 fn tlc(arguments: &[&str]) -> Result<()> {
     let has_java = Command::new("java").arg("-version").stdout(Stdio::null()).stderr(Stdio::null()).status();
     ensure!(has_java.is_ok(), Missing("java, which runs TLC (any JDK from 11 on); or use --skip tlc"));
-    // `cargo test` builds a program only if its package has integration tests.
-    run_checked(&mut cargo("build --locked --quiet --bin tlc"))?;
+    // `cargo test` builds a program only if its package has integration tests. Without `synod`, Cargo would choose other
+    // settings for the macros' dependencies, and compile the engine again.
+    run_checked(&mut cargo("build --locked --quiet --bin synod --bin tlc"))?;
     let program = target()?.join("debug").join("tlc");
     run_checked(script("tlc").args(arguments).env("SYNOD_TLC", program).current_dir(root()))
 }
