@@ -70,7 +70,7 @@ pub enum Timer {
 /// A client's request. A retried call is executed again. The answer is the process that ran at the place when the request came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
-    /// What is done to the target's process.
+    /// The action to take on the target's process.
     pub command: Command,
     /// The target. `None` means the place that gets the request.
     pub place: Option<NodeId>,

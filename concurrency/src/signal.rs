@@ -45,7 +45,7 @@ impl fmt::Display for Reason {
     }
 }
 
-/// What a supervisor and its child send each other over their link.
+/// A supervisor and its child send each other these messages over their link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub enum Signal {
     /// `start_link`: a supervisor asks for a new process that is linked to it.

@@ -9,7 +9,7 @@ use synod_protocol::{Caller, ClientId, Durable, NodeId};
 
 use crate::{Key, Point, Span, Spans, Value, point_of};
 
-/// What a node keeps over a crash: its share of the store, and the state of its handovers.
+/// A node keeps its share of the store, and the state of its handovers, over a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Disk {
     /// A member of the base has taken its first share of the circle.
@@ -82,7 +82,7 @@ pub enum Record {
     Took {
         /// The previous holder, which is sent `Taken`.
         from: NodeId,
-        /// Its values and sessions are merged into the node's own.
+        /// The node merges these values and sessions into its own.
         parcel: Parcel,
     },
     /// The receiver has confirmed the parcel in the outbox.

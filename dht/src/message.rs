@@ -8,7 +8,7 @@ use crate::{Config, Parcel, Point};
 
 /// The name of a value. Its hash is its point on the circle.
 pub type Key = u64;
-/// What a key holds. The store never interprets it.
+/// The value of a key. The store never interprets it.
 pub type Value = i64;
 
 /// A client's call. Any member takes one about a key, and routes it to the owner.

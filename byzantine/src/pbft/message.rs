@@ -85,7 +85,7 @@ pub fn digest<S: StateMachine>(batch: &Batch<S>) -> Hash {
     hash_json("batch", batch)
 }
 
-/// What a [`Vote`] asserts.
+/// The claim that a [`Vote`] makes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Phase {
     /// The signer has proposed or accepted this batch for this view and number.

@@ -32,7 +32,7 @@ pub enum Record<S: StateMachine> {
     Entered(Shared<Signed<NewView<S>>>),
 }
 
-/// What a replica needs after a crash to rebuild its state, and never to contradict its own votes.
+/// A replica needs these records after a crash to rebuild its state, and never to contradict its own votes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Disk<S: StateMachine> {

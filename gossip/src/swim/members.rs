@@ -47,7 +47,7 @@ impl Status {
 pub struct Update {
     /// The subject of the news, which may be the packet's sender or receiver.
     pub member: NodeId,
-    /// What is claimed about the member. It may be outdated on arrival.
+    /// This claim about the member may be outdated on arrival.
     pub status: Status,
     /// The member that has first said so. Lifeguard counts the different accusers of a suspect.
     pub by: NodeId,

@@ -105,7 +105,7 @@ pub enum SwimEvent {
     Learned {
         /// The subject of the update, which need not be its sender.
         member: NodeId,
-        /// What this member believes about it from now on.
+        /// The new status of `member` in this node's view.
         status: Status,
     },
     /// This member has heard an accusation against itself, and takes the next incarnation.

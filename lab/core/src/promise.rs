@@ -1,6 +1,6 @@
 //! A [`Promise`] is the consistency guarantee that an algorithm gives its clients, such as linearizability.
 //!
-//! It maps the calls of a run to a [`History`]. The check of that history ends in a [`Judged`]: kept, broken or undecided.
+//! A promise maps the calls of a run to a [`History`]. The check of that history ends in a [`Judged`]: kept, broken or undecided.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,

@@ -45,7 +45,7 @@ pub enum AbdEvent {
     ChoseTag {
         /// The write whose query has ended.
         call: CallId,
-        /// Its number is one above the greatest that the query found.
+        /// The tag's number is one above the greatest that the query found.
         tag: Tag,
     },
     /// A read has found its value, and stores it before it answers.

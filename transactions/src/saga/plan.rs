@@ -198,7 +198,7 @@ pub enum Response {
 pub struct Token {
     /// The client's call that began the saga.
     pub saga: SagaId,
-    /// All steps, so that whoever holds the token can work out the next task.
+    /// The token carries all steps, so that its holder can work out the next task.
     pub plan: Arc<Plan>,
     /// What has to happen next, or how the saga has ended.
     pub task: Task,

@@ -110,7 +110,7 @@ impl<N: Node> Replicas<N> {
     /// wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
         // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced disk that boots again.
-        // It runs as a twin: a second copy of its node, with the same identity.
+        // This process runs as a twin: a second copy of its node, with the same identity.
         if self.is_untimed
             && self.replicas.len() == id.0 as usize
             && let Some((node, replica)) = self.replaced.take()
