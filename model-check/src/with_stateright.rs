@@ -1,5 +1,7 @@
-//! stateright's depth-first search and its Explorer. They see one type of model, [`AnyCluster`], whatever the
-//! algorithm: they are large, and would be compiled again for each.
+//! Adapts a cluster to stateright's `Model`, for its depth-first search and its Explorer, a web page for browsing states.
+//!
+//! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`]. Each state is an `AnyState`, a newtype around a
+//! trait object, and an action is an index into the state's list of enabled actions.
 use std::{
     fmt,
     hash::{Hash, Hasher},
@@ -94,7 +96,7 @@ struct StopCondition {
 
 /// A state that the search has reached.
 #[derive(Clone, PartialEq, Hash)]
-pub(crate) struct Reached {
+pub(crate) struct StateAtDepth {
     state: AnyState,
     /// How many actions led here from the initial state, if there is a limit to them, and otherwise 0. States of different depths count as
     /// different: if a state was first found at the limit, it is still expanded when a shorter path leads to it.
@@ -108,7 +110,7 @@ pub(crate) struct AnyAction {
     action_index: usize,
 }
 
-impl fmt::Debug for Reached {
+impl fmt::Debug for StateAtDepth {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.state.fmt(f)
     }
@@ -151,14 +153,14 @@ impl AnyCluster {
 }
 
 impl Model for AnyCluster {
-    type State = Reached;
+    type State = StateAtDepth;
     type Action = AnyAction;
 
-    fn init_states(&self) -> Vec<Reached> {
-        vec![Reached { state: self.start.clone(), depth: 0 }]
+    fn init_states(&self) -> Vec<StateAtDepth> {
+        vec![StateAtDepth { state: self.start.clone(), depth: 0 }]
     }
 
-    fn actions(&self, Reached { state, depth }: &Reached, actions: &mut Vec<AnyAction>) {
+    fn actions(&self, StateAtDepth { state, depth }: &StateAtDepth, actions: &mut Vec<AnyAction>) {
         let action_count = state.0.action_count();
         if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
@@ -170,13 +172,13 @@ impl Model for AnyCluster {
             .extend((0..action_count).map(|action_index| AnyAction { state: state.clone(), action_index }));
     }
 
-    fn next_state(&self, reached: &Reached, action: AnyAction) -> Option<Reached> {
+    fn next_state(&self, reached: &StateAtDepth, action: AnyAction) -> Option<StateAtDepth> {
         let depth = reached.depth + u64::from(self.depth_limit.is_some());
-        Some(Reached { state: reached.state.0.successor(action.action_index)?, depth })
+        Some(StateAtDepth { state: reached.state.0.successor(action.action_index)?, depth })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        as_functions(self)
+        stateright_properties(self)
     }
 
     fn format_action(&self, action: &AnyAction) -> String {
@@ -203,7 +205,7 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        as_functions(self)
+        stateright_properties(self)
     }
 
     fn format_action(&self, action: &Action<N>) -> String {
@@ -222,10 +224,10 @@ impl HasProperties for AnyCluster {
     fn property_names(&self) -> &Properties {
         &self.properties
     }
-    fn violation(reached: &Reached) -> Option<&Violation> {
+    fn violation(reached: &StateAtDepth) -> Option<&Violation> {
         reached.state.0.violation()
     }
-    fn reached_goals(reached: &Reached) -> u64 {
+    fn reached_goals(reached: &StateAtDepth) -> u64 {
         reached.state.0.details().reached_goals()
     }
 }
@@ -245,6 +247,7 @@ impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
 /// The number of invariants that stateright knows by their own names.
 const INVARIANT_FUNCTIONS: usize = 16;
 
+/// Returns whether the invariant with index `I` holds in the state.
 fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let Some(violation) = M::violation(state) else { return true };
     // A violation whose name is not in the list, or lies beyond the table of functions, counts as one of the first property.
@@ -258,6 +261,7 @@ fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool 
         != I
 }
 
+/// Returns whether the step into this state reached the coverage goal with index `I`.
 fn reaches_goal<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let reached_goals = M::reached_goals(state);
     reached_goals != 0
@@ -269,7 +273,7 @@ macro_rules! table {
 }
 
 /// Converts the properties to stateright's form: one function without captures for each name.
-fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
+fn stateright_properties<M: HasProperties>(model: &M) -> Vec<Property<M>> {
     // The index of a property is a const parameter, so the tables cover 16 invariants and 32 coverage goals.
     let holds: [_; INVARIANT_FUNCTIONS] = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
     let reaches_goal = table!(reaches_goal, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
@@ -282,6 +286,8 @@ fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
 /// How often `progress` is asked whether the search is to go on.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
+/// Runs stateright's depth-first search until the first violation or a limit.
+///
 /// # Errors
 /// Fails if `symmetry` is set and the algorithm distinguishes its nodes by id.
 pub(crate) fn depth_first(
@@ -300,7 +306,7 @@ pub(crate) fn depth_first(
     let stop = model.stop.clone();
     let mut builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
     if symmetry {
-        builder = builder.symmetry_fn(|Reached { state, depth }| Reached {
+        builder = builder.symmetry_fn(|StateAtDepth { state, depth }| StateAtDepth {
             state: symmetry_core::representative(state),
             depth: *depth,
         });
@@ -343,8 +349,8 @@ pub(crate) fn depth_first(
     // Break ties between equally long paths deterministically.
     let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
-    let has_enough = limits.states.is_some_and(|max| counts.generated >= max);
-    let is_exhausted = path.is_none() && !is_truncated && !has_enough;
+    let is_at_state_limit = limits.states.is_some_and(|max| counts.generated >= max);
+    let is_exhausted = path.is_none() && !is_truncated && !is_at_state_limit;
     Ok(SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() })
 }
 

@@ -1,4 +1,6 @@
-//! Mutual TLS: both ends of a connection show a certificate of the cluster's authority, and a node's has its name.
+//! Loads and checks the certificates for mutual TLS, and builds the endpoints that use them.
+//!
+//! Both ends of a connection present a certificate that the cluster's authority has signed. A node's certificate must also name that node.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -27,7 +29,7 @@ pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) struct Tls {
     client: ClientTlsConfig,
     pub(crate) acceptor: TlsAcceptor,
-    own: CertificateDer<'static>,
+    certificate: CertificateDer<'static>,
     pub(crate) validities: Vec<Validity>,
     /// The files that this was made of, each with its content.
     files: Arc<[(PathBuf, Vec<u8>)]>,
@@ -44,14 +46,15 @@ pub(crate) struct Validity {
 }
 
 impl Validity {
-    /// rustls exposes the dates of a certificate only in its errors. Asking it about the two ends of time saves a second parser of X.509.
+    /// Reads the validity period without a second X.509 parser. rustls exposes the dates only in its errors: verifying a certificate in the
+    /// far future reveals `not_after`, and verifying it in 1970 reveals `not_before`.
     fn of(
         holder: &'static str,
         path: &Path,
         certificates: &[CertificateDer<'_>],
         verifier: &dyn ClientCertVerifier,
     ) -> Option<Validity> {
-        let limit = |certificate: &CertificateDer<'_>, seconds| {
+        let violated_date = |certificate: &CertificateDer<'_>, seconds| {
             let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
             match verifier.verify_client_cert(certificate, &[], time) {
                 Err(rustls::Error::InvalidCertificate(
@@ -61,7 +64,8 @@ impl Validity {
                 _ => None,
             }
         };
-        let times = certificates.iter().filter_map(|it| Some((limit(it, u64::MAX)?, limit(it, 0))));
+        let times =
+            certificates.iter().filter_map(|it| Some((violated_date(it, u64::MAX)?, violated_date(it, 0))));
         let (ends, begins) = times.min()?;
         Some(Validity { holder, path: path.to_owned(), begins: begins.unwrap_or(UNIX_EPOCH), ends })
     }
@@ -102,7 +106,13 @@ impl Tls {
             .ca_certificate(Certificate::from_pem(&ca))
             .identity(Identity::from_pem(&own, &key));
         let files = paths.into_iter().zip([ca, own, key]).collect();
-        Ok(Some(Tls { client, acceptor: Arc::new(server).into(), own: chain[0].clone(), validities, files }))
+        Ok(Some(Tls {
+            client,
+            acceptor: Arc::new(server).into(),
+            certificate: chain[0].clone(),
+            validities,
+            files,
+        }))
     }
 
     /// Says whether the files are still as they were read.
@@ -115,7 +125,7 @@ impl Tls {
         let tls = Tls::read(config, &id.to_string())?;
         let name = config.certified_name(id);
         match (&tls, &config.certs) {
-            (Some(tls), Some(folder)) if !is_valid_for(&tls.own, &name) => Err(file_error(
+            (Some(tls), Some(folder)) if !is_valid_for(&tls.certificate, &name) => Err(file_error(
                 &folder.join(format!("{id}.pem")),
                 &format!("the certificate is not for {name}"),
             )),

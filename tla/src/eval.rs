@@ -45,7 +45,7 @@ pub(crate) struct Step {
 }
 
 impl Step {
-    /// TLC names a step after the innermost definition that contains all of it.
+    /// Returns the action after which TLC names this step: the innermost one that only disjunctions, `\E` and definitions enclose.
     pub(crate) fn call(&self) -> Option<&Call> {
         self.calls.iter().rfind(|it| it.is_top).or(self.calls.first())
     }
@@ -62,6 +62,7 @@ impl<'a> Evaluator<'a> {
     pub(crate) fn new(model: &'a TranslatedModel, budget: Arc<Budget>) -> Self {
         let mut evaluator =
             Evaluator { model, compiler: Compiler::new(model), machine: Machine::new(model, budget) };
+        // Compiling nothing sizes the machine's slots for the names that the compiler already knows.
         evaluator.compile(|_| ());
         evaluator
     }
@@ -92,8 +93,8 @@ impl<'a> Evaluator<'a> {
     /// Returns the successors of a state, or without one the initial states.
     pub(crate) fn states(&mut self, relation: &Relation, from: Option<&[Value]>) -> EvalResult<Vec<State>> {
         let mut all = Vec::new();
-        self.machine.generate(relation, from, &mut |m| {
-            all.push(m.kept_state()?);
+        self.machine.generate(relation, from, &mut |machine| {
+            all.push(machine.kept_state()?);
             Ok(())
         })?;
         Ok(all)
@@ -102,9 +103,9 @@ impl<'a> Evaluator<'a> {
     /// Works like [`states`](Self::states), and also finds the actions and their arguments.
     pub(crate) fn steps(&mut self, relation: &Relation, from: &[Value]) -> EvalResult<Vec<Step>> {
         let mut all = Vec::new();
-        let sites = &self.compiler.sites;
-        self.machine.generate(relation, Some(from), &mut |m| {
-            all.push(Step { state: m.kept_state()?, calls: actions::calls(sites, m) });
+        let action_sites = &self.compiler.sites;
+        self.machine.generate(relation, Some(from), &mut |machine| {
+            all.push(Step { state: machine.kept_state()?, calls: actions::calls(action_sites, machine) });
             Ok(())
         })?;
         Ok(all)
@@ -117,7 +118,8 @@ impl<'a> Evaluator<'a> {
 }
 
 impl Stop {
-    /// Converts an evaluation error in the definition of this name and place. Only a mistake blames the spec.
+    /// Converts the reason why an evaluation stopped within the definition `name`. An error that TLC also reports makes the spec invalid,
+    /// and one that TLC may not have is reported as unsupported. An exhausted resource limit is returned as `Err`.
     pub(crate) fn into_spec_error(self, name: Option<&str>, at: &Location) -> Result<SpecError, Limit> {
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
         Ok(match self {

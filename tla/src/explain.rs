@@ -20,8 +20,8 @@ pub(crate) fn failing_conjunct(
 ) -> Option<String> {
     evaluator.machine.load(state);
     evaluator.machine.load_next(next.map(Vec::as_slice));
-    let mut walk = ConjunctSearch { evaluator, within: Vec::new(), quote: None, true_conjuncts: 0 };
-    walk.first_false(formula).map(|failure| failure.text)
+    let mut search = ConjunctSearch { evaluator, within: Vec::new(), quote: None, true_conjuncts: 0 };
+    search.first_false(formula).map(|failure| failure.text)
 }
 
 struct ConjunctSearch<'a, 'm> {
@@ -44,6 +44,7 @@ impl<'a> ConjunctSearch<'a, '_> {
     fn first_false(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
         match expr {
             Expr::And(left, right) => self.first_false(left).or_else(|| self.first_false(right)),
+            // These wrappers only annotate their body, and have the same value.
             Expr::ValueOnly(body) | Expr::Action(_, body) | Expr::Scope(_, body) => self.first_false(body),
             Expr::Shared(_, body) => self.first_false(body),
             Expr::Quoted(quote, body) => {
@@ -55,53 +56,56 @@ impl<'a> ConjunctSearch<'a, '_> {
                 self.quote = outer;
                 failure
             }
-            Expr::Or(..) => furthest(alternatives(expr).into_iter().map(|it| self.attempt(it)).collect()),
-            Expr::Implies(when, then) => match self.truth(when) {
+            Expr::Or(..) => {
+                furthest(alternatives(expr).into_iter().map(|it| self.search_alternative(it)).collect())
+            }
+            Expr::Implies(when, then) => match self.evaluate(when) {
                 Some(false) => None,
                 _ => self.first_false(then),
             },
             Expr::If(condition, then, otherwise) => {
-                let holds = self.truth(condition)?;
+                let holds = self.evaluate(condition)?;
                 self.first_false(if holds { then } else { otherwise })
             }
             Expr::Case(arms) => {
-                let (guard, arm) = arms.iter().find(|(guard, _)| self.truth(guard) != Some(false))?;
-                self.truth(guard).and_then(|_| self.first_false(arm))
+                let (guard, arm) = arms.iter().find(|(guard, _)| self.evaluate(guard) != Some(false))?;
+                self.evaluate(guard).and_then(|_| self.first_false(arm))
             }
             Expr::Exists(name, set, body) => {
                 let set = self.evaluator.value(set).ok();
                 let Some(View::Set(values @ [_, ..])) = set.as_ref().map(|it| it.view()) else {
-                    return self.leaf(expr);
+                    return self.check_conjunct(expr);
                 };
                 // With several candidates, no single one is to blame. So the quantifier is judged as a whole, if it can be evaluated.
-                if values.len() != 1 && self.truth(expr).is_some() {
-                    return self.leaf(expr);
+                if values.len() != 1 && self.evaluate(expr).is_some() {
+                    return self.check_conjunct(expr);
                 }
                 let failures = values.iter().map(|value| {
                     self.evaluator.define(name, value.clone());
-                    self.attempt(body)
+                    self.search_alternative(body)
                 });
                 furthest(failures.collect())
             }
-            _ => self.leaf(expr),
+            _ => self.check_conjunct(expr),
         }
     }
 
     /// Searches one alternative, and then restores the counter, so that all alternatives are scored from the same start.
-    fn attempt(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
+    fn search_alternative(&mut self, expr: &'a Expr) -> Option<FalseConjunct> {
         let true_conjuncts = self.true_conjuncts;
         let failure = self.first_false(expr);
         self.true_conjuncts = true_conjuncts;
         failure
     }
 
-    fn truth(&mut self, expr: &Expr) -> Option<bool> {
+    /// Returns `None` if the formula cannot be evaluated.
+    fn evaluate(&mut self, expr: &Expr) -> Option<bool> {
         self.evaluator.holds(expr).ok()
     }
 
     /// Evaluates a conjunct as a whole. If that fails, the conjunct refers to a next state that is not given, and counts as true.
-    fn leaf(&mut self, expr: &Expr) -> Option<FalseConjunct> {
-        if self.truth(expr) != Some(false) {
+    fn check_conjunct(&mut self, expr: &Expr) -> Option<FalseConjunct> {
+        if self.evaluate(expr) != Some(false) {
             self.true_conjuncts += 1;
             return None;
         }
@@ -110,7 +114,7 @@ impl<'a> ConjunctSearch<'a, '_> {
         let mut value = |side: &Expr| self.evaluator.value(side).ok();
         let values = comparison_parts(quoted)
             .and_then(|(a, sign, b)| Some(format!("{} {sign} {}", value(a)?, value(b)?)));
-        // A long value explains nothing, nor does the set of messages, from which validation drops those that it no longer needs.
+        // Long values are omitted. So is the set of sent messages, `msgs`, which is incomplete because validation drops old ones.
         let values =
             values.filter(|values| *values != text && values.len() <= 120 && !text.ends_with(" msgs"));
         let values = values.map(|values| format!(", which is {values}")).unwrap_or_default();
@@ -123,7 +127,8 @@ impl<'a> ConjunctSearch<'a, '_> {
     }
 }
 
-/// These definitions belong to trace specs, and say nothing about the algorithm.
+/// Returns whether a definition belongs to a trace spec, the wrapper module that maps recorded events to actions. By convention it uses
+/// these names, which say nothing about the algorithm.
 fn is_of_trace_spec(name: &str) -> bool {
     name.starts_with("Trace") || ["Act", "FullAct"].contains(&name)
 }

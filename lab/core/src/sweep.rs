@@ -2,7 +2,7 @@
 //!
 //! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages and timers freely,
 //! and a mixed run, whose nodes differ in their settings. Failures count as one if they have the same property and, for a panic,
-//! the same source line.
+//! the same source line. The algorithm under test is passed with its type erased, as a `Subject`.
 use std::{
     collections::BTreeSet,
     ops::ControlFlow,
@@ -79,7 +79,8 @@ pub trait Progress {
     /// property at the same place.
     fn done(&mut self, runs: u64, first: Option<&Violated>);
 
-    /// Returns what follows the guided searches, which may keep a seed busy for minutes.
+    /// Returns the progress callback of guided searches, which may keep a seed busy for minutes. The callback receives the seed and the
+    /// number of steps so far, and returns whether to continue.
     #[doc(hidden)]
     fn search_monitor(&self) -> SearchMonitor {
         Arc::new(|_, _| true)
@@ -166,7 +167,8 @@ pub fn sweep_with_coverage(
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
         // A property of the default settings must show in the counts even if no seed draws settings that promise it.
         let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
-        for property in (subject.properties)(&(subject.node)(&default)) {
+        let default_node_config = (subject.node)(&default);
+        for property in (subject.properties)(&default_node_config) {
             coverage.entry(property);
         }
     }
@@ -181,12 +183,12 @@ fn run_seed(
     monitor: &SearchMonitor,
 ) -> Result<Option<(Run, Verdicts)>, ConfigError> {
     let config = draw(subject, seed, &options.faults, &options.overrides);
-    let node = options.overrides.node(subject, &config)?;
-    let TimedRun { ended, mut verdicts, goals: mut sometimes } =
-        logged(Some(seed), "timed", || subject.timed_run(&config, node.as_ref()))?;
-    ended.anomalies.tally(&mut sometimes);
+    let node_config = options.overrides.node(subject, &config)?;
+    let TimedRun { ended, mut verdicts, mut goals } =
+        logged(Some(seed), "timed", || subject.timed_run(&config, node_config.as_ref()))?;
+    ended.anomalies.tally(&mut goals);
     if let Some((_, scenario)) = &options.overrides.scenario {
-        sometimes += &rules_that_fired(scenario.rules.len(), &ended.idle_rules);
+        goals += &rules_that_fired(scenario.rules.len(), &ended.idle_rules);
     }
     let mut counts = match serde_json::to_value(ended.counts) {
         Ok(Value::Object(counts)) => counts,
@@ -198,7 +200,7 @@ fn run_seed(
     let mut is_undecided = ended.is_undecided;
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
-        && subject.timed_run(&config, node.as_ref())?.ended.trace_hash != trace_hash
+        && subject.timed_run(&config, node_config.as_ref())?.ended.trace_hash != trace_hash
     {
         violation = Some(determinism::violation(subject));
     }
@@ -214,13 +216,17 @@ fn run_seed(
     if violation.is_none()
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
-        let old = node.unwrap_or_else(|| (subject.drawn_node)(&config));
-        let TimedRun { ended, .. } = logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old)))?;
+        let old_node_config = node_config.unwrap_or_else(|| (subject.drawn_node)(&config));
+        let TimedRun { ended, .. } =
+            logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
         violation = ended.violation;
         is_undecided |= ended.is_undecided;
     }
     violation.iter().for_each(|violation| verdicts.violate(violation));
-    Ok(Some((Run { seed, counts, sometimes, trace_hash, virtual_ns, is_undecided, violation }, verdicts)))
+    Ok(Some((
+        Run { seed, counts, sometimes: goals, trace_hash, virtual_ns, is_undecided, violation },
+        verdicts,
+    )))
 }
 
 /// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests nothing.
@@ -301,28 +307,28 @@ impl Report {
     /// Shrinks a seed and builds its report. Returns `None` if the seed violates nothing.
     pub fn of(subject: &Subject, options: &Options, folder: &Path, seed: u64) -> Option<Report> {
         let config = draw(subject, seed, &options.faults, &options.overrides);
-        let node = options.overrides.node(subject, &config).ok()?;
-        let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
+        let node_config = options.overrides.node(subject, &config).ok()?;
+        let node_config = node_config.unwrap_or_else(|| (subject.drawn_node)(&config));
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the untimed runs, the mixed run.
-        let timed = determinism::counterexample_of(subject, &config, &node)
-            .or_else(|| search::investigate(subject, &config, &node));
+        let timed = determinism::counterexample_of(subject, &config, &node_config)
+            .or_else(|| search::investigate(subject, &config, &node_config));
         let is_timed = timed.is_some();
         let found = timed
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?));
         let mixed = options.mixed_config(subject, &config).filter(|_| found.is_none());
-        let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node))?;
-        let search::Found { counterexample, before, effort } = &found;
+        let found = found.or_else(|| search::investigate(subject, mixed.as_ref()?, &node_config))?;
+        let search::Found { counterexample, before: size_before_shrinking, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
-        let path = |ending: &str| {
+        let quoted_path = |ending: &str| {
             commands::word(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
         };
-        let mut lines = counterexample.replayed_headline(subject, *before);
+        let mut lines = counterexample.replayed_headline(subject, *size_before_shrinking);
         lines.extend(effort.note());
-        let knobs = if is_timed {
-            format!("{config}{}", node_knobs::listed(&node))
+        let settings_text = if is_timed {
+            format!("{config}{}", node_knobs::listed(&node_config))
         } else if let Some(mixed) = mixed {
             lines.push("  found in the mixed run of this seed, which `run --swarm` does not make".to_owned());
-            format!("{mixed}{}", node_knobs::listed(&node))
+            format!("{mixed}{}", node_knobs::listed(&node_config))
         } else {
             lines
                 .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
@@ -334,26 +340,26 @@ impl Report {
         };
         lines.push(String::new());
         let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
-        // `last` is the node that took the last step. The report offers a command that shows its state.
-        let (diagram, steps, last) = counterexample.diagram_with_last_node(subject, max);
+        // The report offers a command that shows the state of the node that took the last step.
+        let (diagram, steps, last_node) = counterexample.diagram_with_last_node(subject, max);
         lines.extend(diagram);
         lines.push(String::new());
         let again = options.again(subject, seed);
-        let replay = path(".replay.jsonl");
+        let replay = quoted_path(".replay.jsonl");
         lines.push(format!("  again:   {again}"));
         let program = commands::program();
         lines.push(format!("  replay:  {program} replay {replay}"));
-        if let Some(node) = last {
+        if let Some(node) = last_node {
             lines.push(format!("  a state: {program} replay {replay} --until {steps} --state {node}"));
         }
-        lines.push(format!("  a film:  {}", path(".html")));
-        lines.push(format!("  a test:  {}", path(".rs")));
-        lines.push(format!("  config:  {}", path(".knobs.txt")));
+        lines.push(format!("  a film:  {}", quoted_path(".html")));
+        lines.push(format!("  a test:  {}", quoted_path(".rs")));
+        lines.push(format!("  config:  {}", quoted_path(".knobs.txt")));
         let files = vec![
             (format!("{name}.replay.jsonl"), counterexample.recording(subject)),
             (format!("{name}.rs"), counterexample.rust_test(subject, Some(&again))),
             (format!("{name}.html"), counterexample.film(subject)),
-            (format!("{name}.knobs.txt"), knobs),
+            (format!("{name}.knobs.txt"), settings_text),
         ];
         Some(Report { seed, found, lines, files })
     }

@@ -3,8 +3,9 @@
 //! The program returns its state with each step and accepts any earlier state back, so `synod-model-check` can explore it like a node
 //! in Rust. The search is breadth first, so a counterexample is a shortest one. `docs/stepped-mode.md` is the guide.
 //!
-//! A stepped program is an external process that handles one input at a time and reports when it is done. The search reaches the cache of
-//! its steps through the thread-local `SEARCH_CONTEXT`. The last reads ask each node for its state after a fault-free recovery.
+//! A stepped program is an external process that handles one input at a time and reports when it is done. Its steps are cached, and the
+//! model's nodes reach that cache through the thread-local `SEARCH_CONTEXT`. To detect lost updates, the checker lets the cluster recover
+//! without faults, and then sends each node a last read.
 mod steps;
 mod clients;
 mod model;
@@ -123,8 +124,14 @@ impl Test {
         let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
         // This first process takes all steps of the search.
         let mut steps = StepCache::new(start(true)?, &self.nodes);
-        let mut scope =
-            Scope::new("maelstrom", "", self.nodes.len() as u32, (), Budget { retries: 0, ..budget });
+        let description = "";
+        let mut scope = Scope::new(
+            "maelstrom",
+            description,
+            self.nodes.len() as u32,
+            (),
+            Budget { retries: 0, ..budget },
+        );
         for script in &clients.scripts {
             scope.scripts.push(script.iter().map(|request| steps.intern(request.clone())).collect());
         }
@@ -135,9 +142,11 @@ impl Test {
         let promise =
             Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
         let limits = Limits { states: Some(most_states), ..Limits::default() };
-        let found = Cluster::<NodeState, Invariants>::new(scope, Some(promise)).check(
+        // The search context is thread-local.
+        let threads = 1;
+        let result = Cluster::<NodeState, Invariants>::new(scope, Some(promise)).check(
             Engine::Bfs,
-            1,
+            threads,
             &limits,
             &|counts| {
                 progress(counts);
@@ -146,9 +155,10 @@ impl Test {
         );
         let SearchContext { mut steps, clients, .. } =
             SEARCH_CONTEXT.take().expect("the search leaves its context in place");
-        let found = found.map_err(|error| (Verdict::Unknown, error.to_string()))?;
+        let result = result.map_err(|error| (Verdict::Unknown, error.to_string()))?;
 
-        let mut checked = Checked { counts: found.counts, steps: steps.executed.len(), ..Checked::default() };
+        let mut checked =
+            Checked { counts: result.counts, steps: steps.executed.len(), ..Checked::default() };
         // A second process repeats the steps. If any differs, the program has hidden state, and no result of the search counts.
         if let Some(difference) = steps.repeat(start(false)?) {
             let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \
@@ -158,12 +168,13 @@ impl Test {
             return Ok(CheckReport { checked, violated: None });
         }
         checked.warnings = clients.warnings.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
-        if let Some(counterexample) = &found.counterexample {
+        if let Some(counterexample) = &result.counterexample {
             checked.path = display::describe_actions(&steps, &scripts, &counterexample.actions);
             checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
         }
-        // This is one of the two constants below, or else the finding of the workload's checker.
-        let property = found.counterexample.as_ref().map(|found| &*found.violation.property);
+        // The violated property is `STEP_FAILS` if the program failed in a step, and `NO_LAST_READ` if a node left its last read
+        // unanswered. Any other text is a finding of the workload's checker.
+        let property = result.counterexample.as_ref().map(|it| &*it.violation.property);
         checked.problem = match (property, steps.failure) {
             (Some(STEP_FAILS) | None, Some(failure)) if failure.verdict == Verdict::Unknown => {
                 Some((Verdict::Unknown, format!("the program cannot be model-checked: {}", failure.sentence)))
@@ -174,7 +185,7 @@ impl Test {
                 "a node does not serve its last read, so the nodes may differ".into(),
             )),
             (Some(finding), _) => Some((Verdict::Invalid, finding.into())),
-            (None, None) if !found.is_exhausted => {
+            (None, None) if !result.is_exhausted => {
                 let why = "the search reached its limit without a violation; lower the budget, or raise --max-states";
                 Some((Verdict::Unknown, why.into()))
             }

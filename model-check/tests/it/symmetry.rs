@@ -1,10 +1,6 @@
-//! Symmetric nodes, and a node that wrongly claims to be symmetric.
+//! Tests symmetry reduction, which counts states as one if they differ only by a permutation of node ids.
 //!
-//! `voters::<PERSIST>(budget)` is a Raft-like election among three nodes, which can elect two leaders unless votes are persisted.
-//! `violated_property` names the violated invariant. With `Cursors::Both`, a crash depends on the order of sends, and so on node ids.
-//!
-//! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
-//! number of threads, the limits, and a progress callback that returns whether to continue.
+//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are durable.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -19,45 +15,51 @@ use crate::{
 
 const SYMMETRIC: Engine = Engine::Dfs { symmetry: true };
 const UNREDUCED: Engine = Engine::Dfs { symmetry: false };
+const DURABLE_VOTES: bool = true;
+const VOLATILE_VOTES: bool = false;
+const THREADS: usize = 1;
 
-fn symmetric_voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
-    voters::<PERSIST>(text).with_symmetry(Some(Symmetry::new()))
+fn symmetric_voters<const PERSIST: bool>(budget_text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
+    voters::<PERSIST>(budget_text).with_symmetry(Some(Symmetry::new()))
 }
 
 #[test]
-fn of_states_that_renaming_makes_of_each_other_one_is_left() {
-    let counts = ["crashes=1,timers=1", "crashes=1,timers=2"].map(|text| {
-        let full = check_all(voters::<true>(text), UNREDUCED);
-        let reduced = check_all(symmetric_voters::<true>(text), SYMMETRIC);
+fn symmetric_states_are_counted_once() {
+    let counts = ["crashes=1,timers=1", "crashes=1,timers=2"].map(|budget_text| {
+        let full = check_all(voters::<DURABLE_VOTES>(budget_text), UNREDUCED);
+        let reduced = check_all(symmetric_voters::<DURABLE_VOTES>(budget_text), SYMMETRIC);
         assert!(full.is_exhausted && reduced.is_exhausted);
         assert_eq!((violated_property(&full), violated_property(&reduced)), ("none", "none"));
         (full.counts.unique, reduced.counts.unique)
     });
     assert_eq!(counts, [(261, 54), (7_536, 1_281)]);
-    assert!(counts.iter().all(|(all, one)| one * 6 >= *all), "3! of them are the same at most");
+    assert!(counts.iter().all(|(full, reduced)| reduced * 6 >= *full), "3! of them are the same at most");
 }
 
 #[test]
-fn what_is_wrong_is_found_among_them_and_its_path_is_a_real_one() {
-    let found = check_all(symmetric_voters::<false>("crashes=1,timers=2"), SYMMETRIC);
+fn the_reduced_search_still_finds_a_violation_with_its_path() {
+    let found = check_all(symmetric_voters::<VOLATILE_VOTES>("crashes=1,timers=2"), SYMMETRIC);
     assert_eq!(violated_property(&found), ONE_LEADER);
     assert!(!found.counterexample.expect("it is violated").actions.is_empty());
 }
 
 #[test]
 fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
-    let refused = |cluster: Cluster<Voter<true>, LeaderWatch>| {
-        cluster.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is refused")
+    let refused = |cluster: Cluster<Voter<DURABLE_VOTES>, LeaderWatch>| {
+        cluster.check(SYMMETRIC, THREADS, &Limits::default(), &|_| true).expect_err("it is refused")
     };
     assert_eq!(refused(voters("timers=1")), CheckError::NoSymmetry);
-    let scope = Scope { cursors: Cursors::Both, ..Scope::new("votes", "", 3, 3, budget("timers=1")) };
+    let nodes = 3;
+    // With `Cursors::Both`, a crash may fall between two sends, whose order depends on the node ids.
+    let scope = Scope { cursors: Cursors::Both, ..Scope::new("votes", "", nodes, nodes, budget("timers=1")) };
     let ordered = Cluster::new(scope, None).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
     let asymmetric =
         Cluster::<FollowsHigherId, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
     let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
-    let error = asymmetric.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
+    let error =
+        asymmetric.check(SYMMETRIC, THREADS, &Limits::default(), &|_| true).expect_err("it is found out");
     assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
     assert!(error.to_string().contains("Hello"), "{error}");
 }
@@ -66,9 +68,9 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
 fn there_are_n_factorial_ways_to_name_n_nodes_and_the_first_changes_none() {
     let all = Names::all(4);
     assert_eq!(all.len(), 24);
-    let named = |names: &Names| [1, 2, 3, 4].map(|id| names.of(NodeId(id)).0);
-    assert_eq!(named(&all[0]), [1, 2, 3, 4]);
-    let mut different: Vec<_> = all.iter().map(named).collect();
+    let permuted_ids = |names: &Names| [1, 2, 3, 4].map(|id| names.of(NodeId(id)).0);
+    assert_eq!(permuted_ids(&all[0]), [1, 2, 3, 4]);
+    let mut different: Vec<_> = all.iter().map(permuted_ids).collect();
     different.sort_unstable();
     different.dedup();
     assert_eq!(different.len(), 24);

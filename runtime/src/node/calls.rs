@@ -23,13 +23,14 @@ use crate::{
     proto::Session,
 };
 
-/// This number of calls may wait at one node. It has as many sessions for clients without one, and gives them out in turn.
+/// The maximum number of calls that wait at one node. The node also has this many client ids, which it assigns round-robin to calls that
+/// arrive without a session.
 pub(super) const MAX_CALLS: usize = 1_024;
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// A node admits every call while fewer wait. Its estimate of the wait may be wrong, and these calls correct it.
+/// While fewer calls than this are waiting, the node admits every call. Its estimate of the wait may be wrong, and these calls correct it.
 const MIN_CALLS: usize = 32;
-/// An answer that comes after its client has given up shows that `MIN_CALLS` are too many. The node then starts from this number,
-/// and adds one each second. A jump back to `MIN_CALLS` would make a whole queue of calls late again.
+/// After an answer has come too late for its client, this threshold replaces `MIN_CALLS`, and grows back by one each second. A jump back to
+/// `MIN_CALLS` would make a whole queue of calls late again.
 const MIN_CALLS_IF_LATE: usize = 4;
 /// The node remembers the latest write of this many clients, and then starts over.
 const MAX_CLIENTS: usize = 1 << 16;
@@ -54,9 +55,10 @@ pub(super) struct Calls {
     id: NodeId,
     /// How often the node's disk was replaced.
     disk: u64,
-    /// The numbers that are reserved for sessions. Each is used once with each client, and `slot` names the next client.
+    /// The reserved call numbers for new sessions. The first is used once with each of the node's client ids, and then the range advances.
     pub(super) numbers: Range<u64>,
-    slot: u32,
+    /// The index of the client id for the next session, below `MAX_CALLS`.
+    next_client_slot: u32,
     waiting: HashMap<Caller, WaitingCall>,
     /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
     latest_write: HashMap<ClientId, u64>,
@@ -115,7 +117,7 @@ impl Calls {
             id,
             disk,
             numbers,
-            slot: 0,
+            next_client_slot: 0,
             waiting,
             latest_write,
             backlog,
@@ -134,10 +136,10 @@ impl Calls {
     /// without bit 29.
     pub(super) fn open(&mut self) -> Session {
         // From the top: 3 marker bits, 12 bits for the count of disk replacements, 7 for the node, and 10 for the slot.
-        let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.slot;
+        let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.next_client_slot;
         let session = Session { client, number: self.numbers.start };
-        self.slot = (self.slot + 1) % MAX_CALLS as u32;
-        self.numbers.start += u64::from(self.slot == 0);
+        self.next_client_slot = (self.next_client_slot + 1) % MAX_CALLS as u32;
+        self.numbers.start += u64::from(self.next_client_slot == 0);
         session
     }
 
@@ -254,7 +256,8 @@ impl Calls {
     }
 
     pub(super) fn fail(&mut self, caller: Caller, status: Status, now: Instant) {
-        self.backlog.on_answer(caller, false, now);
+        let is_write = false;
+        self.backlog.on_answer(caller, is_write, now);
         if let Some(reply) = self.close(caller) {
             let _ = reply.send(Err(status));
         }

@@ -80,7 +80,7 @@ fn metadata<M: Message + Default, T>(request: &Request<T>, name: &str) -> Option
     M::decode(request.metadata().get_bin(name)?.to_bytes().ok()?).ok()
 }
 
-/// A stream is not `Sync`, so it cannot be borrowed while the node waits for its disk.
+/// Separates a request's metadata from its body. A streaming body is not `Sync`, so the whole request cannot be borrowed across an await.
 fn split<T>(request: Request<T>) -> (Request<()>, T) {
     let (metadata, extensions, message) = request.into_parts();
     (Request::from_parts(metadata, extensions, ()), message)
@@ -101,7 +101,7 @@ impl Service {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
         let origin: Option<Origin> = metadata(request, ORIGIN);
-        // A node with an empty folder asks for the number of its last disk by a probe that names no algorithm.
+        // A node with an empty folder sends a probe without an algorithm, to learn how often its disk was replaced.
         let asks_for_disk = hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
         if (&hello.cluster, hello.to) != (&config.name, id.0)
             || hello.algorithm != *algorithm && !asks_for_disk
@@ -132,10 +132,11 @@ impl Service {
         Ok(handshake)
     }
 
-    /// Without replicated members, a new disk takes part at once, and shuts the earlier one out. So it has to be the process at the address
-    /// in this node's config, and not one that was started elsewhere by mistake.
+    /// Checks that a peer with a replaced disk is the process at its configured address, and not one that was started elsewhere by mistake.
+    /// This matters if the algorithm's log does not manage membership, because the new disk then supersedes the old one at once.
     async fn check_address_of_new_disk(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let NodeInfo { id, members, live_config, greeting, .. } = &*self.info;
+        // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing it would prove nothing.
         let can_be_asked = handshake.profile.is_some() && !handshake.is_probe();
         if members.are_replicated() || !can_be_asked || !self.peer_table.is_new_disk(&handshake.hello) {
             return Ok(());
@@ -153,13 +154,15 @@ impl Service {
         )))
     }
 
-    /// Returns the link to the peer. A process that waits beside the node's real one must not speak for it.
+    /// Returns the outbound link to the caller. Returns `None` if the caller has no records yet and the link leads to a process with
+    /// another data folder: two processes then claim one node id, and the empty one must not change the link's state.
     fn link_to(&self, handshake: &PeerHandshake) -> Option<Arc<Link>> {
         let link = self.links.get(NodeId(handshake.hello.from))?;
         (handshake.has_records() || !link.is_to_other_folder(handshake.hello.folder)).then_some(link)
     }
 
-    fn answer<T>(&self, handshake: &PeerHandshake, message: T) -> Response<T> {
+    /// Builds a response whose metadata describes this node's data folder, and what this node knows of the caller's.
+    fn response_with_profile<T>(&self, handshake: &PeerHandshake, message: T) -> Response<T> {
         let mut response = Response::new(message);
         self.peer_table.profile_for(handshake.hello.from).write(response.metadata_mut());
         response
@@ -174,7 +177,7 @@ impl Progress for Service {
         if let Some(link) = self.link_to(&handshake) {
             link.note_peer_report(standing, request.metadata());
         }
-        let mut response = self.answer(&handshake, Nothing {});
+        let mut response = self.response_with_profile(&handshake, Nothing {});
         response.metadata_mut().insert(CLOCK, self.info.clock.read().into());
         Ok(response)
     }
@@ -193,7 +196,8 @@ impl Peer for Service {
             request.extensions().get::<Remote>().map(|remote| remote.ip.to_string()).unwrap_or_default();
         let refused =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
-        let handshake = self.admit(&request, 0).await.inspect_err(refused)?;
+        let reported_records = 0;
+        let handshake = self.admit(&request, reported_records).await.inspect_err(refused)?;
         let (hello, is_probe) = (handshake.hello.clone(), handshake.is_probe());
         // A leader asks by a probe whether it can rely on this node.
         if is_probe && self.info.is_disk_slow.load(Relaxed) {
@@ -226,7 +230,7 @@ impl Peer for Service {
                 () = stream.end.closed() => {}
             }
         });
-        Ok(self.answer(&handshake, ReceiverStream::new(ending)))
+        Ok(self.response_with_profile(&handshake, ReceiverStream::new(ending)))
     }
 }
 

@@ -15,14 +15,15 @@ use crate::{Config, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFE
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
 pub(super) const FIXED: &str = "synod-fixed-bin";
 
-/// The settings that name the first members. Released nodes store and compare these and those of [`LAYOUT`], so they are fixed for any
-/// algorithm. `spares` and `workers` are not among them, because a cluster may get more of those.
+/// The settings by which the algorithms name their first members. Nodes of earlier releases store and compare these and those of
+/// [`LAYOUT`], so they are fixed for any algorithm. The settings `spares` and `workers` also list nodes, but may grow.
 const MEMBER_SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
 /// The settings that divide nodes into groups and keys among the groups. They must not change either, but their numbers name no nodes.
 pub const LAYOUT: [&str; 3] = ["group_sizes", "shards", "joined"];
 
+/// The initial members of the cluster and its other fixed settings, as this node's config gives them.
 #[derive(Clone)]
 pub(super) struct FirstMembers {
     /// Data folders hold this text, and peers compare it, so its form must never change: `members = [1,2,3]`.
@@ -43,7 +44,8 @@ pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json>
     name.split('.').try_fold(node_config, |json, field| json.get(field))
 }
 
-/// Returns the first members that the data folder of a Raft node is bound to, if it is on this machine and is bound yet.
+/// Returns the first members that are stored in a Raft node's data folder. Returns `None` if the folder is not on this machine, or has not
+/// stored them yet.
 #[doc(hidden)]
 pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
     let data = &config.member(id)?.data;
@@ -69,14 +71,14 @@ impl FirstMembers {
         let members =
             if lines.is_empty() { format!("nodes = {}", config.nodes.len()) } else { lines.join(", ") };
         let text = LAYOUT.into_iter().filter_map(line).fold(members, |text, more| format!("{text}, {more}"));
-        let is_named = |id: &NodeId| {
+        let is_first_member = |id: &NodeId| {
             let mut values = MEMBER_SETTINGS.into_iter().filter_map(|name| setting(node_config, name));
             values.any(|it| *it == id.0 || it.as_array().is_some_and(|ids| ids.contains(&id.0.into())))
         };
         // A first member may have left the config.
         let ids = match lines.is_empty() {
             true => config.nodes.iter().map(|node| node.id).collect(),
-            false => (1..=MOST_NODES).map(NodeId).filter(is_named).collect(),
+            false => (1..=MOST_NODES).map(NodeId).filter(is_first_member).collect(),
         };
         let growth_advice = match node_config.get("spares") {
             _ if declared.replicates_members() => "To grow a cluster, leave `members` out of [settings], start each new node with an \
@@ -107,8 +109,8 @@ impl FirstMembers {
         }
     }
 
-    /// Compares the settings with those of a data folder's last boot. Another release may have other settings, which are no change.
-    /// Returns a warning for each change that the algorithm has not classified.
+    /// Compares the settings with those of a data folder's last boot, and fails if a fixed one has changed. A setting that only one side
+    /// has is ignored, because releases differ. Returns a warning for each changed setting that is declared neither fixed nor free.
     pub(super) fn check_stored(&self, folder: &str, stored: &Json) -> Result<Vec<String>, String> {
         for name in self.declared.fixed() {
             if let Some((old, new)) =
@@ -171,11 +173,8 @@ impl FirstMembers {
 
 /// Returns the names of the settings that both have, with different values. A duration or a range is one setting.
 fn changed_settings(name: &str, old: &Json, new: &Json) -> BTreeSet<String> {
-    match old
-        .as_object()
-        .zip(new.as_object())
-        .filter(|(old, _)| !old.contains_key("nanos") && !old.contains_key("start"))
-    {
+    let is_duration_or_range = old.get("nanos").is_some() || old.get("start").is_some();
+    match old.as_object().zip(new.as_object()).filter(|_| !is_duration_or_range) {
         Some((old, new)) => old
             .iter()
             .filter_map(|(field, old)| {

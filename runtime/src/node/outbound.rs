@@ -2,7 +2,8 @@
 //!
 //! A message that cannot leave now is dropped. Algorithms tolerate loss, and send again what matters.
 //!
-//! A node's `Standing` is the state that it reports to its peers: whether it is ready, whether it leads, and how far it has committed.
+//! Each call identifies this node by the metadata of a `Greeting`. Beside the stream, the node periodically reports its `Standing`: whether
+//! it is ready, whether it leads, and how far it has committed.
 use std::{
     collections::BTreeMap,
     pin::Pin,
@@ -85,7 +86,7 @@ pub(super) struct Link {
     /// This is also true during an attempt to connect that is likely to work: the first one, and one after the peer has called.
     is_up: AtomicBool,
     /// Streams are numbered, because tonic may still poll one whose call has failed.
-    stream: AtomicUsize,
+    stream_number: AtomicUsize,
     /// Ends the back-off.
     wake: Notify,
     /// Ends the stream, so that it is opened again.
@@ -101,7 +102,7 @@ pub(super) struct Link {
 struct LinkState {
     own_standing: Standing,
     is_paused: bool,
-    peer: Option<Standing>,
+    peer_standing: Option<Standing>,
     /// The id of the data folder at the other end of the open stream, if the peer tells it.
     peer_folder: Option<u64>,
     /// The last attempt to connect has found another cluster with the same name.
@@ -109,10 +110,11 @@ struct LinkState {
     is_peer_paused: bool,
     /// The peer has greeted this node without asking for field names in messages, so it needs the compact, positional encoding.
     needs_compact: bool,
+    /// The size of this node's key-value store.
     store_bytes: u64,
     peer_store_bytes: u64,
     /// The peer's clock offset in seconds at the last comparison. It is positive if the peer is ahead.
-    offset: Option<f64>,
+    clock_offset: Option<f64>,
 }
 
 impl Link {
@@ -123,12 +125,12 @@ impl Link {
             queue: Mutex::new(queue),
             bytes: 0.into(),
             is_up: true.into(),
-            stream: 0.into(),
+            stream_number: 0.into(),
             wake: Notify::new(),
             redial: Notify::new(),
             synced: 0.into(),
             clock,
-            state: Mutex::new(LinkState { peer: Some(Standing::default()), ..LinkState::default() }),
+            state: Mutex::new(LinkState { peer_standing: Some(Standing::default()), ..LinkState::default() }),
         }
     }
 
@@ -139,7 +141,7 @@ impl Link {
     /// Stores what the peer has reported about itself.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let state = &mut *self.state();
-        state.peer = standing;
+        state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
         state.needs_compact = !metadata.contains_key(NAMES);
         state.peer_store_bytes =
@@ -167,7 +169,7 @@ impl Link {
     fn go_down(&self) {
         self.state().peer_folder = None;
         self.is_up.store(false, Relaxed);
-        self.stream.fetch_add(1, Relaxed);
+        self.stream_number.fetch_add(1, Relaxed);
         let mut queue = self.queue.lock().expect("one thread has the lock");
         while queue.try_recv().is_ok() {}
         self.bytes.store(0, Relaxed);
@@ -239,7 +241,7 @@ impl Peers {
     /// Returns the reachable peers. A paused peer does not count, because it handles no messages.
     pub(super) fn reachable(&self) -> Vec<ReachablePeer> {
         let reached = self.all().filter(|(_, link)| link.is_up.load(Relaxed) && !link.state().is_peer_paused);
-        reached.map(|(id, link)| (id, link.state().peer)).collect()
+        reached.map(|(id, link)| (id, link.state().peer_standing)).collect()
     }
 
     /// Returns the peers at whose addresses another cluster answers.
@@ -253,7 +255,7 @@ impl Peers {
     }
 
     pub(super) fn clock_offsets(&self) -> Vec<(NodeId, Option<f64>)> {
-        self.all().map(|(id, link)| (id, link.state().offset)).collect()
+        self.all().map(|(id, link)| (id, link.state().clock_offset)).collect()
     }
 
     /// Says whether messages to this peer are encoded with field names. A peer that has not called yet gets names, because it would at
@@ -304,7 +306,7 @@ impl tokio_stream::Stream for Envelopes {
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Envelope>> {
         let Envelopes(link, stream) = &*self;
-        if link.stream.load(Relaxed) != *stream {
+        if link.stream_number.load(Relaxed) != *stream {
             return Poll::Ready(None);
         }
         let next = link.queue.lock().expect("one thread has the lock").poll_recv(context);
@@ -357,7 +359,8 @@ async fn keep_open(
     }
 }
 
-/// Describes a peer's error that does not stop this node. Its advice on this node's folder is left out, because that folder is good.
+/// Describes a peer's refusal that does not stop this node. The peer's text for `DataLoss` wrongly blames this node's data folder, so it is
+/// replaced.
 pub(super) fn why_unusable(error: &Status) -> String {
     match error.code() {
         Code::DataLoss => "the process there has another history, and is not a member of this cluster".into(),
@@ -367,7 +370,9 @@ pub(super) fn why_unusable(error: &Status) -> String {
 
 fn latest_endpoint(live_config: &LiveConfig, greeting: &Greeting) -> Option<Endpoint> {
     let current = live_config.get();
-    Some(greeting.for_peer(NodeId(greeting.hello.to), &current.config, current.tls.as_ref())?.ok()?.1)
+    let peer = NodeId(greeting.hello.to);
+    let (_, endpoint) = greeting.for_peer(peer, &current.config, current.tls.as_ref())?.ok()?;
+    Some(endpoint)
 }
 
 fn address(endpoint: &Endpoint) -> String {
@@ -393,7 +398,7 @@ async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greet
 async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> Status {
     let open = async {
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
-        let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
+        let request = greeting.request(Envelopes(link.clone(), link.stream_number.load(Relaxed)));
         let answers = PeerClient::new(channel.clone()).deliver(request).await?;
         let profile = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
         link.state().peer_folder = profile.map(|profile| profile.folder);
@@ -416,7 +421,7 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
 }
 
 /// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A peer of the first release
-/// fails the first one. An error ends the stream, because one of the two processes no longer stands for its node.
+/// fails the first one. An error ends the stream, because one of the two processes has refused the other.
 async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
@@ -442,7 +447,8 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
             };
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
-            link.state().offset = Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
+            link.state().clock_offset =
+                Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));
             clocks_compared_at = Instant::now();
         }
         sleep(REPORT_INTERVAL).await;

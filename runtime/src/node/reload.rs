@@ -153,25 +153,28 @@ fn reread_config(
     if new == *old && store_limit == at_start.store_limit {
         return Ok(None);
     }
-    let own = |config: &Config| {
+    let data_and_ports = |config: &Config| {
         config.member(id).map(|own| (own.data.clone(), own.listen.clone(), own.metrics.clone()))
     };
     let skips_an_id = new.gap().is_some();
-    let fixed = [
+    let changes_needing_restart = [
         ("`name`", new.name != old.name),
         ("`algorithm`", new.algorithm != old.algorithm),
         ("`certs`", new.certs != old.certs),
         ("the number of nodes", !nodes_may_change && (new.nodes.len() != old.nodes.len() || skips_an_id)),
-        ("this node's entry", own(&new).is_none()),
+        ("this node's entry", data_and_ports(&new).is_none()),
         ("`store_limit`", store_limit != at_start.store_limit),
         ("a setting", new.settings != old.settings),
-        ("this node's `data`", own(&new).map(|(data, ..)| data) != own(old).map(|(data, ..)| data)),
+        (
+            "this node's `data`",
+            data_and_ports(&new).map(|(data, ..)| data) != data_and_ports(old).map(|(data, ..)| data),
+        ),
     ];
-    if let Some((what, _)) = fixed.iter().find(|(_, has_changed)| *has_changed) {
+    if let Some((what, _)) = changes_needing_restart.iter().find(|(_, has_changed)| *has_changed) {
         return Err(format!("{} is ignored until a restart, because {what} has changed", path.display()));
     }
     tracing::info!("{id} has read new addresses from {}", path.display());
-    if own(&new) != own(&at_start.config) {
+    if data_and_ports(&new) != data_and_ports(&at_start.config) {
         tracing::warn!("{id} keeps its ports until a restart, although {} names others", path.display());
     }
     Ok(Some(new))
@@ -186,18 +189,24 @@ fn reread_tls(id: NodeId, old: &CurrentConfig) -> Result<Option<Tls>, String> {
     Ok(new)
 }
 
-/// Warns in the last 30 days of a certificate. A short-lived one gets the last quarter of its life, so that a renewal at two thirds is in
-/// time. `reminders` has the recent warnings, each identified by the expiry, the kind of certificate, and whether it was still valid.
-fn warn_of_expiry(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, bool), Instant)>) {
+/// Identifies a warning by the certificate's expiry, its holder, and whether it was still valid.
+type WarningKey = (SystemTime, &'static str, bool);
+
+/// Warns during the last 30 days of a certificate, or during the last quarter of its lifetime if that is shorter. A certificate that is
+/// renewed after two thirds of its lifetime therefore causes no warning. `reminders` holds the recent warnings with their times.
+fn warn_of_expiry(validity: &Validity, reminders: &mut Vec<(WarningKey, Instant)>) {
     let Validity { holder, path, begins, ends } = validity;
-    let notice = (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));
+    let warning_period =
+        (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));
     let left = ends.duration_since(SystemTime::now()).ok();
-    let topic = (*ends, *holder, left.is_some());
+    let key = (*ends, *holder, left.is_some());
     reminders.retain(|(_, at)| at.elapsed() < REMINDER_INTERVAL);
-    if left.is_some_and(|left| left > notice) || reminders.iter().any(|(reminded, _)| *reminded == topic) {
+    if left.is_some_and(|left| left > warning_period)
+        || reminders.iter().any(|(reminded, _)| *reminded == key)
+    {
         return;
     }
-    reminders.push((topic, Instant::now()));
+    reminders.push((key, Instant::now()));
     let when = match left.map(|left| left.as_secs()) {
         None => "has expired".to_owned(),
         Some(seconds @ ..7_200) => format!("expires in {seconds} s"),

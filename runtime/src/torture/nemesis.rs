@@ -128,18 +128,19 @@ pub(super) struct Nemesis<'a> {
     plan: &'a Plan,
     /// The command that starts a node.
     launch: Launch,
-    /// The nodes' processes.
-    local: Local,
+    processes: Local,
     links: Links,
     connections: &'a Connections,
+    /// The ports for the extra processes that some mistakes start.
     spare_ports: Option<Range<u16>>,
     members: MemberChanges<'a>,
+    /// The alternative settings through which `Fault::Settings` cycles.
     settings: &'a [Settings],
     rng: Xoshiro256PlusPlus,
     /// The faults that remain in this round. Each is injected once before any repeats.
     remaining_faults: Vec<Fault>,
     /// The boots that cut off a torn record, by node and number.
-    torn: BTreeSet<(u32, u64)>,
+    torn_boots: BTreeSet<(u32, u64)>,
 }
 
 fn names(nodes: &[NodeId]) -> String {
@@ -150,7 +151,7 @@ impl<'a> Nemesis<'a> {
     pub(super) fn new(
         plan: &'a Plan,
         launch: Launch,
-        local: Local,
+        processes: Local,
         links: Links,
         connections: &'a Connections,
         spare_ports: Option<Range<u16>>,
@@ -160,7 +161,7 @@ impl<'a> Nemesis<'a> {
         Nemesis {
             plan,
             launch,
-            local,
+            processes,
             links,
             connections,
             spare_ports,
@@ -168,7 +169,7 @@ impl<'a> Nemesis<'a> {
             settings,
             rng,
             remaining_faults: Vec::new(),
-            torn: BTreeSet::new(),
+            torn_boots: BTreeSet::new(),
         }
     }
 
@@ -188,7 +189,7 @@ impl<'a> Nemesis<'a> {
             if is_over() || !report.missing.is_empty() {
                 break;
             }
-            let mut resets = Vec::new();
+            let mut loss_victims = Vec::new();
             let mut has_injected = false;
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(mut fault) = self.draw_fault() else { break };
@@ -211,13 +212,13 @@ impl<'a> Nemesis<'a> {
                 *report.faults.entry(fault).or_default() += 1;
                 let (injected, text) = self.inject(fault, &victims, report);
                 self.announce(&FaultEvent::Began(injected), &text, log);
-                resets.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
+                loss_victims.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
                 has_injected = true;
             }
             // The faults last for 0.3 to 2.2 s. Meanwhile, the connections of the victims of `Loss` are reset every 100 ms.
             for _ in 0..self.rng.random_range(3..23_u32) {
                 self.links.change(
-                    |from, to| resets.contains(&from) || resets.contains(&to),
+                    |from, to| loss_victims.contains(&from) || loss_victims.contains(&to),
                     |state| state.resets += 1,
                 );
                 wait(Duration::from_millis(100)).await;
@@ -257,7 +258,7 @@ impl<'a> Nemesis<'a> {
         } else if let Some(settings) = self.settings.iter().cycle().nth(count as usize) {
             write_settings(&self.launch, &self.plan.config, settings)?;
             self.inject(Fault::Crash, &victims, report);
-            victims.iter().try_for_each(|id| self.local.restart(*id))?;
+            victims.iter().try_for_each(|id| self.processes.restart(*id))?;
             let values = Vec::from_iter(settings.iter().map(|(name, value)| format!("{name}={value}")));
             Some(format!("{} restarted with {}", names(&victims), values.join(" ")))
         } else {
@@ -286,7 +287,7 @@ impl<'a> Nemesis<'a> {
         let any = NodeId(self.rng.random_range(1..=config.nodes.len() as u32));
         let id = leader.filter(|_| self.rng.random_ratio(2, 3)).unwrap_or(any);
         let mut operator =
-            Operator { config, launch: &self.launch, local: &mut self.local, connections, report, id };
+            Operator { config, launch: &self.launch, local: &mut self.processes, connections, report, id };
         let what = match fault {
             Fault::AddedNodes => operator.add_nodes(self.spare_ports.clone()).await?,
             Fault::OldDisk => {
@@ -309,16 +310,17 @@ impl<'a> Nemesis<'a> {
         self.report_unexpected_exits(report);
         let statuses = self.connections.statuses().await;
         let up = || statuses.iter().flatten();
-        self.torn.extend(up().filter(|status| status.log_was_torn).map(|status| (status.id, status.boots)));
-        report.torn = self.torn.len() as u64;
+        self.torn_boots
+            .extend(up().filter(|status| status.log_was_torn).map(|status| (status.id, status.boots)));
+        report.torn = self.torn_boots.len() as u64;
         up().filter(|status| status.leads).max_by_key(|status| status.term).map(|status| NodeId(status.id))
     }
 
     fn report_unexpected_exits(&mut self, report: &mut Report) {
-        for (id, status) in self.local.ended() {
+        for (id, status) in self.processes.ended() {
             report
                 .missing
-                .push(format!("{id} exited unexpectedly ({status}): {}", self.local.last_words(id)));
+                .push(format!("{id} exited unexpectedly ({status}): {}", self.processes.last_words(id)));
         }
     }
 
@@ -358,24 +360,24 @@ impl<'a> Nemesis<'a> {
     fn inject(&mut self, fault: Fault, victims: &[NodeId], report: &mut Report) -> (InjectedFault, String) {
         let others: Vec<_> = self.all_nodes().into_iter().filter(|node| !victims.contains(node)).collect();
         let crosses = |from, to| victims.contains(&from) != victims.contains(&to);
-        let hit = names(victims);
-        let rest = names(&others);
+        let victim_names = names(victims);
+        let other_names = names(&others);
         match fault {
             Fault::Crash => {
                 self.report_unexpected_exits(report);
-                report.kills += victims.iter().filter_map(|id| self.local.pid(*id)).count() as u64;
-                self.local.kill(victims);
-                (InjectedFault::new(FaultKind::Crash, victims), format!("{hit} killed"))
+                report.kills += victims.iter().filter_map(|id| self.processes.pid(*id)).count() as u64;
+                self.processes.kill(victims);
+                (InjectedFault::new(FaultKind::Crash, victims), format!("{victim_names} killed"))
             }
             Fault::Pause => {
-                victims.iter().for_each(|id| self.local.pause(*id));
-                (InjectedFault::new(FaultKind::Pause, victims), format!("{hit} paused"))
+                victims.iter().for_each(|id| self.processes.pause(*id));
+                (InjectedFault::new(FaultKind::Pause, victims), format!("{victim_names} paused"))
             }
             Fault::Partition => {
                 self.links.change(crosses, |state| state.is_cut = true);
                 (
                     Partition::TwoWay { sides: [victims.to_vec(), others], bridge: None }.into(),
-                    format!("cut {hit} | {rest}"),
+                    format!("cut {victim_names} | {other_names}"),
                 )
             }
             Fault::OneWay => {
@@ -394,12 +396,12 @@ impl<'a> Nemesis<'a> {
                 self.links.change(crosses, |state| state.delay = delay);
                 (
                     InjectedFault::new(FaultKind::Delay, victims).with_amount_ms(delay.as_millis() as u64),
-                    format!("messages to and from {hit} are {} ms late", delay.as_millis()),
+                    format!("messages to and from {victim_names} are {} ms late", delay.as_millis()),
                 )
             }
             Fault::Loss => (
                 InjectedFault::new(FaultKind::Disconnect, victims),
-                format!("the connections of {hit} break again and again"),
+                format!("the connections of {victim_names} break again and again"),
             ),
             _ => unreachable!("mistakes are injected alone"),
         }
@@ -410,8 +412,8 @@ impl<'a> Nemesis<'a> {
         self.links.heal();
         self.report_unexpected_exits(report);
         self.all_nodes().into_iter().try_for_each(|id| {
-            self.local.resume(id);
-            self.local.restart(id)
+            self.processes.resume(id);
+            self.processes.restart(id)
         })
     }
 

@@ -13,6 +13,11 @@ use crate::adder::unbooted_adder;
 
 pub(crate) const CALLER: Caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
 
+// These constants are indices into the adder's view.
+const SUM: usize = 0;
+const MESSAGES_RECEIVED: usize = 1;
+const TIMERS_FIRED: usize = 2;
+
 /// Everything that has left the node.
 #[derive(Default)]
 pub(crate) struct Outbox {
@@ -42,6 +47,7 @@ pub(crate) fn boot(id: u32, incarnation: u64, recorder: Option<Recorder>) -> Boo
     Boot { id: NodeId(id), life: incarnation, disk: 0, records: 0, seed: incarnation, recorder }
 }
 
+/// Boots n1 and asks it to add 7. The one record of that request is not yet synced.
 fn node_after_request() -> (Box<dyn Machine>, Outbox) {
     let mut outbox = Outbox::default();
     let mut node = unbooted_adder().boot(boot(1, 1, None), &mut outbox);
@@ -70,9 +76,9 @@ fn a_timer_fires_once_within_its_range() {
     let (mut node, mut outbox) = node_after_request();
     let deadline = node.tick(Time(4_999_999), &mut outbox).expect("a timer is armed");
     assert!((5_000_000..10_000_000).contains(&deadline.0), "{deadline:?}");
-    assert_eq!(node.status().view[2], 0);
+    assert_eq!(node.status().view[TIMERS_FIRED], 0);
     assert_eq!((node.tick(deadline, &mut outbox), node.tick(Time(u64::MAX), &mut outbox)), (None, None));
-    assert_eq!(node.status().view[2], 1);
+    assert_eq!(node.status().view[TIMERS_FIRED], 1);
 }
 
 #[test]
@@ -81,10 +87,13 @@ fn a_node_boots_from_its_frames_or_from_its_snapshot() {
     let (frames, records) = node.flush(Time::ZERO).expect("nothing is recorded");
     let mut from_frames = unbooted_adder();
     let mut from_snapshot = unbooted_adder();
-    from_frames.record(frame::read(&frames, 0, 0, true).expect("a frame").payload).expect("a record");
-    from_snapshot.snapshot(&node.snapshot()().expect("it is encoded")).expect("a snapshot");
-    for again in [from_frames, from_snapshot] {
-        assert_eq!(again.boot(Boot { records, ..boot(1, 2, None) }, &mut outbox).status().view[0], 7);
+    let (offset, record_number, verify) = (0, 0, true);
+    let first_frame = frame::read(&frames, offset, record_number, verify).expect("a frame");
+    from_frames.record(first_frame.payload).expect("a record");
+    let encode_snapshot = node.snapshot();
+    from_snapshot.snapshot(&encode_snapshot().expect("it is encoded")).expect("a snapshot");
+    for recovered in [from_frames, from_snapshot] {
+        assert_eq!(recovered.boot(Boot { records, ..boot(1, 2, None) }, &mut outbox).status().view[SUM], 7);
     }
 }
 
@@ -92,18 +101,18 @@ fn a_node_boots_from_its_frames_or_from_its_snapshot() {
 fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
     let (mut first, mut outbox) = node_after_request();
     first.synced(Time::ZERO, 1, &mut outbox);
-    let mut of_second = Outbox::default();
-    let mut second = unbooted_adder().boot(boot(2, 1, None), &mut of_second);
-    second.deliver(Time::ZERO, NodeId(1), &outbox.parcels[1], &mut of_second).expect("it is a message");
-    assert_eq!((of_second.kinds(), of_second.answers.len()), (vec![Parcel::ANSWER], 0));
-    first.deliver(Time::ZERO, NodeId(2), &of_second.parcels[0], &mut outbox).expect("it is an answer");
+    let mut second_outbox = Outbox::default();
+    let mut second = unbooted_adder().boot(boot(2, 1, None), &mut second_outbox);
+    second.deliver(Time::ZERO, NodeId(1), &outbox.parcels[1], &mut second_outbox).expect("it is a message");
+    assert_eq!((second_outbox.kinds(), second_outbox.answers.len()), (vec![Parcel::ANSWER], 0));
+    first.deliver(Time::ZERO, NodeId(2), &second_outbox.parcels[0], &mut outbox).expect("it is an answer");
     assert_eq!(outbox.answers[1], Answer::Done("99".to_owned()));
 }
 
 proptest! {
     #![proptest_config(crate::seeded_proptest())]
 
-    /// A payload is a message, or the node does not see it.
+    /// A damaged payload reaches the node only if it still decodes to a message.
     #[test]
     fn damaged_envelopes_do_no_harm(at: prop::sample::Index, noise in prop::collection::vec(any::<u8>(), 1..12), is_answer: bool) {
         use prost::Message;
@@ -117,8 +126,8 @@ proptest! {
         if let Ok(envelope) = synod_runtime::proto::Envelope::decode(&*bytes) {
             let context = Context::parse(&envelope.traceparent);
             let parcel = Parcel { life: 1, sequence: 1, kind: envelope.kind.into(), context, payload: envelope.payload };
-            let is_taken = node.deliver(Time::ZERO, NodeId(2), &parcel, &mut outbox).is_ok();
-            prop_assert_eq!(&node.status().view[1], u64::from(is_taken));
+            let is_accepted = node.deliver(Time::ZERO, NodeId(2), &parcel, &mut outbox).is_ok();
+            prop_assert_eq!(&node.status().view[MESSAGES_RECEIVED], u64::from(is_accepted));
         }
     }
 }

@@ -1,11 +1,9 @@
-//! Peers and clients that misbehave get an error, and the node goes on.
+//! Tests that a node refuses peers and clients that misbehave, and keeps serving.
 //!
-//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `plaintext_config(folder)` describes a
-//! cluster of two, and `start_node` starts n1 and returns a client. `assert_still_serves` asserts that it still answers, with its sum
-//! intact.
+//! `start_node` runs n1 of a cluster of two in a thread. The node adds each request's number to a sum, and redirects the request 0 to n2.
+//! `channel` connects to n1, optionally with a client certificate.
 //!
-//! The tests act as n2. Its `Hello` has the count of its disk replacements, the id of its data folder, and the count of its boots. Each
-//! stream ends with garbage, so `InvalidArgument` shows that the stream itself was admitted.
+//! The tests act as n2. Each stream ends with garbage, so `InvalidArgument` shows that the stream itself was admitted.
 use std::{
     fs,
     io::{Read, Write},
@@ -34,6 +32,7 @@ use crate::{
     served::{assert_still_serves, channel, plaintext_config, serve, start_node, tls_config},
 };
 
+/// Returns the handshake of n2: its disk was never replaced, its data folder has the id 5, and this is its second boot.
 pub(crate) fn hello() -> Hello {
     Hello { cluster: "test".into(), algorithm: "adder".into(), from: 2, to: 1, disk: 0, folder: 5, boots: 2 }
 }
@@ -67,16 +66,20 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
     let mut client = start_node(&config);
     block_on(async {
         let deliver = |hello, envelopes| deliver(channel(&config, None), hello, envelopes);
+        // The node ignores an envelope whose sequence number is not higher than all before it.
         let status = deliver(hello(), vec![envelope(1), envelope(1), envelope(3), envelope(2)]).await;
         assert_snapshot!(status.message(), @"this is not a message of adder: no record begins so");
         deliver(hello(), vec![envelope(3), envelope(4)]).await;
         for (hello, envelopes, code) in [
             (hello(), vec![Envelope { from: 1, ..envelope(9) }], Code::PermissionDenied),
+            // The declared kind differs from that of the payload.
             (hello(), vec![Envelope { kind: "Own".into(), ..envelope(9) }], Code::InvalidArgument),
             (Hello { cluster: "other".into(), ..hello() }, vec![envelope(9)], Code::FailedPrecondition),
             (Hello { from: 0, ..hello() }, vec![], Code::FailedPrecondition),
+            // Fewer boots than before reveal an old copy of the data folder, and another id reveals a lost folder.
             (Hello { boots: 1, ..hello() }, vec![envelope(9)], Code::DataLoss),
             (Hello { folder: 6, boots: 9, ..hello() }, vec![envelope(9)], Code::DataLoss),
+            // A new folder is admitted if the peer declares that its disk was replaced.
             (Hello { folder: 6, boots: 1, disk: 1, ..hello() }, vec![envelope(1)], Code::InvalidArgument),
         ] {
             assert_eq!(deliver(hello.clone(), envelopes).await.code(), code, "{hello:?}");
@@ -134,20 +137,20 @@ fn with_tls_a_peer_is_who_its_certificate_says() {
                 deliver(channel(&config, cert_path(&config, name).as_deref()), hello(), vec![]).await;
             assert_eq!(status.code(), code, "{name}: {status}");
         }
-        let answers = async |channel| AdminClient::new(channel).status(StatusRequest {}).await.is_ok();
-        assert!(answers(channel(&config, cert_path(&config, "client.pem").as_deref())).await);
+        let is_served = async |channel| AdminClient::new(channel).status(StatusRequest {}).await.is_ok();
+        assert!(is_served(channel(&config, cert_path(&config, "client.pem").as_deref())).await);
         assert!(
-            !answers(channel(&config, cert_path(&other, "client.pem").as_deref())).await,
+            !is_served(channel(&config, cert_path(&other, "client.pem").as_deref())).await,
             "another authority"
         );
-        assert!(!answers(channel(&config, None)).await, "no certificate");
+        assert!(!is_served(channel(&config, None)).await, "no certificate");
         assert!(
-            !answers(channel(&synod_runtime::Config { certs: None, ..config.clone() }, None)).await,
+            !is_served(channel(&synod_runtime::Config { certs: None, ..config.clone() }, None)).await,
             "plaintext"
         );
         certs::write(&config, SystemTime::now() - Duration::from_secs(60)).expect("they are written");
         assert!(
-            !answers(channel(&config, cert_path(&config, "client.pem").as_deref())).await,
+            !is_served(channel(&config, cert_path(&config, "client.pem").as_deref())).await,
             "an expired certificate"
         );
     });

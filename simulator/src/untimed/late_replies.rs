@@ -127,13 +127,15 @@ impl Schedule<'_> {
         if self.draws.chance(0.12) {
             stimulus = Stimulus::Restart;
         }
-        let asker = self.pick_node(&all_nodes, if stimulus == Stimulus::Call { 0.8 } else { 0.1 });
+        let chance_of_target = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
+        let asker = self.pick_node(&all_nodes, chance_of_target);
         let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
         let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
         let episode = Episode { asker, stimulus, call, wipes };
 
+        // Phase 1: the asker sends requests, whose replies are held.
         self.stimulate(&episode, &all_nodes);
-        let (requests, repliers) = self.interrupt(&episode);
+        let (requests, repliers) = self.intercept_round(&episode);
         if requests.is_empty() {
             return false;
         }
@@ -142,7 +144,7 @@ impl Schedule<'_> {
             // The asker helps to accept writes that some nodes lack. If old replies tell it what to recover, it loses them.
             self.make_calls_in_majority(asker);
         }
-        // A node with a new disk has to join, so it is rarely cut off.
+        // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
         let others = without(&all_nodes, &[asker]);
         self.cluster.perhaps_disconnect(asker, &mut self.draws);
@@ -161,6 +163,7 @@ impl Schedule<'_> {
         if self.draws.chance(chance) {
             self.make_calls(&others, group, 6);
         }
+        // Phase 3: the asker asks again, and receives the held replies.
         self.stimulate(&episode, if is_cut_off { std::slice::from_ref(&asker) } else { &all_nodes });
         self.ask_again(asker, &repliers);
         if stimulus == Stimulus::Restart {
@@ -194,24 +197,24 @@ impl Schedule<'_> {
         self.sent.clear();
         self.allow_redelivery();
         // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
-        self.cluster.fire(asker, &|_| true);
-        self.cluster.fire(asker, &|_| true);
+        self.fire_all(asker);
+        self.fire_all(asker);
         self.collect_sent();
     }
 
     /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
-    fn interrupt(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
+    fn intercept_round(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
         let all_nodes = self.all_nodes.clone();
         let asker = episode.asker;
         let is_request =
             |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
-        let mut rounds = self.one_of(if episode.wipes { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
+        let mut rounds_to_skip = self.one_of(if episode.wipes { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
         for _ in 0..MAX_HOPS {
             if self.sent.iter().any(is_request) {
-                if rounds == 0 {
+                if rounds_to_skip == 0 {
                     break;
                 }
-                rounds -= 1;
+                rounds_to_skip -= 1;
             }
             self.deliver_one_hop(&all_nodes);
         }
@@ -220,10 +223,10 @@ impl Schedule<'_> {
         let mut repliers = all_nodes;
         repliers.retain(|id| requests.iter().any(|request| request.to == Place::Node(*id)));
         self.draws.shuffle(&mut repliers);
-        let any = 1 + self.draws.below(repliers.len() as u64) as usize;
+        let random_count = 1 + self.draws.below(repliers.len() as u64) as usize;
         // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
         let usual_count = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
-        repliers.truncate(self.one_of(&[usual_count, usual_count, 1, any]));
+        repliers.truncate(self.one_of(&[usual_count, usual_count, 1, random_count]));
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
         (requests, repliers)
@@ -266,9 +269,8 @@ impl Schedule<'_> {
             return false;
         }
         let is_wiped = wipes && self.cluster.may_wipe(node);
-        // This is the number of unsynced disk records that the crash loses, at most.
-        let lose = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
-        self.cluster.crash(node, lose);
+        let max_lost_records = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
+        self.cluster.crash(node, max_lost_records);
         if is_wiped {
             self.cluster.wipe(node);
         }
@@ -290,8 +292,8 @@ impl Schedule<'_> {
         self.draws.shuffle(&mut side);
         // With this many fresh replies, the asker has a majority only if it counts the held ones too.
         let lacking = majority(all_nodes.len()).saturating_sub(1 + repliers.len());
-        let any = self.draws.below(all_nodes.len() as u64);
-        side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
+        let random_count = self.draws.below(all_nodes.len() as u64);
+        side.truncate(if self.draws.chance(0.7) { lacking } else { random_count as usize });
         side.push(asker);
         self.deliver_within(&side);
         let rest = without(&all_nodes, &side);
@@ -323,6 +325,11 @@ impl Schedule<'_> {
         }
     }
 
+    /// Fires all timers that the node has armed. The caller collects what they send.
+    fn fire_all(&mut self, node: NodeId) {
+        self.cluster.fire(node, &|_| true);
+    }
+
     /// Fires the node's earliest timer.
     fn fire_first(&mut self, node: NodeId) {
         self.cluster.fire(node, &|timer| timer.index == 0);
@@ -332,14 +339,14 @@ impl Schedule<'_> {
     /// Lets the group hear nothing for so long that all its timeouts end, and then recover.
     fn expire_timeouts(&mut self, group: &[NodeId]) {
         for node in group.iter().chain(group) {
-            self.cluster.fire(*node, &|_| true);
+            self.fire_all(*node);
             self.collect_sent();
         }
         self.sent.clear();
         self.fire_timers(group, 4);
     }
 
-    /// Makes up to `max` calls, one after the other.
+    /// Makes up to `max` client calls, one after the other, each at one of the nodes `at`. Only messages within `group` are delivered.
     fn make_calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
         for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(max) } {
             let via = self.pick_node(at, 0.8);

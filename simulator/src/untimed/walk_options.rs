@@ -1,4 +1,6 @@
-//! The options of randomly drawn untimed runs, and the simplest way to draw one.
+//! The options of random untimed runs, and `random_walk`, the simplest way to generate one.
+//!
+//! An untimed run delivers messages, fires timers and crashes nodes in any order, regardless of realistic delays.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer};
@@ -35,6 +37,8 @@ pub fn random_walk_repeating<N: Node, O: Observer<N>>(
     options: &WalkOptions<'_, N>,
     repeats: Option<Repeat<N>>,
 ) -> Vec<Action<N>> {
+    // Each segment is a stretch of the walk with its own probabilities for calls, timers and faults.
     let segments = WalkSegment::blind_walk(&mut Purpose::Walk.draws(seed));
-    Walker::default().walk(cluster, &segments, options, repeats, None)
+    let lost_disks = None;
+    Walker::default().walk(cluster, &segments, options, repeats, lost_disks)
 }

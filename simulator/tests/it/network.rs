@@ -1,9 +1,7 @@
-//! Links: cuts in one direction and in both, losses, copies, and packets that overtake others.
+//! Tests the simulated network: two-way and one-way partitions, loss, duplication, delays and reordering.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
-//! 20 s, without faults. `trace_of` returns a run's trace, and makes n1 the favourite: the preferred target of faults. `handled_messages`
-//! lists the handled messages as `(time, sender, receiver, message)`. `Strikes` is a fault's schedule: the pause between injections, and
-//! how long each lasts.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes without faults, for
+//! 100 calls or until the time limit `safety` of 20 s. `trace_of` runs a configuration with n1 as the preferred target of faults.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -39,12 +37,12 @@ fn full_length_config(seed: u64) -> Config {
 
 #[test]
 fn a_partition_blocks_both_ways_and_heals() {
-    let mut seen = 0;
+    let mut partitions_seen = 0;
     let mut healed = 0;
     for seed in 0..8 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
         let arrivals = handled_messages(&steps);
-        for (from, until, announcement) in cuts(&steps) {
+        for (start, end, announcement) in cuts(&steps) {
             let Some((some, others)) =
                 announcement.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
             else {
@@ -53,21 +51,27 @@ fn a_partition_blocks_both_ways_and_heals() {
             let some = parse_nodes(some);
             let others = parse_nodes(others.split(',').next().unwrap_or_default());
             assert!(!some.is_empty() && !others.is_empty(), "{announcement}");
-            let crosses = |a: NodeId, b: NodeId| {
-                some.contains(&a) && others.contains(&b) || some.contains(&b) && others.contains(&a)
+            let crosses = |sender: NodeId, receiver: NodeId| {
+                some.contains(&sender) && others.contains(&receiver)
+                    || some.contains(&receiver) && others.contains(&sender)
             };
-            let crossing = |from, until| {
-                arrivals.iter().find(|(at, a, b, _)| (from..until).contains(at) && crosses(*a, *b))
+            let crossing = |start, end| {
+                arrivals.iter().find(|(at, sender, receiver, _)| {
+                    (start..end).contains(at) && crosses(*sender, *receiver)
+                })
             };
-            assert_eq!(crossing(from, until), None, "seed {seed}: {announcement}");
-            seen += 1;
-            healed += u32::from(crossing(until, until.after(Duration::from_millis(200))).is_some());
+            assert_eq!(crossing(start, end), None, "seed {seed}: {announcement}");
+            partitions_seen += 1;
+            healed += u32::from(crossing(end, end.after(Duration::from_millis(200))).is_some());
         }
         assert!(
             steps.iter().any(|step| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. }))
         );
     }
-    assert!(seen > 10 && healed > seen / 2, "{healed} of {seen} were seen to heal");
+    assert!(
+        partitions_seen > 10 && healed > partitions_seen / 2,
+        "{healed} of {partitions_seen} were seen to heal"
+    );
 }
 
 #[test]
@@ -75,14 +79,18 @@ fn a_ring_leaves_each_node_a_majority() {
     let mut rings = 0;
     for seed in 0..10 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::Partition]));
-        for (from, until, announcement) in cuts(&steps) {
+        for (start, end, announcement) in cuts(&steps) {
             let Some(circle) = announcement.strip_prefix("ring of majorities ") else { continue };
             let circle = parse_nodes(&circle.replace(" - ", " "));
             let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
-            for (_, a, b, _) in handled_messages(&steps).iter().filter(|(at, ..)| (from..until).contains(at))
+            for (_, sender, receiver, _) in
+                handled_messages(&steps).iter().filter(|(at, ..)| (start..end).contains(at))
             {
-                let apart = index(a).abs_diff(index(b));
-                assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {announcement}");
+                let apart = index(sender).abs_diff(index(receiver));
+                assert!(
+                    apart.min(circle.len() - apart) <= 1,
+                    "{sender} reached {receiver} in {announcement}"
+                );
             }
             rings += 1;
         }
@@ -92,29 +100,32 @@ fn a_ring_leaves_each_node_a_majority() {
 
 #[test]
 fn a_one_way_cut_is_one_way() {
-    let mut blocked = 0;
-    let mut open = 0;
+    let mut cut_count = 0;
+    let mut reverse_messages = 0;
     for seed in 0..8 {
         let steps = trace_of(full_length_config(seed).with_faults(&[Fault::OneWay]));
         let arrivals = handled_messages(&steps);
-        for (from, until, announcement) in cuts(&steps) {
+        for (start, end, announcement) in cuts(&steps) {
             let (senders, receivers) = announcement
                 .strip_prefix("one-way cut ")
                 .and_then(|groups| groups.split_once(" -> "))
                 .expect("two groups");
             let senders = parse_nodes(senders);
             let receivers = parse_nodes(receivers);
-            for (_, a, b, _) in arrivals.iter().filter(|(at, ..)| (from..until).contains(at)) {
+            for (_, sender, receiver, _) in arrivals.iter().filter(|(at, ..)| (start..end).contains(at)) {
                 assert!(
-                    !(senders.contains(a) && receivers.contains(b)),
-                    "seed {seed}: {a} reached {b}: {announcement}"
+                    !(senders.contains(sender) && receivers.contains(receiver)),
+                    "seed {seed}: {sender} reached {receiver}: {announcement}"
                 );
-                open += u32::from(senders.contains(b) && receivers.contains(a));
+                reverse_messages += u32::from(senders.contains(receiver) && receivers.contains(sender));
             }
-            blocked += 1;
+            cut_count += 1;
         }
     }
-    assert!(blocked > 10 && open > 100, "{blocked} cuts, {open} messages the other way");
+    assert!(
+        cut_count > 10 && reverse_messages > 100,
+        "{cut_count} cuts, {reverse_messages} messages the other way"
+    );
 }
 
 #[test]
@@ -198,11 +209,11 @@ fn a_message_to_a_node_that_is_down_is_lost() {
 }
 
 #[test]
-fn half_of_the_strikes_are_aimed_at_the_favourite() {
+fn half_of_the_faults_hit_the_preferred_target() {
     let mut config = Config { operations: u64::MAX, safety: Duration::from_secs(300), ..short_config(1) };
     let ms = Duration::from_millis;
-    let strikes = Strikes { pause: ms(100)..ms(200), lasts: ms(100)..ms(200) };
-    config.nemesis.strikes.insert(Fault::Disk, strikes);
+    let schedule = Strikes { pause: ms(100)..ms(200), lasts: ms(100)..ms(200) };
+    config.nemesis.strikes.insert(Fault::Disk, schedule);
     let steps = trace_of(config);
     let times_announced = |text| steps.iter().filter(|step| fault_text(step) == Some(text)).count();
     let favourite = times_announced("slow disk n1");

@@ -1,8 +1,9 @@
-//! Scenarios in Rust and TOML: faults, victims and times are as they say.
+//! Tests that scenarios, written in Rust or TOML, inject the stated faults at the stated nodes and times.
 //!
-//! A scenario is a list of rules that inject faults, and a rule strikes when it injects one. `Who::Favourite` is the preferred target, n1
-//! here, and `Who::It` is the node for which the rule's predicate holds. Five nodes run `Ledger`, a toy set that replicates values with
-//! `Store` and `Stored`. `announcements` lists the time and text of each fault's beginning and end. A knob is a named setting.
+//! Five nodes run `Ledger`, a toy set that replicates values with the messages `Store` and `Stored`. A node's view is its number of values.
+//! Most tests read a run's `announcements`, which have the time and the text of each fault's beginning and end.
+//!
+//! The range in `every` and `when` is the pause between two faults, and the range in `Action::new` is how long a fault lasts.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -27,6 +28,7 @@ fn predicates() -> Predicates<Ledger> {
     })
 }
 
+/// Runs the configuration and returns its steps. `Who::Favourite` selects n1, and `Who::It` the node that a predicate returns.
 fn trace_of(config: Config) -> Vec<Step<'static, Ledger>> {
     let mut recording = Recording::default();
     let mut observer = (&mut recording, Checker::new(LedgerConfig::correct(&config)));
@@ -53,8 +55,9 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
     assert_eq!(announced.iter().filter(|(_, what)| !what.starts_with("healed")).count(), rings + pauses);
     assert!(rings > 3 && pauses > 3 && (15..=29).contains(&(rings + pauses)), "{rings} and {pauses}");
     for pair in announced.windows(2) {
-        let apart = pair[1].0 - pair[0].0;
-        let heals = pair[1].1.starts_with("healed");
+        let ((earlier, _), (later, text)) = (&pair[0], &pair[1]);
+        let apart = *later - *earlier;
+        let heals = text.starts_with("healed");
         let expected = if heals { MS(200)..MS(301) } else { MS(500)..MS(1_001) };
         assert!(expected.contains(&apart), "{pair:?}");
     }
@@ -96,11 +99,11 @@ fn several_nodes_are_cut_off_together() {
 /// Otherwise the author of such a scenario would believe that the fault did no harm.
 #[test]
 fn a_rule_that_hit_nobody_is_reported() {
-    let s = Duration::from_secs;
+    let secs = Duration::from_secs;
     let rot = |who| [Action::new(Fault::BitRot, MS(1)..MS(1)).who(who)];
     let scenario = Scenario::new("")
-        .every(s(1)..s(2), [Action::new(Fault::Crash, MS(1)..MS(9))])
-        .every(s(100)..s(200), [Action::new(Fault::Crash, MS(1)..MS(9))])
+        .every(secs(1)..secs(2), [Action::new(Fault::Crash, MS(1)..MS(9))])
+        .every(secs(100)..secs(200), [Action::new(Fault::Crash, MS(1)..MS(9))])
         // There is nothing on its disk yet.
         .at(Moment::After(Duration::ZERO), rot(Who::Node(NodeId(2))))
         .at(Moment::Share(0.5), rot(Who::Any));
@@ -130,7 +133,8 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
         (*first, Place::Node(NodeId(victim[1..].parse().expect("a number"))))
     );
     for pair in announced.windows(2) {
-        assert!(pair[1].0 - pair[0].0 >= MS(2_500), "{pair:?}");
+        let ((earlier, _), (later, _)) = (&pair[0], &pair[1]);
+        assert!(*later - *earlier >= MS(2_500), "{pair:?}");
     }
     assert!(announced.len() >= 5, "{announced:?}");
 }
@@ -138,10 +142,10 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
 #[test]
 fn after_the_heal_nothing_strikes_and_all_are_up() {
     for seed in 0..5 {
-        let s = Duration::from_secs;
+        let secs = Duration::from_secs;
         // These are all classes of the list but the last, `Wipe`, which a ledger does not survive.
         let all_faults =
-            Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, s(1)..s(4)).who(Who::Minority));
+            Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, secs(1)..secs(4)).who(Who::Minority));
         let scenario = Scenario::new("")
             .faults(&[Fault::Loss, Fault::Crash, Fault::Partition, Fault::Pause, Fault::Bandwidth])
             .every(MS(300)..MS(900), all_faults.clone())
@@ -150,11 +154,11 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
         let steps = trace_of(config(seed, scenario));
         let healed = steps.iter().position(|step| fault_text(step) == Some("healed: everything"));
         let after = &steps[healed.expect("it heals")..];
-        assert_eq!(after[0].at, Time::ZERO.after(s(16)), "80 % of 20 s");
-        let safety =
+        assert_eq!(after[0].at, Time::ZERO.after(secs(16)), "80 % of 20 s");
+        let safety_phase =
             after.iter().take_while(|step| !fault_text(step).is_some_and(|it| it.starts_with("liveness")));
-        let settled = Time::ZERO.after(s(17));
-        for step in safety.filter(|step| step.at > settled) {
+        let settled = Time::ZERO.after(secs(17));
+        for step in safety_phase.filter(|step| step.at > settled) {
             let is_fault = matches!(
                 step.what,
                 StepKind::Crashed { .. }
@@ -164,12 +168,16 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
             );
             assert!(!is_fault, "seed {seed}: {step:?}");
         }
-        let ended = steps.iter().filter(|step| matches!(step.what, StepKind::Ended { .. })).count();
-        let handles = |id| {
+        let permanently_down =
+            steps.iter().filter(|step| matches!(step.what, StepKind::Ended { .. })).count();
+        let takes_steps = |id| {
             let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(id) && step.at > settled;
             after.iter().find(is_at_node).is_some()
         };
-        assert!((1..=5).map(NodeId).filter(|&id| handles(id)).count() >= 5 - ended, "seed {seed}");
+        assert!(
+            (1..=5).map(NodeId).filter(|&id| takes_steps(id)).count() >= 5 - permanently_down,
+            "seed {seed}"
+        );
     }
 }
 
@@ -325,18 +333,18 @@ fn a_scenario_is_part_of_the_configuration() {
 
 #[test]
 fn a_moment_that_never_comes_is_refused_with_what_would_help() {
-    let s = Duration::from_secs;
+    let secs = Duration::from_secs;
     let crash = || [Action::new(Fault::Crash, MS(1)..MS(1))];
     let check = |scenario: Scenario| config(1, scenario).check().map_err(|error| error.to_string());
     // The faults end after 20 s.
-    let at = |moment| Scenario::new("").every(s(1)..s(2), crash()).at(moment, crash());
+    let at = |moment| Scenario::new("").every(secs(1)..secs(2), crash()).at(moment, crash());
     let mut errors = Vec::new();
     for scenario in [
-        at(Moment::After(s(300))),
+        at(Moment::After(secs(300))),
         at(Moment::Share(1.0)),
         at(Moment::Share(0.6)).heal_at(Moment::Share(0.5)),
         at(Moment::Share(0.5)).heal_at(Moment::Share(0.5)),
-        at(Moment::After(s(9))).heal_at(Moment::After(s(45))),
+        at(Moment::After(secs(9))).heal_at(Moment::After(secs(45))),
     ] {
         errors.push(check(scenario).expect_err("the moment never comes"));
     }
@@ -348,7 +356,7 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     heal_at of the scenario is 45s, and the faults end by themselves after 20s; write a share of the time (heal_at = "80%"), leave it out, or make the run longer (safety)
     "#);
     for scenario in [
-        at(Moment::After(s(19))),
+        at(Moment::After(secs(19))),
         at(Moment::Share(f64::NAN)),
         at(Moment::Share(0.4)).heal_at(Moment::Share(0.5)),
     ] {

@@ -21,8 +21,43 @@ pub(super) enum Service {
     Peer(NodeId),
 }
 
-/// The field of a span that holds its attributes.
-const SPAN_ATTRIBUTES: u32 = 9;
+/// The protobuf field numbers, each named after its message and its field.
+mod tag {
+    pub(super) const SCOPE_SPANS: u32 = 2;
+
+    pub(super) const SPAN_TRACE_ID: u32 = 1;
+    pub(super) const SPAN_ID: u32 = 2;
+    pub(super) const SPAN_TRACE_STATE: u32 = 3;
+    pub(super) const SPAN_PARENT_ID: u32 = 4;
+    pub(super) const SPAN_NAME: u32 = 5;
+    pub(super) const SPAN_KIND: u32 = 6;
+    pub(super) const SPAN_START_TIME: u32 = 7;
+    pub(super) const SPAN_END_TIME: u32 = 8;
+    pub(super) const SPAN_ATTRIBUTES: u32 = 9;
+    pub(super) const SPAN_EVENTS: u32 = 11;
+    pub(super) const SPAN_LINKS: u32 = 13;
+    pub(super) const SPAN_STATUS: u32 = 15;
+
+    pub(super) const EVENT_TIME: u32 = 1;
+    pub(super) const EVENT_NAME: u32 = 2;
+    pub(super) const EVENT_ATTRIBUTES: u32 = 3;
+
+    pub(super) const LINK_TRACE_ID: u32 = 1;
+    pub(super) const LINK_SPAN_ID: u32 = 2;
+
+    pub(super) const STATUS_MESSAGE: u32 = 2;
+    pub(super) const STATUS_CODE: u32 = 3;
+
+    pub(super) const ATTRIBUTE_KEY: u32 = 1;
+    pub(super) const ATTRIBUTE_VALUE: u32 = 2;
+
+    pub(super) const VALUE_STRING: u32 = 1;
+    pub(super) const VALUE_BOOL: u32 = 2;
+    pub(super) const VALUE_INT: u32 = 3;
+    pub(super) const VALUE_DOUBLE: u32 = 4;
+}
+
+const STATUS_CODE_ERROR: u64 = 2;
 
 /// The values are those of OTLP's `SpanKind`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,21 +100,23 @@ impl Batch {
         self.count += 1;
         let spans = self.spans.entry(head.service).or_default();
         let before = spans.len();
-        // A span is field 2 of `ScopeSpans`, and gets two bytes for its length.
-        Fields(spans).length_delimited::<2>(2, |span| {
-            span.bytes(1, &head.context.trace.to_be_bytes());
-            span.bytes(2, &head.context.span.to_be_bytes());
+        // A span gets two bytes for its length.
+        Fields(spans).length_delimited::<2>(tag::SCOPE_SPANS, |span| {
+            span.bytes(tag::SPAN_TRACE_ID, &head.context.trace.to_be_bytes());
+            span.bytes(tag::SPAN_ID, &head.context.span.to_be_bytes());
             if !head.tracestate.is_empty() {
-                span.bytes(3, head.tracestate.as_bytes());
+                span.bytes(tag::SPAN_TRACE_STATE, head.tracestate.as_bytes());
             }
             if let Some(parent) = head.parent {
-                span.bytes(4, &parent.to_be_bytes());
+                span.bytes(tag::SPAN_PARENT_ID, &parent.to_be_bytes());
             }
-            span.message(5, |name| head.name.iter().for_each(|piece| name.0.extend(piece.as_bytes())));
-            span.number(6, head.kind as u64);
-            span.fixed(7, head.start);
+            span.message(tag::SPAN_NAME, |name| {
+                head.name.iter().for_each(|piece| name.0.extend(piece.as_bytes()))
+            });
+            span.number(tag::SPAN_KIND, head.kind as u64);
+            span.fixed(tag::SPAN_START_TIME, head.start);
             // Viewers draw no bar for a span of zero length.
-            span.fixed(8, head.end.max(head.start + 1_000));
+            span.fixed(tag::SPAN_END_TIME, head.end.max(head.start + 1_000));
             rest(span);
         });
         self.bytes += spans.len() - before;
@@ -104,39 +141,38 @@ pub(super) struct Fields<'a>(pub(super) &'a mut Vec<u8>);
 /// These add attributes, events, links and the status to a span.
 impl Fields<'_> {
     pub(super) fn text(&mut self, key: &str, text: &str) {
-        self.key_value(SPAN_ATTRIBUTES, key, |value| value.bytes(1, text.as_bytes()));
+        self.key_value(tag::SPAN_ATTRIBUTES, key, |value| value.bytes(tag::VALUE_STRING, text.as_bytes()));
     }
 
     pub(super) fn displayed(&mut self, key: &str, text: &dyn Display) {
-        self.key_value(SPAN_ATTRIBUTES, key, |value| {
-            value.message(1, |bytes| drop(write!(bytes.0, "{text}")))
+        self.key_value(tag::SPAN_ATTRIBUTES, key, |value| {
+            value.message(tag::VALUE_STRING, |bytes| drop(write!(bytes.0, "{text}")))
         });
     }
 
     pub(super) fn attributes(&mut self, attributes: &[Attribute]) {
-        attributes.iter().for_each(|attribute| self.attribute(SPAN_ATTRIBUTES, attribute));
+        attributes.iter().for_each(|attribute| self.attribute(tag::SPAN_ATTRIBUTES, attribute));
     }
 
     pub(super) fn event(&mut self, at: u64, name: &str, attributes: &[Attribute]) {
-        self.message(11, |event| {
-            event.fixed(1, at);
-            event.bytes(2, name.as_bytes());
-            attributes.iter().for_each(|attribute| event.attribute(3, attribute));
+        self.message(tag::SPAN_EVENTS, |event| {
+            event.fixed(tag::EVENT_TIME, at);
+            event.bytes(tag::EVENT_NAME, name.as_bytes());
+            attributes.iter().for_each(|attribute| event.attribute(tag::EVENT_ATTRIBUTES, attribute));
         });
     }
 
     pub(super) fn link(&mut self, to: Context) {
-        self.message(13, |link| {
-            link.bytes(1, &to.trace.to_be_bytes());
-            link.bytes(2, &to.span.to_be_bytes());
+        self.message(tag::SPAN_LINKS, |link| {
+            link.bytes(tag::LINK_TRACE_ID, &to.trace.to_be_bytes());
+            link.bytes(tag::LINK_SPAN_ID, &to.span.to_be_bytes());
         });
     }
 
     pub(super) fn error(&mut self, what: &str) {
-        self.message(15, |status| {
-            status.bytes(2, what.as_bytes());
-            // Field 3 is the status code, and 2 means an error.
-            status.number(3, 2);
+        self.message(tag::SPAN_STATUS, |status| {
+            status.bytes(tag::STATUS_MESSAGE, what.as_bytes());
+            status.number(tag::STATUS_CODE, STATUS_CODE_ERROR);
         });
     }
 }
@@ -144,17 +180,17 @@ impl Fields<'_> {
 impl Fields<'_> {
     pub(super) fn attribute(&mut self, field: u32, attribute: &Attribute) {
         self.key_value(field, &attribute.key, |value| match &attribute.value {
-            Value::Text(text) => value.bytes(1, text.as_bytes()),
-            Value::Truth(truth) => value.number(2, u64::from(*truth)),
-            Value::Number(number) => value.number(3, *number as u64),
-            Value::Decimal(decimal) => value.fixed(4, decimal.to_bits()),
+            Value::Text(text) => value.bytes(tag::VALUE_STRING, text.as_bytes()),
+            Value::Truth(truth) => value.number(tag::VALUE_BOOL, u64::from(*truth)),
+            Value::Number(number) => value.number(tag::VALUE_INT, *number as u64),
+            Value::Decimal(decimal) => value.fixed(tag::VALUE_DOUBLE, decimal.to_bits()),
         });
     }
 
     fn key_value(&mut self, field: u32, key: &str, value: impl FnOnce(&mut Fields<'_>)) {
         self.message(field, |pair| {
-            pair.bytes(1, key.as_bytes());
-            pair.message(2, value);
+            pair.bytes(tag::ATTRIBUTE_KEY, key.as_bytes());
+            pair.message(tag::ATTRIBUTE_VALUE, value);
         });
     }
 

@@ -1,7 +1,8 @@
-//! The summary traces: leader changes, votes, the reasons for refusals, and how long clients waited.
+//! Tests the summary traces, which show each leader change with its elections and votes, and how long each client call took.
 //!
-//! A row is a span of a summary trace. It links to the message traces, which have a span for each packet and step. `simulate(seed)` runs
-//! a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. `key::STORY` holds a trace's title.
+//! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. Each span of a
+//! summary is one row in a viewer. A row's first link leads to the detailed message trace, which has a span for each packet and step. The
+//! attribute `key::STORY` holds a trace's title.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};
@@ -21,8 +22,12 @@ use crate::{
 /// Simultaneous spans are moved apart, so times are compared within this tolerance.
 const TOLERANCE_NANOS: u64 = 100_000;
 
+fn root_of(trace: &Trace) -> &Span {
+    &trace.spans[0]
+}
+
 fn summaries<'a>(spans: &'a Spans, service: &'a str) -> impl Iterator<Item = &'a Trace> {
-    let is_of_service = move |trace: &&Trace| spans.services[trace.spans[0].service] == service;
+    let is_of_service = move |trace: &&Trace| spans.services[root_of(trace).service] == service;
     spans.traces.iter().filter(|trace| is_summary(trace)).filter(is_of_service)
 }
 
@@ -83,12 +88,13 @@ fn each_change_of_leader_is_a_summary_that_ends_with_the_new_leader() {
             let is_over =
                 |span: &Span| span.start.0 <= at.0 + TOLERANCE_NANOS && span.end.0 <= at.0 + TOLERANCE_NANOS;
             assert!(summary.spans.iter().all(is_over), "what comes later is not in it: {summary:#?}");
-            assert!(summary.spans[0].end.0 + TOLERANCE_NANOS > at.0, "it lasts until {at}: {summary:#?}");
+            assert!(root_of(summary).end.0 + TOLERANCE_NANOS > at.0, "it lasts until {at}: {summary:#?}");
         }
         // Each is linked to the one before.
         for pair in changes.windows(2) {
-            let summary = spans.traces.iter().find(|it| it.id == pair[1].0).expect("it is there");
-            assert!(summary.spans[0].links.iter().any(|link| link.trace == pair[0].0), "{summary:#?}");
+            let ((previous, ..), (current, ..)) = (pair[0], pair[1]);
+            let summary = spans.traces.iter().find(|it| it.id == current).expect("it is there");
+            assert!(root_of(summary).links.iter().any(|link| link.trace == previous), "{summary:#?}");
         }
     }
 }
@@ -101,12 +107,12 @@ fn an_election_shows_its_result_and_each_vote() {
         let spans = spans_of(seed, &simulate(seed));
         let messages = Messages::of(&spans);
         for summary in summaries(&spans, "toy").filter(|summary| summary.leads_at().is_some()) {
-            let elections: Vec<&Span> = children_of(summary, &summary.spans[0]).collect();
+            let elections: Vec<&Span> = children_of(summary, root_of(summary)).collect();
             let won: Vec<&&Span> = elections.iter().filter(|row| row.name.contains(": won, ")).collect();
             assert_eq!(won.len(), 1, "{summary:#?}");
             assert!(won[0].error.is_none() && won[0].name.starts_with("election: "), "{won:?}");
             let winner = spans.services[won[0].service].strip_prefix("toy-").expect("it is a node");
-            assert!(summary.spans[0].name.contains(&format!(": {winner} leads")), "{summary:#?}");
+            assert!(root_of(summary).name.contains(&format!(": {winner} leads")), "{summary:#?}");
             for election in elections {
                 let votes: Vec<&Span> = children_of(summary, election).collect();
                 let yes = votes.iter().filter(|vote| vote.name == "yes (vote)").count();
@@ -194,10 +200,12 @@ fn a_call_lasts_as_long_as_its_client_waited() {
             StepKind::Returned { caller, answer, .. }
                 if matches!(**answer, synod_protocol::Answer::Done(_)) =>
             {
-                waits.get_mut(&key(caller)).expect("it was asked").1.get_or_insert(step.at);
+                let (_, ended_at) = waits.get_mut(&key(caller)).expect("it was asked");
+                ended_at.get_or_insert(step.at);
             }
             StepKind::GaveUp { caller } => {
-                waits.get_mut(&key(caller)).expect("it was asked").1.get_or_insert(step.at);
+                let (_, ended_at) = waits.get_mut(&key(caller)).expect("it was asked");
+                ended_at.get_or_insert(step.at);
             }
             _ => {}
         }
@@ -205,7 +213,7 @@ fn a_call_lasts_as_long_as_its_client_waited() {
     let calls: Vec<&Trace> = summaries(&spans, "clients").collect();
     assert_eq!(calls.len(), waits.len());
     let mut intervals: Vec<(Time, Time)> =
-        calls.iter().map(|call| (call.spans[0].start, call.spans[0].end)).collect();
+        calls.iter().map(|call| (root_of(call).start, root_of(call).end)).collect();
     let mut waits: Vec<(Time, Time)> =
         waits.into_values().map(|(from, to)| (from, to.unwrap_or(spans.end))).collect();
     intervals.sort();
@@ -217,11 +225,12 @@ fn a_call_lasts_as_long_as_its_client_waited() {
         assert!(off < TOLERANCE_NANOS, "{interval:?} is told of {waited:?}");
     }
     for call in &calls {
-        let messages = call.spans[0].links[0];
-        let trace = spans.traces.iter().find(|trace| trace.id == messages.trace).expect("it is there");
-        assert!(!is_summary(trace) && has_attribute(&call.spans[0], key::STORY, &title(trace)));
+        let link_to_messages = root_of(call).links[0];
+        let trace =
+            spans.traces.iter().find(|trace| trace.id == link_to_messages.trace).expect("it is there");
+        assert!(!is_summary(trace) && has_attribute(root_of(call), key::STORY, &title(trace)));
     }
-    let names: BTreeSet<&str> = calls.iter().map(|call| &*call.spans[0].name).collect();
+    let names: BTreeSet<&str> = calls.iter().map(|call| &*root_of(call).name).collect();
     assert_eq!(names, BTreeSet::from(["add", "add: open", "add: unknown"]));
 }
 
@@ -250,12 +259,12 @@ fn the_longest_wait_is_that_of_a_client() {
     let steps = simulate(1);
     let spans = spans_of(1, &steps);
     let wait = spans.longest_wait().expect("there were calls");
-    let waited = |call: &Trace| call.spans[0].end.0 - call.spans[0].start.0;
+    let waited = |call: &Trace| root_of(call).end.0 - root_of(call).start.0;
     let longest = summaries(&spans, "clients").map(waited).max().expect("there were calls");
     let summary = spans.traces.iter().find(|trace| trace.id == wait.trace).expect("it is there");
     assert_eq!((wait.lasted.as_nanos(), waited(summary)), (longest.into(), longest));
-    assert_eq!(wait.began, summary.spans[0].start);
-    assert!(has_attribute(&summary.spans[0], key::STORY, wait.title), "{wait:?}");
+    assert_eq!(wait.began, root_of(summary).start);
+    assert!(has_attribute(root_of(summary), key::STORY, wait.title), "{wait:?}");
     assert_eq!(spans_of(1, &[]).longest_wait(), None);
 }
 
@@ -269,7 +278,7 @@ fn messages_are_one_link_away() {
         let messages = trace.spans.iter().filter(|span| span.kind == Kind::Producer);
         for message in messages.filter(|message| ["RequestVote", "Vote", "request"].contains(&&*message.name))
         {
-            assert!(linked.contains(&trace.id.0), "{message:?} of {:?}", trace.spans[0]);
+            assert!(linked.contains(&trace.id.0), "{message:?} of {:?}", root_of(trace));
         }
     }
 }

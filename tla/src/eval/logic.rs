@@ -1,7 +1,7 @@
-//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. Each of those becomes a `Test`, a closure over the `Machine`.
+//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. Each of those becomes a `Test`, a closure over the `Machine` `m`.
 //!
 //! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the deciding one, and comparisons
-//! go through `m.order`, which rejects values that TLC cannot compare.
+//! go through `Machine::order`, which rejects values that TLC cannot compare.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, Test},
@@ -15,6 +15,7 @@ use crate::{
 };
 
 impl Compiler {
+    /// Compiles an expression that must have a Boolean value.
     pub(crate) fn test(&mut self, expr: &Expr) -> Test {
         if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
             return self.test(inner);
@@ -62,12 +63,12 @@ impl Compiler {
                 let a = self.test(a);
                 Box::new(move |m| Ok(!a(m)?))
             }
+            // This expression is true unless the evaluation of a part fails.
             Expr::Defined(parts) => {
                 let parts = self.compile_all(parts);
                 Box::new(move |m| parts.iter().try_fold(true, |_, part| part.run(m).map(|_| true)))
             }
-            Expr::Eq(a, b) => self.equality(a, b, true),
-            Expr::Neq(a, b) => self.equality(a, b, false),
+            Expr::Eq(a, b) | Expr::Neq(a, b) => self.equality(a, b, matches!(expr, Expr::Eq(..))),
             Expr::In(element, set) => self.membership(element, set),
             // The third part of `x' \in S` is its plain test of membership.
             Expr::AssignFromSet(parts) => self.test(&parts[2]),
@@ -85,8 +86,10 @@ impl Compiler {
             Expr::Exists(..) | Expr::Forall(..) => self.quantifier(expr, None),
             Expr::StrictQuantifier(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
             Expr::Enabled(action) => self.in_uncertain_order(|it| it.enabled(action)),
-            Expr::BoxAction(parts) => self.subscripted(parts, true),
-            Expr::DiamondAction(parts) => self.subscripted(parts, false),
+            Expr::BoxAction(parts) | Expr::DiamondAction(parts) => {
+                let may_stutter = matches!(expr, Expr::BoxAction(..));
+                self.subscripted(parts, may_stutter)
+            }
             _ => return None,
         })
     }
@@ -196,6 +199,7 @@ impl Compiler {
         let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
             unreachable!("only a quantifier is thorough")
         };
+        // Only elements that satisfy this condition can decide the quantifier, so `candidates` may filter the set in advance.
         let condition = match (expr, &**body) {
             (Expr::Exists(..), _) => Some(body),
             (_, Expr::Implies(premise, _)) => Some(premise),
@@ -209,7 +213,7 @@ impl Compiler {
             Some(_) => it.in_uncertain_order(|it| it.quantifier_body(body)),
             None => it.quantifier_body(body),
         });
-        let search = ElementSearch { slot, body, sought: matches!(expr, Expr::Exists(..)) };
+        let search = ElementSearch { slot, body, deciding_value: matches!(expr, Expr::Exists(..)) };
         Box::new(move |m| {
             let set = set.run(m)?;
             let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
@@ -219,22 +223,24 @@ impl Compiler {
             } else {
                 search.first(&set, m)?.is_some()
             };
-            Ok(is_found == search.sought)
+            Ok(is_found == search.deciding_value)
         })
     }
 
-    /// TLC takes the first candidate in its order, and does not look at the later ones.
+    /// Compiles `CHOOSE`. TLC takes the first candidate in its order, and does not look at the later ones.
     pub(super) fn choice(&mut self, choice: &Choice) -> Code {
         let set = self.elements(&choice.set);
         let (slot, body) =
             self.binding(&choice.name, |it| it.in_uncertain_order(|it| it.test(&choice.condition)));
-        let search = ElementSearch { slot, body, sought: true };
+        let search = ElementSearch { slot, body, deciding_value: true };
         let at = choice.at.clone();
         let may_take_any = choice.is_free;
         Code::new(move |m| {
             let set = set.run(m)?;
             let chosen = match if may_take_any { Some(set.clone()) } else { m.order.sorted(&set) } {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
+                // TLC's order of the set is unknown, so all elements are tested. An error counts as unsupported, since TLC may not reach
+                // it.
                 None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_refusal())?[..] {
                     [] => None,
                     all => {
@@ -251,18 +257,18 @@ const UNCERTAIN_CHOICE: &str =
     "a CHOOSE among values whose order in TLC is uncertain, such as computed strings";
 const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition";
 
-/// Looks for an element for which the body has the value `sought`.
+/// Looks for an element for which the body has the value `deciding_value`.
 struct ElementSearch {
     /// The machine's slot for the bound name.
     slot: usize,
     body: Test,
-    sought: bool,
+    deciding_value: bool,
 }
 
 impl ElementSearch {
     fn first(&self, set: &Elements, m: &mut Machine) -> EvalResult<Option<usize>> {
         for index in 0..set.len() {
-            if m.with_binding(self.slot, set.get(index), &self.body)? == self.sought {
+            if m.with_binding(self.slot, set.get(index), &self.body)? == self.deciding_value {
                 return Ok(Some(index));
             }
         }
@@ -273,7 +279,7 @@ impl ElementSearch {
     fn any_from(&self, first: usize, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
         let mut is_found = false;
         for index in first..set.len() {
-            is_found |= m.with_binding(self.slot, set.get(index), &self.body)? == self.sought;
+            is_found |= m.with_binding(self.slot, set.get(index), &self.body)? == self.deciding_value;
         }
         Ok(is_found)
     }

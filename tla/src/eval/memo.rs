@@ -17,12 +17,12 @@ const MAX_ROWS: usize = 1 << 14;
 /// The body of a quantifier gets a cache from this number of expressions on.
 const LARGE_BODY: usize = 20;
 
-/// The work of a lookup and of storing a row, which a cache has to earn back.
+/// The cost of a lookup and of storing a row, which a cache has to earn back. Work is counted in the units of the machine's meter.
 const HIT_WORK: i64 = 1;
 const MISS_WORK: i64 = 4;
 
 /// A cache may lose this much work before it is bypassed for `BYPASSED_CALLS`. After those it is tried again.
-const CREDIT: i64 = 8_000;
+const MAX_CREDIT: i64 = 8_000;
 const BYPASSED_CALLS: u32 = 200_000;
 
 /// Returns whether the time for an expression grows with the size of a set.
@@ -60,9 +60,9 @@ impl Compiler {
     pub(super) fn cached(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         if inputs.is_empty() && !depends_on_assignments(expr) {
             let known = OnceCell::<Value>::new();
-            return Code::new(move |m| match known.get() {
+            return Code::new(move |machine| match known.get() {
                 Some(value) => Ok(value.clone()),
-                None => code.run(m).map(|value| known.get_or_init(|| value).clone()),
+                None => code.run(machine).map(|value| known.get_or_init(|| value).clone()),
             });
         }
         if is_loop(expr) || self.is_model_check && is_constructor(expr) {
@@ -90,14 +90,20 @@ impl Compiler {
         if !self.is_model_check || reads_variable || size < LARGE_BODY || is_loop(formula) {
             return test;
         }
-        self.memo_of_test(formula, Box::new(move |m| m.meter.spend(size / 4).and_then(|()| test(m))), &inputs)
+        // The body is charged work in proportion to its size, so that the cache is credited for each hit.
+        self.memo_of_test(
+            formula,
+            Box::new(move |machine| machine.meter.spend(size / 4).and_then(|()| test(machine))),
+            &inputs,
+        )
     }
 
     fn memo_of_test(&self, formula: &Expr, test: Test, inputs: &[Input]) -> Test {
-        let code = self.memo(formula, Code::new(move |m| test(m).map(Value::bool)), inputs);
-        Box::new(move |m| Ok(code.run(m)? == Value::bool(true)))
+        let code = self.memo(formula, Code::new(move |machine| test(machine).map(Value::bool)), inputs);
+        Box::new(move |machine| Ok(code.run(machine)? == Value::bool(true)))
     }
 
+    /// Wraps code in a cache that is keyed by the slots that it reads. Code with any other input, such as a side effect, stays uncached.
     fn memo(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         let slot = |input: &Input| if let Input::Slot(slot) = input { Some(*slot) } else { None };
         let Some(slots) = inputs.iter().map(slot).collect::<Option<Vec<_>>>() else {
@@ -110,14 +116,15 @@ impl Compiler {
             max_rows: if self.is_model_check { MAX_ROWS } else { 1 },
             depends_on_assignments: depends_on_assignments(expr) || !(is_loop(expr) || is_constructor(expr)),
             table: RefCell::default(),
-            credit: Cell::new(CREDIT),
-            bypassed: Cell::new(0),
+            credit: Cell::new(MAX_CREDIT),
+            calls_to_bypass: Cell::new(0),
         };
-        Code::new(move |m| memo.run(m))
+        Code::new(move |machine| memo.run(machine))
     }
 }
 
-/// A guard skips some of its parts once all variables have a value, and so may hide an error that it would otherwise have.
+/// Returns whether the result depends on whether all variables have their next values. As in TLC, these expressions short-circuit only
+/// after that, and so may skip an operand that would fail.
 fn depends_on_assignments(expr: &Expr) -> bool {
     matches!(expr, Expr::StrictQuantifier(..) | Expr::StrictOr(_))
 }
@@ -127,12 +134,13 @@ struct Memo {
     /// The evaluator's slots that the code reads. Their values are the key of a row.
     slots: Vec<usize>,
     max_rows: usize,
+    /// Whether the hash of a row also covers `has_assigned_all`.
     depends_on_assignments: bool,
     table: RefCell<Table>,
     /// The work that the cache may still lose before it is bypassed.
     credit: Cell<i64>,
     /// The number of calls that still bypass the cache.
-    bypassed: Cell<u32>,
+    calls_to_bypass: Cell<u32>,
 }
 
 /// A direct-mapped cache: the hash of the keys selects one row.
@@ -156,80 +164,80 @@ struct Row {
 
 impl Memo {
     #[inline]
-    fn run(&self, m: &mut Machine) -> EvalResult<Value> {
-        if self.bypassed.get() > 0 {
-            self.bypassed.set(self.bypassed.get() - 1);
-            return self.code.run(m);
+    fn run(&self, machine: &mut Machine) -> EvalResult<Value> {
+        if self.calls_to_bypass.get() > 0 {
+            self.calls_to_bypass.set(self.calls_to_bypass.get() - 1);
+            return self.code.run(machine);
         }
-        let mut hash = u64::from(self.depends_on_assignments && m.has_assigned_all());
+        let mut hash = u64::from(self.depends_on_assignments && machine.has_assigned_all());
         for slot in &self.slots {
-            let Some(value) = &m.slots[*slot] else { return self.code.run(m) };
+            let Some(value) = &machine.slots[*slot] else { return self.code.run(machine) };
             hash = mix(hash, value.digest());
         }
-        self.look_up(hash, m).map_or_else(|| self.compute(hash, m), Ok)
+        self.look_up(hash, machine).map_or_else(|| self.compute(hash, machine), Ok)
     }
 
     #[inline]
-    fn look_up(&self, hash: u64, m: &mut Machine) -> Option<Value> {
+    fn look_up(&self, hash: u64, machine: &mut Machine) -> Option<Value> {
         let table = self.table.borrow();
         let index = hash as usize & table.rows.len().checked_sub(1)?;
         let row = table.rows[index].as_ref().filter(|row| row.hash == hash)?;
         let keys = &table.keys[index * self.slots.len()..];
-        if !self.slots.iter().zip(keys).all(|(slot, key)| m.slots[*slot].as_ref() == Some(key)) {
+        if !self.slots.iter().zip(keys).all(|(slot, key)| machine.slots[*slot].as_ref() == Some(key)) {
             return None;
         }
-        m.meter.work += HIT_WORK as u64;
-        self.credit.set(CREDIT.min(self.credit.get() + i64::from(row.work) - HIT_WORK));
+        machine.meter.work += HIT_WORK as u64;
+        self.credit.set(MAX_CREDIT.min(self.credit.get() + i64::from(row.work) - HIT_WORK));
         Some(row.value.clone())
     }
 
     #[inline(never)]
-    fn compute(&self, hash: u64, m: &mut Machine) -> EvalResult<Value> {
-        let before = m.meter.work;
-        let value = self.code.run(m)?;
+    fn compute(&self, hash: u64, machine: &mut Machine) -> EvalResult<Value> {
+        let before = machine.meter.work;
+        let value = self.code.run(machine)?;
         // A value that was built has cost an allocation, and a step for each few items.
         let build_work = if value.items().is_empty() { 1 } else { 5 + value.items().len() / 4 };
-        let work = u32::try_from(m.meter.work - before + build_work as u64).unwrap_or(u32::MAX);
+        let work = u32::try_from(machine.meter.work - before + build_work as u64).unwrap_or(u32::MAX);
         let mut table = self.table.borrow_mut();
         self.credit.set(self.credit.get() - MISS_WORK);
         if self.credit.get() < 0 && self.max_rows > 1 {
-            self.credit.set(CREDIT);
-            self.bypassed.set(BYPASSED_CALLS);
-            self.resize(&mut table, 1, m);
+            self.credit.set(MAX_CREDIT);
+            self.calls_to_bypass.set(BYPASSED_CALLS);
+            self.resize(&mut table, 1, machine);
             return Ok(value);
         }
         table.misses += 1;
         if table.misses > table.rows.len() && table.rows.len() < self.max_rows {
             let rows = (4 * table.rows.len()).max(1);
-            self.resize(&mut table, rows, m);
+            self.resize(&mut table, rows, machine);
         }
-        self.store(&mut table, Row { hash, value: value.clone(), work, bytes: 0 }, m);
+        self.store(&mut table, Row { hash, value: value.clone(), work, bytes: 0 }, machine);
         Ok(value)
     }
 
     /// Replaces the row with this hash's index, unless the new one exceeds `cache_room`, the bytes that all caches may still take.
-    fn store(&self, table: &mut Table, mut row: Row, m: &mut Machine) {
+    fn store(&self, table: &mut Table, mut row: Row, machine: &mut Machine) {
         let index = row.hash as usize & (table.rows.len() - 1);
-        let keys = || self.slots.iter().filter_map(|slot| m.slots[*slot].as_ref());
+        let keys = || self.slots.iter().filter_map(|slot| machine.slots[*slot].as_ref());
         if self.max_rows > 1 {
             let nested_values = keys().map(Value::parts).fold(row.value.parts(), u32::saturating_add);
             row.bytes = nested_values.saturating_mul(size_of::<Value>() as u32);
         }
         let freed = table.rows[index].as_ref().map_or(0, |old| old.bytes as usize);
-        let Some(room) = (m.cache_room + freed).checked_sub(row.bytes as usize) else { return };
+        let Some(room) = (machine.cache_room + freed).checked_sub(row.bytes as usize) else { return };
         table.keys[index * self.slots.len()..].iter_mut().zip(keys()).for_each(|(key, it)| *key = it.clone());
         table.rows[index] = Some(row);
-        m.cache_room = room;
+        machine.cache_room = room;
     }
 
     /// Replaces the table with an empty one of this size, if there is room. A single row is always allowed.
-    fn resize(&self, table: &mut Table, rows: usize, m: &mut Machine) {
+    fn resize(&self, table: &mut Table, rows: usize, machine: &mut Machine) {
         let row_bytes = size_of::<Option<Row>>() + self.slots.len() * size_of::<Value>();
         let kept: usize = table.rows.iter().flatten().map(|row| row.bytes as usize).sum();
         let freed = kept + table.rows.len().saturating_sub(1) * row_bytes;
         table.misses = 0;
-        if let Some(room) = (m.cache_room + freed).checked_sub((rows - 1) * row_bytes) {
-            m.cache_room = room;
+        if let Some(room) = (machine.cache_room + freed).checked_sub((rows - 1) * row_bytes) {
+            machine.cache_room = room;
             table.rows = vec![None; rows];
             table.keys = vec![Value::int(0); rows * self.slots.len()];
         }

@@ -13,7 +13,8 @@ use crate::{
 /// The constant of every trace spec that holds the events.
 pub(super) const TRACE: &str = "Trace";
 
-/// The name that a trace spec defines to say that only `Received` looks into `msgs`. Then old messages may be forgotten.
+/// A trace spec defines this name to promise that it reads `msgs`, the set of sent messages, only to check that a received message was
+/// sent. Validation may then drop old messages from that set.
 pub(super) const ONLY_RECEIVED: &str = "OnlyReceived";
 
 /// An action that a trace spec may define to drop what no later event depends on. It is not part of the spec's behaviours.
@@ -30,14 +31,18 @@ pub(super) struct TraceSpec<'a> {
 impl<'a> TraceSpec<'a> {
     pub(super) fn new(specs: &SpecDir, spec: &str, constants: &'a [(&'a str, Json)]) -> Self {
         let module = format!("{spec}Trace");
-        let [tla, cfg] = ["tla", "follow.cfg"].map(|end| specs.folder().join(format!("{module}.{end}")));
+        let [tla, cfg] =
+            ["tla", "follow.cfg"].map(|extension| specs.folder().join(format!("{module}.{extension}")));
         TraceSpec { module, tla, cfg, constants }
     }
 
-    /// The source text of conditions serves to explain a rejection.
+    /// Translates the spec for the evaluator. With `keeps_source_text`, conditions keep their text, so that a rejection can quote them.
     pub(super) fn translate(&self, keeps_source_text: bool) -> Result<TranslatedModel, TlaError> {
-        let given: Vec<&str> = self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
-        let purpose = Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY], keeps_source_text };
+        let supplied_constants: Vec<&str> =
+            self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
+        let optional_definitions = [ONLY_RECEIVED, TIDY];
+        let purpose =
+            Purpose::Trace { given: &supplied_constants, wanted: &optional_definitions, keeps_source_text };
         let model = translate(&self.tla, &self.cfg, purpose).map_err(to_tla_error)?;
         if !model.constraints.is_empty()
             || !model.action_constraints.is_empty()
@@ -55,9 +60,12 @@ impl<'a> TraceSpec<'a> {
     }
 }
 
+/// Converts an error of the translation. An unsupported construct is reported as a mistake in the trace spec.
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
     let what = format!("trace validation does not support {}", spec_error.what);
-    if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) }.error(None)
+    let mistake = if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) };
+    let why_tlc_is_unavailable = None;
+    mistake.error(why_tlc_is_unavailable)
 }
 
 pub(super) fn bad_spec(module: &str, why: String) -> TlaError {

@@ -17,25 +17,30 @@ impl Kind {
     pub(super) const TEXT: Kind = Kind(2);
 }
 
+/// The facts that are known about a type variable so far.
 #[derive(Clone)]
 enum Shape {
     Unknown,
-    Same(Kind),
+    UnifiedWith(Kind),
     Scalar,
     Set(Kind),
-    /// The fields of a record or tuple may differ in kind, until a key that is not a literal selects `any` of them.
+    /// A function, record or tuple. While all keys are literals, each of the `fields` has its own kind. Once a computed key is used, all
+    /// fields share the kind `value`.
     Function {
         key: Kind,
-        any: Option<Kind>,
+        value: Option<Kind>,
         fields: BTreeMap<Literal, Kind>,
     },
 }
 
-pub(super) struct Kinds(Vec<Shape>);
+pub(super) struct Kinds {
+    shapes: Vec<Shape>,
+}
 
 impl Kinds {
     pub(super) fn new() -> Kinds {
-        Kinds(vec![Shape::Scalar; 3])
+        // The first three entries are `Kind::BOOLEAN`, `Kind::NUMBER` and `Kind::TEXT`.
+        Kinds { shapes: vec![Shape::Scalar; 3] }
     }
 
     pub(super) fn unknown(&mut self) -> Kind {
@@ -47,11 +52,11 @@ impl Kinds {
     }
 
     pub(super) fn function(&mut self, key: Kind, value: Kind) -> Kind {
-        self.add(Shape::Function { key, any: Some(value), fields: BTreeMap::new() })
+        self.add(Shape::Function { key, value: Some(value), fields: BTreeMap::new() })
     }
 
     pub(super) fn fields(&mut self, key: Kind, fields: impl IntoIterator<Item = (Literal, Kind)>) -> Kind {
-        self.add(Shape::Function { key, any: None, fields: fields.into_iter().collect() })
+        self.add(Shape::Function { key, value: None, fields: fields.into_iter().collect() })
     }
 
     pub(super) fn tuple(&mut self, items: &[Kind]) -> Kind {
@@ -66,31 +71,31 @@ impl Kinds {
         while let Some((one, other)) = pairs.pop() {
             let one = self.root(one);
             let other = self.root(other);
-            match (&self.0[one.0], &self.0[other.0]) {
+            match (&self.shapes[one.0], &self.shapes[other.0]) {
                 _ if one == other => continue,
                 (Shape::Unknown, _) => {}
                 (_, Shape::Unknown) => {
-                    self.0[other.0] = Shape::Same(one);
+                    self.shapes[other.0] = Shape::UnifiedWith(one);
                     continue;
                 }
                 (Shape::Set(a), Shape::Set(b)) => pairs.push((*a, *b)),
                 (Shape::Function { .. }, Shape::Function { .. }) => {}
                 _ => return false,
             }
-            let merged = mem::replace(&mut self.0[one.0], Shape::Same(other));
+            let merged = mem::replace(&mut self.shapes[one.0], Shape::UnifiedWith(other));
             if let (
-                Shape::Function { key: its_key, any: its_any, fields: its_fields },
-                Shape::Function { key, any, fields },
-            ) = (merged, &mut self.0[other.0])
+                Shape::Function { key: merged_key, value: merged_value, fields: merged_fields },
+                Shape::Function { key, value, fields },
+            ) = (merged, &mut self.shapes[other.0])
             {
-                pairs.push((its_key, *key));
-                pairs.extend(its_any.map(|its| (its, *any.get_or_insert(its))));
+                pairs.push((merged_key, *key));
+                pairs.extend(merged_value.map(|kind| (kind, *value.get_or_insert(kind))));
                 pairs.extend(
-                    its_fields.into_iter().map(|(name, its)| (its, *fields.entry(name).or_insert(its))),
+                    merged_fields.into_iter().map(|(name, kind)| (kind, *fields.entry(name).or_insert(kind))),
                 );
                 // A computed key may select any field, so all fields must have the same kind.
-                if let Some(any) = *any {
-                    pairs.extend(mem::take(fields).into_values().map(|field| (field, any)));
+                if let Some(value) = *value {
+                    pairs.extend(mem::take(fields).into_values().map(|field| (field, value)));
                 }
             }
         }
@@ -102,15 +107,15 @@ impl Kinds {
     }
 
     fn root(&self, mut kind: Kind) -> Kind {
-        while let Shape::Same(other) = self.0[kind.0] {
+        while let Shape::UnifiedWith(other) = self.shapes[kind.0] {
             kind = other;
         }
         kind
     }
 
     fn add(&mut self, shape: Shape) -> Kind {
-        self.0.push(shape);
-        Kind(self.0.len() - 1)
+        self.shapes.push(shape);
+        Kind(self.shapes.len() - 1)
     }
 }
 
@@ -122,14 +127,14 @@ impl Lowering<'_> {
             Literal::Int(_) => Kind::NUMBER,
             Literal::Str(_) => Kind::TEXT,
             Literal::Set(elements) => {
-                let all = self.kinds.unknown();
+                let element_kind = self.kinds.unknown();
                 for element in elements.iter() {
                     let kind = self.kind_of(element)?;
-                    if !self.kinds.unify(kind, all) && self.purpose.is_model_check() {
+                    if !self.kinds.unify(kind, element_kind) && self.purpose.is_model_check() {
                         return Err(self.at.unsupported("a set in the cfg with values of different kinds"));
                     }
                 }
-                self.kinds.set(all)
+                self.kinds.set(element_kind)
             }
             _ => self.kinds.unknown(),
         })

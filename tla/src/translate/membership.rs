@@ -11,10 +11,11 @@ use crate::expr::{Expr, ImplicitSet, Literal, Name, Shape};
 impl Lowering<'_> {
     /// Translates `element \in set`, with the element computed once.
     pub(super) fn membership(&mut self, element: Expr, set: Expr) -> Expr {
-        after_evaluating(self.eager_parts_of(&set), self.member_once(element, set))
+        after_evaluating(self.eager_parts_of(&set), self.bind_and_test_member(element, set))
     }
 
-    fn member_once(&mut self, element: Expr, set: Expr) -> Expr {
+    /// Works like `member`, but first binds a compound element to a name, so that the test does not evaluate it repeatedly.
+    fn bind_and_test_member(&mut self, element: Expr, set: Expr) -> Expr {
         if matches!(element, Expr::Var(_) | Expr::Lit(_)) || !is_tested_by_parts(&set) {
             return self.member(&element, set);
         }
@@ -27,11 +28,12 @@ impl Lowering<'_> {
     pub(super) fn eager_parts_of(&self, set: &Expr) -> Vec<Expr> {
         let mut operands = Vec::new();
         if self.purpose.is_model_check() && is_tested_by_parts(set) {
-            add_operands(set, self.mixes_kinds, &mut operands);
+            collect_eager_parts(set, self.mixes_kinds, &mut operands);
         }
         operands
     }
 
+    /// Translates `part \subseteq whole`. If `whole` may be too large to build, each element of `part` is tested for membership.
     pub(super) fn subset(&mut self, part: Expr, whole: Expr) -> Expr {
         if !is_symbolic(&whole) {
             return binary_op(Expr::Subset, part, whole);
@@ -46,6 +48,7 @@ impl Lowering<'_> {
         let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
+            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`.
             Expr::Shared(_, inner) => self.member(element, (*inner).clone()),
             Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(element, *inner).into()),
             Expr::Implicit(_, set) => self.member_of_implicit(element, *set),
@@ -83,6 +86,7 @@ impl Lowering<'_> {
         }
     }
 
+    /// Tests membership in a set that is given by a rule, such as `Nat`, `a..b`, `SUBSET S` or `[S -> T]`.
     fn member_of_implicit(&mut self, element: &Expr, set: ImplicitSet) -> Expr {
         let has_shape = |shape: Shape| Expr::HasShape(element.clone().into(), shape);
         let value_at = |key: Expr| binary_op(Expr::FnApp, element.clone(), key);
@@ -106,7 +110,8 @@ impl Lowering<'_> {
             }
             ImplicitSet::Tuples(sets) => {
                 let shape = has_shape(Shape::Tuple(sets.len()));
-                let items = (1..).zip(sets).map(|(index, set)| self.member_once(value_at(int(index)), set));
+                let items =
+                    (1..).zip(sets).map(|(index, set)| self.bind_and_test_member(value_at(int(index)), set));
                 and([shape].into_iter().chain(items))
             }
             ImplicitSet::Records(mut fields) => {
@@ -116,9 +121,10 @@ impl Lowering<'_> {
                 if self.mixes_kinds {
                     // The ranks are TLC's order of strings, in which it tests the fields.
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
-                    return after_evaluating(vec![shape], self.has_mixed_fields(element, fields));
+                    return after_evaluating(vec![shape], self.test_fields_in_tlc_order(element, fields));
                 }
-                let field = |(name, set)| self.member_once(value_at(Expr::Lit(Literal::Str(name))), set);
+                let field =
+                    |(name, set)| self.bind_and_test_member(value_at(Expr::Lit(Literal::Str(name))), set);
                 and([shape].into_iter().chain(fields.into_iter().map(field)))
             }
         }
@@ -138,7 +144,8 @@ impl Lowering<'_> {
     /// Builds `\A key \in DOMAIN element : element[key] \in values`.
     fn has_values_in(&mut self, element: &Expr, values: Expr) -> Expr {
         let key = self.fresh("key");
-        let test = self.member_once(binary_op(Expr::FnApp, element.clone(), Expr::Var(key.clone())), values);
+        let test = self
+            .bind_and_test_member(binary_op(Expr::FnApp, element.clone(), Expr::Var(key.clone())), values);
         Expr::Forall(key, unary_op(Expr::Domain, element.clone()).into(), test.into())
     }
 
@@ -149,9 +156,9 @@ impl Lowering<'_> {
         Expr::SetFilter(name, enumerated.into(), test.into())
     }
 
-    /// TLC tests a record of the right size field by field, and stops at the first that does not fit. Only the fields up to that one can
-    /// have a value of the wrong kind, so a tag guards those that follow it.
-    fn has_mixed_fields(&mut self, element: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
+    /// Tests a record of the right size field by field, and stops at the first mismatch, as TLC does. A mismatch in an early field, such as
+    /// the type of a message, therefore hides type errors in later ones. If TLC's order is unknown, all fields are evaluated.
+    fn test_fields_in_tlc_order(&mut self, element: &Expr, fields: Vec<(Name, Expr)>) -> Expr {
         let names = || unary_op(Expr::Domain, element.clone());
         let is_record = unary_op(Expr::Not, Expr::HasShape(element.clone().into(), Shape::Model));
         let has_size = binary_op(Expr::Eq, unary_op(Expr::Cardinality, names()), int(fields.len() as i64));
@@ -160,7 +167,7 @@ impl Lowering<'_> {
             let name = Expr::Lit(Literal::Str(name));
             and([
                 binary_op(Expr::In, name.clone(), names()),
-                self.member_once(binary_op(Expr::FnApp, element.clone(), name), set),
+                self.bind_and_test_member(binary_op(Expr::FnApp, element.clone(), name), set),
             ])
         };
         let tests: Vec<_> = fields.into_iter().map(test).collect();
@@ -211,7 +218,8 @@ fn is_enumerated_eagerly(base: &Expr) -> bool {
     }
 }
 
-fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
+/// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership.
+fn collect_eager_parts(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
     let parts: Vec<&Expr> = match set {
         Expr::Lit(_) | Expr::Var(_) => return,
         Expr::Shared(..) | Expr::Scope(..) if is_symbolic(set) => vec![set.unshared()],
@@ -235,5 +243,5 @@ fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
         },
         _ => return all.push(set.clone()),
     };
-    parts.into_iter().for_each(|part| add_operands(part, mixes_kinds, all));
+    parts.into_iter().for_each(|part| collect_eager_parts(part, mixes_kinds, all));
 }

@@ -1,12 +1,13 @@
 //! Tests of the built-in TLA+ engine's evaluator: caching changes no value, and recursion takes no exponential time.
 //!
-//! `module_with_line` adds its text to a module with `Init == x = 0` and `Next == x' = 1 - x`. A verdict is the violated property, or the
-//! number of states if all hold. `refused_construct` returns what the engine reports as unsupported.
+//! `module_with_line` adds its text to the module `M`, which has `Init == x = 0` and `Next == x' = 1 - x`. `refused_construct` returns what
+//! the engine reports as unsupported, and its last argument is the file and line that the report must name.
 use insta::assert_snapshot;
 use synod_tla::Verdict;
 
 use crate::modules::{INSERTED_LINE, model_check, module_with_line, refused_construct, verdict_text};
 
+/// Model-checks the module with this line. Returns the violated property, or the number of states if all properties hold.
 fn verdict(line: &str, cfg: &str) -> String {
     verdict_text(&model_check(&module_with_line(line), cfg).expect(line))
 }
@@ -27,6 +28,7 @@ fn a_value_is_computed_once() {
     }
 }
 
+/// The cached value of a `LET` definition or an argument must be computed again when a variable that it reads changes.
 #[test]
 fn a_shared_value_follows_the_variables() {
     for (line, states) in [
@@ -61,8 +63,9 @@ fn an_action_may_be_recursive() {
 
 #[test]
 fn valid_forms_that_the_engine_lacks_are_not_called_mistakes() {
-    let passed = "RECURSIVE A(_, _)  A(v, n) == IF n = 0 THEN v = 1 ELSE A(v, n - 1)  Step == A(x', 2)";
-    assert_snapshot!(refused_construct(passed, "INIT Init NEXT Step", INSERTED_LINE), @"a formula that it cannot evaluate: in A, x' has no value yet");
+    let primed_argument =
+        "RECURSIVE A(_, _)  A(v, n) == IF n = 0 THEN v = 1 ELSE A(v, n - 1)  Step == A(x', 2)";
+    assert_snapshot!(refused_construct(primed_argument, "INIT Init NEXT Step", INSERTED_LINE), @"a formula that it cannot evaluate: in A, x' has no value yet");
     assert_snapshot!(refused_construct("D == 1", "INIT Init NEXT Next CONSTANT D = [M]d", ("M.cfg", 1)), @"a value within one module, `= [Module]`");
 }
 
@@ -94,6 +97,7 @@ fn enabled_never_takes_a_primed_argument_for_a_constant() {
     assert_eq!(verdict(&line("A", "x < 7"), "INIT Init NEXT Step"), "2 states");
 }
 
+/// Once `x'` has a value, the remaining conjuncts are only tested. Branching on their disjunctions would take exponential time.
 #[test]
 fn a_complete_step_is_tested_without_combining_all_branches() {
     for (line, states) in [
@@ -104,8 +108,8 @@ fn a_complete_step_is_tested_without_combining_all_branches() {
     ] {
         assert_eq!(verdict(line, "INIT Init NEXT Step"), format!("{states} states"), "{line}");
     }
-    let open = r"Step == \A i \in 0..10001 : IF i = 10001 THEN x' = 1 ELSE TRUE";
-    assert_snapshot!(refused_construct(open, "INIT Init NEXT Step", INSERTED_LINE), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
+    let assigns_last = r"Step == \A i \in 0..10001 : IF i = 10001 THEN x' = 1 ELSE TRUE";
+    assert_snapshot!(refused_construct(assigns_last, "INIT Init NEXT Step", INSERTED_LINE), @r"a formula that it cannot evaluate: in Step, an action within a `\A` over more than 10000 elements");
 }
 
 #[test]

@@ -1,9 +1,7 @@
 //! The scope `small`, which `synod check` uses for an algorithm without scopes: a few requests from its workload, and one crash.
 //!
-//! A scope is a bounded configuration for the model checker, and a script is one client's list of requests. The type argument `()` means
-//! that the model has no invariants of its own, so `explore_replaying` checks the simulator's invariants by replaying each path.
-//!
-//! The closure `|_, _| ()` would adapt a scope's fixed opening steps to another cluster size; this scope has none.
+//! A scope is a bounded configuration for the model checker. This one has no invariants of its own, so `explore_replaying` checks the
+//! simulator's invariants by replaying each path.
 use std::mem;
 
 use synod_model_check::{Budget, Counts, Scope};
@@ -11,36 +9,45 @@ use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, Site};
 
 use super::{
-    CheckReport, Exploration, OptionError, Options,
+    CheckReport, Exploration, OptionError, Options, ScopeWithFaults,
     check::{Check, ModelChecker},
     explore_replaying, list_scopes, select_scope,
 };
 use crate::simulated::Simulated;
 
+type NoInvariants = ();
+
 /// Returns the functions of `synod check` for an algorithm without scopes.
 pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
-    let public = Check {
+    let released_api = Check {
         scopes: || list_scopes(vec![default_scope::<A>()]),
         explore: |options, should_continue| {
             check_default_scope::<A>(options, should_continue).map(Exploration::from)
         },
+        // This function serves stateright's Explorer, a web page for browsing the states.
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
-            let (scope, faults) = select_scope::<A>(vec![default_scope::<A>()], |_, _| (), options)?;
+            let (scope, faults) = select_default_scope::<A>(options)?;
             ready(format!("scope {}, {}", scope.name, scope.budget));
-            super::cluster::<A, ()>(scope).with_faults(faults).explore(address);
+            super::cluster::<A, NoInvariants>(scope).with_faults(faults).explore(address);
             Ok(())
         },
     };
-    ModelChecker { run: check_default_scope::<A>, public }
+    ModelChecker { run: check_default_scope::<A>, public: released_api }
 }
 
 fn check_default_scope<A: Simulated>(
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
-    let (scope, faults) = select_scope::<A>(vec![default_scope::<A>()], |_, _| (), options)?;
-    explore_replaying::<A, ()>(scope, faults, options, should_continue)
+    let (scope, faults) = select_default_scope::<A>(options)?;
+    explore_replaying::<A, NoInvariants>(scope, faults, options, should_continue)
+}
+
+/// Returns the default scope, with the number of nodes and the budget that the options ask for.
+fn select_default_scope<A: Simulated>(options: &Options) -> Result<ScopeWithFaults<A>, OptionError> {
+    // The closure would adapt a scope's fixed opening steps to another cluster size, but this scope has none.
+    select_scope::<A>(vec![default_scope::<A>()], |_, _| (), options)
 }
 
 fn default_scope<A: Simulated>() -> Scope<A::Node> {

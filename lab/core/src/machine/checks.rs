@@ -21,11 +21,11 @@ const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
 const BEHAVES_AS_DECLARED: &str = "Commands Behave As Declared";
 
-/// Checks that copy the state are sampled: they run the first `SAMPLE` times, and then once in every `SAMPLE`.
-const SAMPLE: u64 = 32;
+/// Checks that copy the state are sampled: they run the first `SAMPLE_INTERVAL` times, and then once in every `SAMPLE_INTERVAL`.
+const SAMPLE_INTERVAL: u64 = 32;
 /// Each command is tested against this many earlier ones, if the machine says that they do not interfere.
-const RECENT: usize = 8;
-/// A list of commands that is this much longer than it is in one piece does not end.
+const RECENT_COMMANDS: usize = 8;
+/// `commands_after` counts as endless if resuming it after each command yields this many more commands than a single pass does.
 const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
@@ -45,6 +45,7 @@ pub struct MachineChecks<M: StateMachine> {
     /// Checks that the algorithm can store and send this state.
     check_stored: fn(&M) -> Result<(), String>,
     recent: VecDeque<M::Command>,
+    /// These three counters count the opportunities for each sampled check.
     reads: u64,
     independent_pairs: u64,
     answers: u64,
@@ -97,20 +98,20 @@ impl<M: StateMachine> MachineChecks<M> {
             }
         }
         self.recent.push_front(command.clone());
-        self.recent.truncate(RECENT);
+        self.recent.truncate(RECENT_COMMANDS);
         Ok(())
     }
 
     fn check_output(&mut self, state: &M, output: &M::Output) -> Result<(), Violation> {
-        let lost = |why| format!("real nodes cannot encode the output {}: {why}", quoted(output));
-        codec::to_text(output).map_err(|why| Violation::new(ENCODING, lost(why)))?;
+        let encoding_error = |why| format!("real nodes cannot encode the output {}: {why}", quoted(output));
+        codec::to_text(output).map_err(|why| Violation::new(ENCODING, encoding_error(why)))?;
         if is_sampled(&mut self.answers) { self.check_recoverable(state) } else { Ok(()) }
     }
 
     fn check_recoverable(&self, state: &M) -> Result<(), Violation> {
         let restored = check_restore(state)
             .and_then(|()| check_write_snapshot(state))
-            .and_then(|()| check_pieces(state));
+            .and_then(|()| check_chunked_transfer(state));
         restored.map_err(|why| Violation::new(RESTORE, why))?;
         (self.check_stored)(state).map_err(|why| Violation::new(ENCODING, why))
     }
@@ -129,6 +130,7 @@ fn check_read<M: StateMachine>(state: &M, read: &M::Command) -> Result<(), Strin
     Err(format!("{} is read-only, but {mistake}", quoted(read)))
 }
 
+/// Checks that applying `update` first does not change the output of `other`.
 fn check_independent<M: StateMachine>(
     state: &M,
     update: &M::Command,
@@ -177,8 +179,9 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
         .ok_or_else(|| format!("`write_snapshot` differs from `snapshot` for {}", quoted(state)))
 }
 
-/// A large state is sent as commands, in pieces that may end after any of them.
-fn check_pieces<M: StateMachine>(state: &M) -> Result<(), String> {
+/// Checks that the commands from `commands_after` rebuild the state. A large state is transferred as chunks of these commands, and a chunk
+/// may end anywhere, so this check resumes the iteration after every command.
+fn check_chunked_transfer<M: StateMachine>(state: &M) -> Result<(), String> {
     let Some(size) = state.size() else { return Ok(()) };
     let max_commands =
         state.commands_after(None).take(size.saturating_add(MAX_EXTRA_COMMANDS)).count() + MAX_EXTRA_COMMANDS;
@@ -208,8 +211,8 @@ fn check_pieces<M: StateMachine>(state: &M) -> Result<(), String> {
 /// # Errors
 /// The snapshot of `state` does not decode to an equal snapshot.
 pub fn check_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
-    let lost = |why| format!("real nodes cannot encode the snapshot of {}: {why}", quoted(state));
-    codec::to_text(&state.snapshot()).map(drop).map_err(lost)
+    let encoding_error = |why| format!("real nodes cannot encode the snapshot of {}: {why}", quoted(state));
+    codec::to_text(&state.snapshot()).map(drop).map_err(encoding_error)
 }
 
 /// Checks the encoding of a snapshot, and that of the state machine itself.
@@ -223,9 +226,10 @@ pub fn check_state<M: StateMachine>(state: &M) -> Result<(), String> {
         .map_err(|why| format!("real nodes cannot encode the state {}: {why}", quoted(state)))
 }
 
+/// Counts one opportunity for a check, and returns whether to run the check this time.
 fn is_sampled(count: &mut u64) -> bool {
     *count += 1;
-    *count <= SAMPLE || count.is_multiple_of(SAMPLE)
+    *count <= SAMPLE_INTERVAL || count.is_multiple_of(SAMPLE_INTERVAL)
 }
 
 pub(super) fn quoted(value: &dyn Debug) -> String {

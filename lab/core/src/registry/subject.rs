@@ -25,6 +25,7 @@ use crate::{
 };
 
 impl AlgorithmTable {
+    /// Collects the functions for which `Subject` has no public field.
     const fn of<A: Simulated>() -> AlgorithmTable {
         AlgorithmTable {
             byzantine: ByzantineModel::of::<A>(),
@@ -44,8 +45,9 @@ impl AlgorithmTable {
 impl Subject {
     /// Erases the type of an algorithm.
     pub const fn of<A: Simulated>() -> Subject {
-        // These adapters give newer functions the signatures of the released fields.
-        let views = Views {
+        // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions to them. `seed` makes a seed's
+        // timed run, `moves` makes its untimed runs, and `stage` plays actions for the debugger.
+        let adapters = Views {
             seed: |config, node| compat::seed_view(timed_run::<A>(config, node)),
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
             stage: |run, auto_steps, trace| {
@@ -61,7 +63,7 @@ impl Subject {
             serves_within: A::SERVES_WITHIN,
             tolerance: A::tolerance_under,
             // Despite its released name, this field holds the whole private part of a `Subject`.
-            liars: Traits::new(AlgorithmTable::of::<A>(), views, why_only_timed::<A>()),
+            liars: Traits::new(AlgorithmTable::of::<A>(), adapters, why_only_timed::<A>()),
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),
             drawn_load: |nodes, draws| {
@@ -74,19 +76,22 @@ impl Subject {
             // The default and the randomised node configuration, each adapted to the run's faults.
             node: |config| node_config_to_json::<A>(&adapted_to_faults::<A>(config, A::config(config.nodes))),
             drawn_node: |config| node_config_to_json::<A>(&drawn_node_config::<A>(config)),
+            // This closure adapts a node configuration to another cluster size.
             resized: |node, from, to| {
                 node_config_to_json::<A>(&resized::<A>(&node_config_from_json::<A>(node), from, to))
             },
+            // The next two closures check that a node configuration parses, and that it suits a cluster of this size.
             read_node: |node| try_node_config_from_json::<A>(node).map(drop),
             validate: |node, nodes| A::validate(&try_node_config_from_json::<A>(node)?, nodes),
+            // This closure returns how many nodes must be up to serve, if the configuration decides that.
             needed: |node| A::needed(&node_config_from_json::<A>(node)),
-            // A sweep makes a timed run (`seed`) and untimed runs (`moves`) for each seed.
-            seed: views.seed,
-            moves: views.moves,
+            seed: adapters.seed,
+            moves: adapters.moves,
             shrink_moves: untimed_runs::shrunk_violation::<A>,
             run: |config, node| {
                 run::<A, _>(config, node_config_from_json::<A>(node), ()).map(|(ended, ..)| ended)
             },
+            // This function runs a configuration and measures it.
             sample: sample::<A>,
             // Lists a run's calls, faults and unusual delays, so that the shrinker can remove some.
             deviations: deviations::<A>,
@@ -94,7 +99,7 @@ impl Subject {
             shrink_actions: search::shrink_actions::<A>,
             // Parse the actions of a replay file, and play them for the debugger.
             actions: actions::read_lines::<A::Node>,
-            stage: views.stage,
+            stage: adapters.stage,
             properties: |node| {
                 try_node_config_from_json::<A>(node).map(|node| properties::<A>(&node)).unwrap_or_default()
             },

@@ -1,7 +1,6 @@
 //! Builds a simulation of an algorithm from its [`Simulated`] implementation.
 //!
-//! `config` configures the simulator, and `node` the algorithm's nodes. A scenario is a fault-injection script, which may also script
-//! calls as text for `A::typed` to parse. In an open loop, calls start at a fixed rate whether or not earlier ones were answered.
+//! `config` configures the simulator. Its scenario, a script of faults, may also contain client calls as text.
 use std::cell::RefCell;
 
 use synod_protocol::{Algorithm, ClientId, ConfigOf, Observer};
@@ -23,10 +22,11 @@ pub fn scenario<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
 }
 
 /// Adapts the configuration of the nodes to the faults of this run.
-pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node: ConfigOf<A>) -> ConfigOf<A> {
-    let node = if config.uses_fault(Fault::Wipe) { A::losing_disks(node) } else { node };
-    let has_bound = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
-    A::on_clocks(node, has_bound.then_some(config.clock.drift_ppm))
+pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node_config: ConfigOf<A>) -> ConfigOf<A> {
+    let node_config = if config.uses_fault(Fault::Wipe) { A::losing_disks(node_config) } else { node_config };
+    let has_bounded_drift = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
+    let max_drift_ppm = has_bounded_drift.then_some(config.clock.drift_ppm);
+    A::on_clocks(node_config, max_drift_ppm)
 }
 
 /// A simulation of the algorithm. Its observers hide behind one type, so that the simulator is compiled once for an algorithm.
@@ -39,10 +39,10 @@ pub(crate) type SimulationOf<'a, A> =
 /// The configuration is invalid.
 pub fn simulation<'a, A: Simulated>(
     config: &Config,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
-    simulation_of::<A>(config, node, load::<A>(config), observer)
+    simulation_of::<A>(config, node_config, load::<A>(config), observer)
 }
 
 /// Returns the configuration's workload.
@@ -55,10 +55,11 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
 fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
-        let wrong = |examples: String| {
+        let parse_error = |examples: String| {
             ConfigError::other(format!("the call \"{request}\" is not a request; examples: {examples}"))
         };
-        requests.push((client, A::typed(client, &request).map_err(wrong)?));
+        let parsed = A::typed(client, &request).map_err(parse_error)?;
+        requests.push((client, parsed));
     }
     Ok(requests)
 }
@@ -69,7 +70,7 @@ fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, Req
 /// The configuration is invalid.
 pub fn simulation_of<'a, A: Simulated>(
     config: &Config,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     load: Load<A::Node>,
     observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
@@ -77,11 +78,14 @@ pub fn simulation_of<'a, A: Simulated>(
         refuse_open_loop(config)?;
     }
     scripted_requests::<A>(config)?;
-    let new = new_config::<A>(config, &node).map_err(ConfigError::Nodes)?;
-    Ok(with_hooks::<A>(Simulation::new(config.clone(), node, load, observer)?).mixed_with(new))
+    // A mixed run gives some nodes changed settings, as a rolling update does.
+    let changed_config = new_config::<A>(config, &node_config).map_err(ConfigError::Nodes)?;
+    Ok(with_hooks::<A>(Simulation::new(config.clone(), node_config, load, observer)?)
+        .mixed_with(changed_config))
 }
 
-/// In an open loop a client may never call again, so that a lock which it holds would look like a failure of the algorithm.
+/// Rejects an open loop, in which calls start at a fixed rate regardless of answers. A client may then never call again, so a lock that it
+/// holds would look like a failure of the algorithm.
 fn refuse_open_loop(config: &Config) -> Result<(), ConfigError> {
     let why = "its clients ask in order (ASKS_IN_ORDER), and an open loop may drop a client after any call; leave client.rate out";
     if config.is_open_loop() { Err(ConfigError::Nodes(why.to_owned())) } else { Ok(()) }
@@ -93,17 +97,17 @@ fn refuse_open_loop(config: &Config) -> Result<(), ConfigError> {
 /// The configuration is invalid.
 pub fn simulate<A: Simulated>(
     config: &Config,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     observer: &mut dyn Observer<A::Node>,
 ) -> Result<Outcome<A::Node>, ConfigError> {
-    let counting = Counting::new(A::sometimes());
+    let goal_counter = Counting::new(A::sometimes());
     let observers = RefCell::new((
         observer,
-        (counting, (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config))),
+        (goal_counter, (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config))),
     ));
-    let outcome = simulation::<A>(config, node, &observers)?.run();
-    let (_, (counting, _)) = observers.into_inner();
-    Ok(Outcome { sometimes: counting.tally, ..outcome })
+    let outcome = simulation::<A>(config, node_config, &observers)?.run();
+    let (_, (goal_counter, _)) = observers.into_inner();
+    Ok(Outcome { sometimes: goal_counter.tally, ..outcome })
 }
 
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.

@@ -16,8 +16,9 @@ use crate::untimed::flights::{Content, Flight, digest};
 use crate::{Draws, Site};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    /// Takes what the address names from the network. If it still waits at its node, it leaves first.
-    fn take(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
+    /// Removes a packet from the network, and returns its metadata and its content. If the packet still waits for the disk of its sender,
+    /// that node syncs and sends it first.
+    fn take_from_network(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
         let Flight { ticket, packet, .. } = self.flights.list.find(address)?;
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
@@ -28,14 +29,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     pub(super) fn lose(&mut self, address: &Address) {
-        if let Some(packet) = self.take(address).and_then(|(flight, _)| flight.packet) {
+        if let Some(packet) = self.take_from_network(address).and_then(|(flight, _)| flight.packet) {
             self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
         }
     }
 
     pub(super) fn deliver(&mut self, address: &Address) {
         let link = (address.from, address.to);
-        let Some((flight, content)) = self.take(address) else { return };
+        let Some((flight, content)) = self.take_from_network(address) else { return };
         let Some(packet) = flight.packet else { return };
         // `again` asks for a duplicate that stays in flight.
         if address.again {
@@ -127,13 +128,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.effects = effects;
     }
 
-    /// Seeds the random choices of the node's next step, and dictates those that are pinned.
+    /// Seeds the random choices of the node's next step, and forces those whose values the list of actions specifies.
     fn prepare_choices(&mut self, id: NodeId) {
         let (seed, pinned) = self.random_choices.of_step(id);
         self.effects.seed_choices(seed);
         self.effects.dictate_choices(pinned);
     }
 
+    /// Records and emits the random choices that the node has made in its step, if any.
     fn report_choices(&mut self, id: NodeId) {
         if !self.effects.choices().is_empty() {
             let choices = self.effects.choices().to_vec();
@@ -152,32 +154,35 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             *kinds |= effects.as_slice().iter().fold(0, |kinds, effect| kinds | kind_bit(effect));
         }
         let (effects, is_early) = effects.drain_with_early();
-        for (effect, number) in effects.zip(0..) {
+        for (effect, effect_index) in effects.zip(0..) {
             let host = &mut self.hosts[node_index(id)];
             match effect {
                 Effect::Send(to, message) => {
-                    let disk = host.wipes;
+                    let disk_number = host.wipes;
                     let kind = message.kind();
                     let to = Place::Node(to);
                     let content = Content::Input(Input::Message(id, message));
-                    if is_early(number) {
+                    if is_early(effect_index) {
                         let packet = self.new_packet();
                         self.flights.add_early((Place::Node(id), to), kind, packet, content);
-                        self.emit(Place::Node(id), StepKind::Sent { packet, to, cause, effect: number });
+                        self.emit(
+                            Place::Node(id),
+                            StepKind::Sent { packet, to, cause, effect: effect_index },
+                        );
                     } else {
-                        self.queue_output(id, cause, number, to, kind, content);
+                        self.queue_output(id, cause, effect_index, to, kind, content);
                     }
-                    self.set_sender_disk((Place::Node(id), to), disk);
+                    self.set_sender_disk((Place::Node(id), to), disk_number);
                 }
                 Effect::Reply(caller, answer) => {
                     // A node that is a client of other nodes has no name in the list of actions.
                     let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
                     let content = Content::Answer(caller, answer);
-                    self.queue_output(id, cause, number, Place::Client(name), Address::ANSWER, content);
+                    self.queue_output(id, cause, effect_index, Place::Client(name), Address::ANSWER, content);
                 }
                 Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
-                    let drawn = Draws::new(0, Site::Timer, cause, number.into()).within(&after);
+                    let drawn = Draws::new(0, Site::Timer, cause, effect_index.into()).within(&after);
                     let armed =
                         ArmedTimer { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };
                     host.timers.insert(timer, armed);
@@ -196,6 +201,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.release_outputs(id, &|waiting| waiting.after_records <= synced);
     }
 
+    /// Adds an output that leaves once all records written so far are durable. `effect` is its index among the effects of step `cause`.
     fn queue_output(
         &mut self,
         id: NodeId,
@@ -212,10 +218,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         host.waiting.push_back(PendingOutput { link, ticket, after_records, cause, effect });
     }
 
-    /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
+    /// Lets outputs of a node leave, oldest first, as long as `may_leave` says so, and syncs the records that they wait for. Outputs
     /// keep their order, so that one can only leave after those before it.
-    fn release_outputs(&mut self, id: NodeId, leaves: &dyn Fn(&PendingOutput) -> bool) {
-        while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
+    fn release_outputs(&mut self, id: NodeId, may_leave: &dyn Fn(&PendingOutput) -> bool) {
+        while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| may_leave(waiting))
+        {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
             let PendingOutput { link, ticket, cause, effect, .. } = output;
@@ -287,7 +294,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Returns one bit for the kind of an effect. Timers are left out, because nodes set them in almost every step.
+/// Hashes the kind of an effect to one of 64 bits, which the guided search observes. Timers are left out, because nodes set them in almost
+/// every step.
 fn kind_bit<N: Node>(effect: &Effect<N>) -> u64 {
     let kind = match effect {
         Effect::Send(_, message) => digest(&message.kind()),

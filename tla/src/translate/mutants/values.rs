@@ -1,6 +1,12 @@
-//! The mutants that change a value which an action assigns, directly or through a definition.
+//! Finds the mutants of a TLA+ spec that change a value which an action assigns, directly or through a definition. For example:
 //!
-//! An enum value, such as `"leader"`, is replaced by others that the spec uses for the same target. Spans are ranges of token indices.
+//! ```text
+//! role' = "leader"    becomes    role' = "follower"
+//! count' = 0          becomes    count' = 1
+//! ```
+//!
+//! A string or named constant is treated as an enum value, and is replaced by others that the spec uses for the same variable or field.
+//! `add_mutant` takes the tokens that the mutant's name quotes, the tokens to replace, and the new text. Spans are ranges of token indices.
 use std::ops::Range;
 
 use super::{Form, Modules, MutantFinder, Node, UnitKind, definitions};
@@ -14,32 +20,36 @@ pub(super) struct AssignedValue<'a> {
     node: &'a Node,
     /// The variable, field or operator that gets the value.
     target: &'a str,
-    /// The tokens around it that the name of a mutant shows.
-    shown: Range<usize>,
+    /// The tokens around the value, which the name of a mutant quotes.
+    context: Range<usize>,
 }
 
 impl<'a> AssignedValue<'a> {
-    pub(super) fn new(node: &'a Node, target: &'a str, shown: &Node) -> Self {
-        AssignedValue { node, target, shown: shown.span.clone() }
+    pub(super) fn new(node: &'a Node, target: &'a str, context: &Node) -> Self {
+        AssignedValue { node, target, context: context.span.clone() }
     }
 
-    /// Returns this value and all that become a part of it. Conditions and keys do not.
+    /// Returns this value and its subexpressions that end up in the result, such as the branches of an `IF`, but not conditions or keys.
     fn with_parts(self) -> Vec<AssignedValue<'a>> {
         let same_target = |node| AssignedValue { node, ..self.clone() };
-        let branch =
-            |node: &'a Node| AssignedValue { shown: node.span.start - 1..node.span.end, ..same_target(node) };
+        let branch = |node: &'a Node| AssignedValue {
+            context: node.span.start - 1..node.span.end,
+            ..same_target(node)
+        };
         // The two tokens before the value of a field are its name and `|->` or `=`.
         let field = |name: &'a str, node: &'a Node| AssignedValue {
             node,
             target: name,
-            shown: node.span.start - 2..node.span.end,
+            context: node.span.start - 2..node.span.end,
         };
         let inner: Vec<_> = match &self.node.form {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
             Form::Builtin("CASE", arms) => arms.chunks(2).filter_map(<[_]>::last).map(branch).collect(),
             Form::Let(_, body) | Form::Binding("function" | "map", _, body) => vec![same_target(body)],
-            Form::Record(false, fields) => fields.iter().map(|(name, value)| field(name, value)).collect(),
+            Form::Record(is_set, fields) if !*is_set => {
+                fields.iter().map(|(name, value)| field(name, value)).collect()
+            }
             Form::Except(function, updates) => {
                 let values = updates.iter().map(|(path, value)| match path.last().map(|key| &key.form) {
                     Some(Form::Text(name)) => field(name, value),
@@ -128,23 +138,24 @@ impl<'a> MutantFinder<'a, '_> {
     /// Adds the mutants of a value and of its parts: another enum value, the next number, the opposite Boolean, or a dropped sign,
     /// operand or update.
     pub(super) fn mutate_value(&mut self, value: AssignedValue<'a>) {
-        for AssignedValue { node, target, shown } in value.with_parts() {
+        for AssignedValue { node, target, context } in value.with_parts() {
             let span = node.span.clone();
             match &node.form {
                 _ if self.enum_values.is_enum_value(node) => {
                     for other in self.other_enum_values(node, target) {
-                        self.add_mutant(&shown, span.clone(), &other);
+                        self.add_mutant(&context, span.clone(), &other);
                     }
                 }
-                Form::Number(number) => self.add_mutant(&shown, span, &(number + 1).to_string()),
+                Form::Number(number) => self.add_mutant(&context, span, &(number + 1).to_string()),
                 Form::Call(path, operands) => match (&*path[0], &operands[..]) {
-                    ("TRUE", []) => self.add_mutant(&shown, span, "FALSE"),
-                    ("FALSE", []) => self.add_mutant(&shown, span, "TRUE"),
-                    ("-.", [_]) => self.add_mutant(&shown, span.start..span.start + 1, ""),
+                    ("TRUE", []) => self.add_mutant(&context, span, "FALSE"),
+                    ("FALSE", []) => self.add_mutant(&context, span, "TRUE"),
+                    // TLA+ calls the unary minus `-.`.
+                    ("-.", [_]) => self.add_mutant(&context, span.start..span.start + 1, ""),
                     ("+", [Node { form: Form::Number(_), .. }, right]) => {
                         self.add_mutant(&span, span.start..right.span.start, "")
                     }
-                    ("+" | "-", [left, _]) => self.drop_second_operand(node, left, &shown),
+                    ("+" | "-", [left, _]) => self.drop_second_operand(node, left, &context),
                     _ => {}
                 },
                 Form::Except(_, updates) => {
@@ -167,15 +178,15 @@ impl<'a> MutantFinder<'a, '_> {
     }
 
     /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or update.
-    fn drop_second_operand(&mut self, sum: &Node, left: &Node, shown: &Range<usize>) {
-        let before = self.source_text(shown.start..sum.span.start);
+    fn drop_second_operand(&mut self, sum: &Node, left: &Node, context: &Range<usize>) {
+        let before = self.source_text(context.start..sum.span.start);
         let old = self.source_text(left.span.clone());
         if !(old == "@" && before.ends_with('=') || before == format!("{old}' =")) {
             self.add_mutant(&sum.span, left.span.end..sum.span.end, "");
         }
     }
 
-    /// Returns the enum values of the same target that follow this one in the text, in a circle.
+    /// Returns the next enum values of the same target in source order, wrapping around at the end.
     fn other_enum_values(&self, value: &Node, target: &str) -> Vec<String> {
         let mut all = Vec::new();
         for other in self.enum_values.uses.iter().filter(|it| it.target == target) {
