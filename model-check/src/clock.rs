@@ -8,12 +8,16 @@ use synod_protocol::{Node, NodeId, Time};
 
 use crate::{Budget, Scope};
 
-/// A tick is longer than the bound, so that a wait for twice the bound takes two timers, and a wait for half of that takes one.
-const BEYOND_THE_BOUND: Duration = Duration::from_millis(1);
+/// A tick exceeds the skew bound by this much. A node that waits out the bound thus needs one timer, and one that waits out twice the
+/// bound, as in Spanner's commit wait, needs two.
+const TICK_MARGIN: Duration = Duration::from_millis(1);
 
 /// Returns the node's clock reading for this remaining budget, or `None` if the node must not read its clock.
 pub(crate) fn reading<N: Node>(scope: &Scope<N>, budget_left: Budget, node: NodeId) -> Option<Time> {
     let bound = N::clock_bound(&scope.config)?;
-    let ticks = 1 + u32::from(scope.budget.timers.saturating_sub(budget_left.timers));
-    Some(Time::ZERO.after(bound.saturating_add(BEYOND_THE_BOUND).saturating_mul(ticks)).skewed(node, bound))
+    let timers_fired = u32::from(scope.budget.timers.saturating_sub(budget_left.timers));
+    let tick = bound.saturating_add(TICK_MARGIN);
+    let true_time = Time::ZERO.after(tick.saturating_mul(1 + timers_fired));
+    // The skew is the worst case: odd nodes are ahead by the bound, and even nodes are behind.
+    Some(true_time.skewed(node, bound))
 }

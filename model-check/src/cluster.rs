@@ -60,7 +60,7 @@ pub struct Cluster<N: Node, W> {
     /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial state.
     pub(crate) opening: Vec<Action<N>>,
     pub(crate) start: State<N, W>,
-    /// The states after the first boots and the opening, if a node chooses in its boot.
+    /// If nodes make random choices as they boot, `start` is the state before the boots, and these are its successors after the opening.
     pub(crate) starts: Vec<(Action<N>, State<N, W>)>,
     /// Whether the search branches over random choices.
     pub(crate) branches_on_choices: AtomicBool,
@@ -106,13 +106,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let has_clients = !scope.scripts.is_empty();
         // Without clients, there is no consistency guarantee to check.
         let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
-        let always = W::always(&scope.config);
+        let invariant_names = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
         let properties =
-            Properties::new(scope.budget, has_clients, guarantee, &always, W::SOMETIMES, has_clocks);
-        let step_cache = Memo::new();
-        let watch_cache = Memo::new();
-        let synced = Memo::new();
+            Properties::new(scope.budget, has_clients, guarantee, &invariant_names, W::SOMETIMES, has_clocks);
         let mut cluster = Cluster {
             scope,
             promise,
@@ -126,9 +123,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             properties,
             reached_goals: AtomicU64::new(0),
             placeholder_disk,
-            step_cache,
-            watch_cache,
-            synced,
+            step_cache: Memo::new(),
+            watch_cache: Memo::new(),
+            synced: Memo::new(),
             symmetry: None,
         };
         cluster.build_initial_states();
@@ -238,8 +235,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         if let Some(mut after) = self.successor(&before, action.clone()) {
             // The step needs random choices. An opening must always be the same, so it takes the first combination.
-            if let Some(Choosing::Open(node, all)) = after.choosing.as_deref() {
-                return self.take_opening_action(action.choosing(*node, &all[0]));
+            if let Some(Choosing::Open(node, combinations)) = after.choosing.as_deref() {
+                return self.take_opening_action(action.choosing(*node, &combinations[0]));
             }
             after.budget_left = budget;
             self.start = after;
@@ -251,13 +248,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Removes the timers that a synchronous network forbids: a timer waits for all packets in flight and for all earlier timers.
     fn retain_due_timers(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
-        let Some(due) = self.scope.due else { return };
+        let Some(timer_rank) = self.scope.due else { return };
         let has_deliverable_packet = state.network.distinct().any(|flight| match flight.packet.to {
             Place::Node(to) => state.node(to).is_some(),
             _ => false,
         });
         let rank = |action: &Action<N>| match action {
-            Action::Fire { node, timer } => Some(due(*node, timer)),
+            Action::Fire { node, timer } => Some(timer_rank(*node, timer)),
             _ => None,
         };
         let first = actions.iter().filter_map(rank).min();
@@ -281,25 +278,26 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let up = || (1..).map(NodeId).zip(&state.servers).filter(|(_, server)| server.is_up());
         for flight in state.network.distinct() {
             let packet = &flight.packet;
-            let (arrives, is_input) = match packet.to {
+            let (arrives, is_for_node) = match packet.to {
                 Place::Node(to) => (state.node(to).is_some(), true),
                 _ => (true, false),
             };
             if arrives {
                 actions.push(Action::Deliver { packet: packet.clone(), again: false });
             }
-            if arrives && is_input && budget_left.duplicates > 0 {
+            if arrives && is_for_node && budget_left.duplicates > 0 {
                 actions.push(Action::Deliver { packet: packet.clone(), again: true });
             }
             // Responses need no drop action: one may simply never arrive, and a client may retry at any time.
-            if is_input && budget_left.drops > 0 {
+            if is_for_node && budget_left.drops > 0 {
                 actions.push(Action::Drop { packet: packet.clone() });
             }
         }
         if budget_left.timers > 0 {
+            let may_fire = self.scope.fires;
             for (node, server) in up() {
                 for &timer in &server.timers {
-                    if (self.scope.fires)(&timer) {
+                    if may_fire(&timer) {
                         actions.push(Action::Fire { node, timer });
                     }
                 }
@@ -338,7 +336,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut state = before.clone();
         state.reached_goals = 0;
         let has_effect = match action {
-            Action::Start { place, .. } => return Some(self.starts.get(place)?.1.clone()),
+            Action::Start { place: index, .. } => return self.starts.get(index).map(|(_, it)| it.clone()),
             Action::Choosing { action, values, .. } => {
                 state.choosing = Some(Arc::new(Choosing::Dictated(values)));
                 return self.successor(&state, *action);
@@ -405,9 +403,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
             if flight.awaited_records > 0 {
                 let server = &mut state.servers[sender.0 as usize - 1];
-                let mut key = Digest::new(7);
-                (&*server, flight.awaited_records).hash(&mut key);
-                let synced = self.synced.get_or_insert_with(key.finish(), || {
+                let mut cache_key = Digest::new(7);
+                (&*server, flight.awaited_records).hash(&mut cache_key);
+                let synced = self.synced.get_or_insert_with(cache_key.finish(), || {
                     let mut synced = Server::clone(server);
                     synced.sync(flight.awaited_records as usize);
                     Shared::new(synced)
@@ -497,19 +495,19 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.has_settled.clone()
     }
 
-    /// Lets the watch check that every message was received. It can do so if nothing is in flight, the network has lost nothing, and all
-    /// nodes are up. [`Watch::quiet`] also sees such a state after losses.
+    /// Runs the checks for a state in which nothing is in flight and all nodes are up. `Watch::settled` may assume that every message has
+    /// arrived, so it is skipped after a loss. [`Watch::quiet`] runs after losses too, if the watch asks for it.
     fn check_quiescent(&self, state: &mut State<N, W>) {
-        let has_lost = state.budget_left.drops != self.scope.budget.drops;
-        let is_quiet = state.network.is_empty() && (!has_lost || W::JUDGES_QUIET_STATES);
+        let has_lost_message = state.budget_left.drops != self.scope.budget.drops;
+        let is_quiet = state.network.is_empty() && (!has_lost_message || W::JUDGES_QUIET_STATES);
         if state.violation.is_none() && is_quiet && state.servers.iter().all(|server| server.is_up()) {
             let correct =
                 (1..).map(NodeId).zip(&state.servers).filter(|(id, _)| !self.scope.liars.is_liar(*id));
             let mut nodes = correct.filter_map(|(_, server)| server.node());
-            if !has_lost {
+            if !has_lost_message {
                 self.has_settled.store(true, Ordering::Relaxed);
             }
-            let mut verdict = if has_lost { Ok(()) } else { state.watch.settled(&mut nodes.clone()) };
+            let mut verdict = if has_lost_message { Ok(()) } else { state.watch.settled(&mut nodes.clone()) };
             if W::JUDGES_QUIET_STATES && verdict.is_ok() {
                 verdict =
                     state.watch.quiet(&mut nodes, &state.history.calls(&self.scope.scripts, &state.clients));

@@ -1,9 +1,9 @@
-//! The part of symmetry reduction that does not depend on the algorithm, and is therefore compiled only once.
+//! Symmetry reduction, which treats states that differ only by a permutation of the node ids as one state.
 //!
-//! `Names` is a permutation of the node ids, and `AnyState` is a type-erased state of the model.
+//! This part works on type-erased states (`AnyState` wraps a trait object), and is therefore compiled only once for all algorithms.
 use std::collections::{HashSet, VecDeque};
 
-use synod_protocol::Names;
+use synod_protocol::Names as Permutation;
 
 use crate::{CheckError, erased::AnyState};
 
@@ -21,42 +21,48 @@ pub(crate) fn check_symmetry(start: &AnyState) -> Result<(), CheckError> {
     let permutations = permutations(start);
     for _ in 0..STATES_TO_TEST {
         let Some(state) = queue.pop_front() else { break };
-        let after: Vec<_> = steps(&state).map(|(_, after)| after).collect();
-        for names in &permutations {
-            let mut expected: Vec<_> = after
+        let successors: Vec<_> = steps(&state).map(|(_, successor)| successor).collect();
+        for permutation in &permutations {
+            // Stepping and then renaming must reach every state that renaming and then stepping reaches.
+            let mut expected: Vec<_> = successors
                 .iter()
-                .filter_map(|after| renamed(after, names))
-                .map(|after| fingerprint(&after))
+                .filter_map(|successor| renamed(successor, permutation))
+                .map(|successor| fingerprint(&successor))
                 .collect();
-            let Some(state) = renamed(&state, names) else { return Err(CheckError::NoSymmetry) };
-            let unmatched = steps(&state).find(|(_, after)| {
-                let index = expected.iter().position(|known| *known == fingerprint(after));
-                index.map(|index| expected.swap_remove(index)).is_none() && after.0.violation().is_none()
+            let Some(renamed_state) = renamed(&state, permutation) else {
+                return Err(CheckError::NoSymmetry);
+            };
+            let unmatched = steps(&renamed_state).find(|(_, successor)| {
+                let index = expected.iter().position(|known| *known == fingerprint(successor));
+                index.map(|index| expected.swap_remove(index)).is_none() && successor.0.violation().is_none()
             });
             if let Some((action, _)) = unmatched {
-                return Err(CheckError::TellsNodesApart(state.0.details().describe_action(action)));
+                return Err(CheckError::TellsNodesApart(renamed_state.0.details().describe_action(action)));
             }
         }
-        let is_fresh = |after: &AnyState| after.0.violation().is_none() && known.insert(fingerprint(after));
-        queue.extend(after.into_iter().filter(is_fresh));
+        let is_fresh =
+            |successor: &AnyState| successor.0.violation().is_none() && known.insert(fingerprint(successor));
+        queue.extend(successors.into_iter().filter(is_fresh));
     }
     Ok(())
 }
 
 /// Returns the canonical form of a state: the permutation of its nodes that has the least fingerprint.
 pub(crate) fn representative(state: &AnyState) -> AnyState {
-    let renamed =
-        permutations(state).iter().filter_map(|names| renamed(state, names)).min_by_key(fingerprint);
+    let renamed = permutations(state)
+        .iter()
+        .filter_map(|permutation| renamed(state, permutation))
+        .min_by_key(fingerprint);
     renamed.filter(|renamed| fingerprint(renamed) < fingerprint(state)).unwrap_or_else(|| state.clone())
 }
 
 /// Returns all permutations of the nodes except the identity.
-fn permutations(state: &AnyState) -> Vec<Names> {
-    Names::all(state.0.details().nodes()).split_off(1)
+fn permutations(state: &AnyState) -> Vec<Permutation> {
+    Permutation::all(state.0.details().nodes()).split_off(1)
 }
 
-fn renamed(state: &AnyState, names: &Names) -> Option<AnyState> {
-    state.0.details().renamed(names)
+fn renamed(state: &AnyState, permutation: &Permutation) -> Option<AnyState> {
+    state.0.details().renamed(permutation)
 }
 
 fn fingerprint(state: &AnyState) -> u64 {

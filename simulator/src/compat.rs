@@ -1,10 +1,17 @@
-//! How the simulator's values map to released types and to stored files. No other module knows that.
+//! Backward compatibility: converts between the simulator's internal values and its stable public types and file formats.
 //!
-//! Programs build the released structs field by field, and match on the released enums, so neither can grow. The encodings here are
-//! formats: replay files depend on them.
+//! Users build the public structs field by field, and match on the public enums, so neither can grow. Newer data is therefore encoded in
+//! existing fields, and only these modules know how. Replay files depend on the encodings, so they must not change.
 //!
-//! `settings` and `decode` map `ExtraSettings` to texts, and `mixed` does so for settings that differ between nodes. `draws` stores where
-//! a random decision was made, and `tally` stores verdicts beside the coverage counts. `renamed` has the earlier names of methods.
+//! | module | contents |
+//! |---|---|
+//! | `settings`, `decode` | newer settings (`ExtraSettings`), stored as texts in `Config::load` |
+//! | `mixed` | the same for settings that differ between nodes |
+//! | `faults` | kinds of fault as the public enum `Fault`, and partitions in replay files |
+//! | `draws` | the numbers that identify a random decision in a replay file |
+//! | `errors` | details that errors and violations carry in their text |
+//! | `tally` | verdicts, stored beside the coverage counts |
+//! | `renamed` | the earlier names of methods |
 pub(crate) mod settings;
 mod decode;
 mod mixed;

@@ -23,11 +23,13 @@ pub(crate) enum FaultAction {
     Cut(Cut),
     SlowDisk,
     FullDisk,
-    /// The first of four that damage a disk, which cannot be undone. When the fault ends, the node restarts and reads what
-    /// is left.
+    /// The next fsync fails. This and the next three variants damage a disk permanently.
     FailedSync,
+    /// A stored bit flips.
     BitRot,
+    /// A sector becomes unreadable.
     LatentError,
+    /// The next write lands in the wrong place.
     Misdirection,
     /// The node crashes again soon after each boot.
     CrashLoop,
@@ -155,6 +157,7 @@ impl FaultAction {
         fault
     }
 
+    /// Adds the fault to the run's statistics.
     fn count(&self, counts: &mut Counts) {
         *match self {
             FaultAction::Cut(cut) if cut.is_one_way() => &mut counts.one_way_cuts,
@@ -162,7 +165,7 @@ impl FaultAction {
             FaultAction::Flap { .. } => &mut counts.flappings,
             FaultAction::SlowDisk => &mut counts.slow_disks,
             FaultAction::FullDisk => &mut counts.full_disks,
-            // Counted when an fsync fails.
+            // The engine counts this fault only when an fsync really fails.
             FaultAction::FailedSync => return,
             FaultAction::Disconnect => return,
             FaultAction::BitRot => &mut counts.flipped_bits,
@@ -194,6 +197,7 @@ pub(crate) struct OngoingFault {
     action: FaultAction,
     victims: Vec<NodeId>,
     until: Time,
+    /// The fault's own stream of random numbers.
     draws: Draws,
 }
 
@@ -303,6 +307,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Reverts a fault, and tells the observers that it has ended.
     pub(crate) fn end_fault(&mut self, OngoingFault { action, victims, .. }: OngoingFault) {
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             if !matches!(action, FaultAction::Flap { is_cut: false, .. }) {
@@ -329,7 +334,8 @@ impl Engine<'_> {
                 FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
                     // A node notices damage only when it reads its disk at boot, so restart it.
                     self.take_down(victim);
-                    self.stay_down(victim, nanos(RESTARTS_AFTER), None);
+                    let fault_source = None;
+                    self.stay_down(victim, nanos(RESTARTS_AFTER), fault_source);
                 }
                 _ => {}
             }
@@ -338,7 +344,8 @@ impl Engine<'_> {
             }
             // The pause may have delayed the node's boot.
             if action == FaultAction::Pause && !self.is_up(victim) {
-                self.queue.push(self.now, Event::Boot(victim, None));
+                let fault_source = None;
+                self.queue.push(self.now, Event::Boot(victim, fault_source));
             }
         }
     }

@@ -22,12 +22,12 @@ pub(crate) fn check_in_spec_dir(
     model: &Model,
     options: &Options,
 ) -> Result<Report, TlaError> {
-    let by_tlc = || tlc::run(specs, model);
+    let run_tlc = || tlc::run(specs, model);
     if options.engine == Some(Engine::Tlc) {
-        return by_tlc();
+        return run_tlc();
     }
     check_with_built_in_engine(&specs.module(model), specs.checks_deadlock(model), options)
-        .or_else(|why| fall_back_to_tlc(why, &model.cfg, options, by_tlc))
+        .or_else(|why| fall_back_to_tlc(why, &model.cfg, options, run_tlc))
 }
 
 /// Checks any module.
@@ -36,12 +36,12 @@ pub(crate) fn check_module(
     checks_deadlock: bool,
     options: &Options,
 ) -> Result<Report, TlaError> {
-    let by_tlc = || tlc::check(module, checks_deadlock);
+    let run_tlc = || tlc::check(module, checks_deadlock);
     if options.engine == Some(Engine::Tlc) {
-        return by_tlc();
+        return run_tlc();
     }
     check_with_built_in_engine(module, checks_deadlock, options)
-        .or_else(|why| fall_back_to_tlc(why, &module.cfg.display().to_string(), options, by_tlc))
+        .or_else(|why| fall_back_to_tlc(why, &module.cfg.display().to_string(), options, run_tlc))
 }
 
 fn check_with_built_in_engine(
@@ -56,32 +56,34 @@ fn check_with_built_in_engine(
     let threads = options.threads.or(thread::available_parallelism().ok()).map_or(1, usize::from);
     with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
-        let suits_tlc = model.has_reduction || !model.spec.liveness.is_empty();
+        let has_symmetry_or_view = model.has_reduction;
+        let suits_tlc = has_symmetry_or_view || !model.spec.liveness.is_empty();
         let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
         let limits = Limits { states, threads, progress, ..Limits::of_memory(options.memory) };
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
-        // The work of a thread depends on timing, and equal checks must give equal reports.
+        // The count of evaluation steps (`work`) depends on how threads are scheduled. Clearing it keeps reports reproducible.
         Ok(Report { notes: model.notes, work: 0, ..report })
     })
 }
 
 /// Returns the warnings that the built-in engine finds before it searches.
 pub(crate) fn warnings(model: &TranslatedModel) -> Vec<String> {
-    let is_cut =
+    let constrains_liveness =
         !model.spec.liveness.is_empty() && model.constraints.len() + model.action_constraints.len() > 0;
-    let cut = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
-    model.warnings.iter().cloned().chain(is_cut.then(|| cut.into())).collect()
+    let warning = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
+    model.warnings.iter().cloned().chain(constrains_liveness.then(|| warning.into())).collect()
 }
 
+/// Runs TLC after the built-in engine has given up. If TLC is unwanted or missing, the built-in engine's reason becomes the error.
 fn fall_back_to_tlc(
     why: Unfinished,
     cfg: &str,
     options: &Options,
-    by_tlc: impl FnOnce() -> Result<Report, TlaError>,
+    run_tlc: impl FnOnce() -> Result<Report, TlaError>,
 ) -> Result<Report, TlaError> {
-    // TLC is tried only if the user named no engine. `no_tlc` is the reason why it could not be started.
-    let no_tlc = match options.engine.is_none().then(by_tlc) {
+    // TLC is tried only if the user named no engine.
+    let why_tlc_is_missing = match options.engine.is_none().then(run_tlc) {
         None => None,
         Some(Ok(report)) => {
             let spec_error = match why {
@@ -98,14 +100,15 @@ fn fall_back_to_tlc(
             return Err(match why {
                 // Both engines reject the module, and the built-in one may have a suggestion.
                 Unfinished::SpecError(it) if it.is_mistake => {
-                    it.at.invalid(format!("{}\n{error}", it.what)).error(None)
+                    let why_tlc_is_missing = None;
+                    it.at.invalid(format!("{}\n{error}", it.what)).error(why_tlc_is_missing)
                 }
                 _ => error,
             });
         }
     };
     Err(match why {
-        Unfinished::SpecError(spec_error) => spec_error.error(no_tlc),
+        Unfinished::SpecError(spec_error) => spec_error.error(why_tlc_is_missing),
         Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
             engine: Engine::TlaChecker,
             cfg: cfg.into(),

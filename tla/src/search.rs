@@ -58,9 +58,10 @@ struct SharedSearch<'a> {
     model: &'a TranslatedModel,
     checks_deadlock: bool,
     budget: Arc<Budget>,
+    /// Interns the values of variables, so that each state in `states` is a row of 32-bit numbers.
     store: Store,
     states: RwLock<Rows>,
-    /// For each site of an action, whether a step has passed through it.
+    /// For each place in the next-state relation that names an action, whether a step has passed through it.
     has_fired: OnceLock<Vec<AtomicBool>>,
 }
 
@@ -77,7 +78,12 @@ impl SharedSearch<'_> {
     /// Counts these bytes as used, and fails if the total exceeds the limit.
     fn take_memory(&self, bytes: usize) -> EvalResult<()> {
         self.budget.used_bytes.fetch_add(bytes, Relaxed);
-        self.budget.fits(0)
+        self.check_memory_limit()
+    }
+
+    fn check_memory_limit(&self) -> EvalResult<()> {
+        let further_bytes = 0;
+        self.budget.fits(further_bytes)
     }
 }
 
@@ -87,11 +93,13 @@ struct Search<'s, 'a> {
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
-    /// The edges, which only liveness needs.
+    /// The edges, which only liveness needs. The successors of state `s` are `targets[starts[s]..starts[s + 1]]`.
     graph: Graph,
+    /// The number of transitions so far.
     steps: usize,
     /// The constraints that have excluded an initial state.
     excluding_constraints: Vec<Name>,
+    /// The output of the spec's `Print` and `PrintT`.
     printed: Vec<String>,
 }
 
@@ -155,7 +163,7 @@ impl Search<'_, '_> {
         let initial = self.pool.own.expand(iter::once(None));
         self.admit(vec![initial])?;
         self.graph.initial = self.parents.len();
-        // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
+        // The TLA+ Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
         if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
         {
             let why = self.why_all_excluded().unwrap_or("no state satisfies the initial predicate".into());
@@ -186,7 +194,7 @@ impl Search<'_, '_> {
                 chunks.clear()
             }
             Some(_) => {}
-            None => self.shared.budget.fits(0)?,
+            None => self.shared.check_memory_limit()?,
         }
         chunks.into_iter().for_each(|chunk| self.add(chunk));
         let has_invariants = !self.shared.model.spec.invariants.is_empty();
@@ -205,14 +213,14 @@ impl Search<'_, '_> {
     fn add(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
         let len_if_all_new = states.len() + chunk.new.len();
-        let number = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
+        let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
             states.find(row, hash).unwrap_or_else(|| {
                 self.parents.push(parent.unwrap_or(states.len() as u32));
                 states.add(row, hash)
             })
         };
-        let numbers: Vec<_> = chunk.origins.into_iter().enumerate().map(number).collect();
+        let numbers: Vec<_> = chunk.origins.into_iter().enumerate().map(find_or_add).collect();
         // The worker has counted the memory of all its new states, also of those that an earlier chunk had too.
         self.shared
             .budget
@@ -221,7 +229,8 @@ impl Search<'_, '_> {
         for targets in chunk.edges {
             self.shared.budget.used_bytes.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
             // Every state may stutter.
-            self.graph.targets.push(self.graph.starts.len() as u32 - 1);
+            let source = self.graph.starts.len() as u32 - 1;
+            self.graph.targets.push(source);
             self.graph.targets.extend(targets.into_iter().map(|target| match target {
                 Target::Known(number) => number,
                 Target::New(index) => numbers[index as usize] as u32,

@@ -49,8 +49,13 @@ pub struct Entry {
     /// Parses a scenario (a fault-injection script) with the algorithm's predicates and message kinds.
     pub scenario: fn(&str) -> Result<Scenario, ScenarioError>,
     /// Simulates and checks one run, as `synod run` does.
-    pub run: fn(&Config, &Json, bool, &mut dyn FnMut(Time)) -> Result<Run, RunError>,
-    /// Repeats a run, and writes its trace or its spans.
+    pub run: fn(
+        config: &Config,
+        node_config: &Json,
+        verbose: bool,
+        on_progress: &mut dyn FnMut(Time),
+    ) -> Result<Run, RunError>,
+    /// Repeats a run, and writes its trace or its spans. The JSON is the nodes' configuration.
     pub record: fn(&Config, &Json, &Header, RecordOptions<'_>) -> Result<Recorded, RecordError>,
     /// Shrinks a recorded run, or returns `None` if it violates nothing.
     pub shrink_trace: fn(Reader<Box<dyn BufRead>>) -> Result<Option<Found>, TraceFileError>,
@@ -91,9 +96,9 @@ impl Entry {
             record: record::record::<A>,
             shrink_trace: search::shrink_trace::<A>,
             hash: |config, queue| {
-                let observer = RefCell::new(());
+                let no_observer = RefCell::new(());
                 Some(
-                    simulation::<A>(config, drawn_node_config::<A>(config), &observer)
+                    simulation::<A>(config, drawn_node_config::<A>(config), &no_observer)
                         .ok()?
                         .on(queue)
                         .run()
@@ -101,8 +106,8 @@ impl Entry {
                 )
             },
             journal: |config, queue| {
-                Journal::of(|steps| {
-                    Ok(simulation::<A>(config, drawn_node_config::<A>(config), steps)?.on(queue))
+                Journal::of(|observer| {
+                    Ok(simulation::<A>(config, drawn_node_config::<A>(config), observer)?.on(queue))
                 })
             },
             check: None,
@@ -114,6 +119,7 @@ impl Entry {
         entry.with_model_checker(explore::default_model_checker::<A>())
     }
 
+    /// Installs both interfaces of a model checker: `run`, which the lab calls, and `public`, which users get as `Entry::check`.
     const fn with_model_checker(mut self, checker: ModelChecker) -> Entry {
         self.subject.set_model_checker(Some((checker.run, checker.public.explore)));
         Entry { check: Some(checker.public), ..self }
@@ -147,6 +153,7 @@ impl Entry {
             #[cfg(feature = "spec")]
             read: recorded::read::<A>,
         };
+        // The interpreter reads steps for the HTML timeline. This one also knows the spec's actions.
         let subject = Subject { interpreter: film::interpreter_with_spec::<A>, ..self.subject };
         Entry { subject, spec: Some(spec), ..self }
     }
@@ -172,14 +179,14 @@ const fn model_checker<A: Explored>() -> ModelChecker {
     ModelChecker { run: explore::model_check::<A>, public }
 }
 
-/// An [`Entry`] in the list of this repository's algorithms, with what only that list says of it.
+/// The [`Entry`] of a built-in algorithm, with its aliases and its support for backups.
 #[derive(Clone, Copy, Debug)]
 pub struct Listing {
     /// The algorithm.
     pub entry: Entry,
     /// Other spellings that the command line accepts.
     pub other_names: &'static [&'static str],
-    /// `None`: a real cluster of it cannot be backed up.
+    /// The functions that restore a real cluster from a backup, or `None` if the algorithm has no backups.
     #[cfg(feature = "nodes")]
     pub restorable: Option<crate::restore::Restorable>,
 }

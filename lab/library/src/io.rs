@@ -1,8 +1,10 @@
 //! `Io`, through which a library under test sends messages, syncs its disk, and reads the clock and random numbers.
 //!
 //! The simulator holds a message back until the sender's earlier records are durable. A node therefore learns that a sync is complete by
-//! sending itself `Message::Synced`. A clone is a copy of the library's whole storage that `Disk::save` made. `life` numbers the node's
-//! incarnations.
+//! sending itself `Message::Synced`.
+//!
+//! A library may also persist its whole storage with `Disk::save`, which keeps a numbered clone in memory. `Io` frees old clones once a
+//! newer one is durable.
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,
@@ -22,9 +24,11 @@ use crate::{
 pub struct Io {
     pub(crate) id: u64,
     pub(crate) nodes: u64,
-    life: u64,
+    /// Tells the boots of this node apart.
+    incarnation: u64,
     disk: Disk,
     random: u64,
+    /// The length of a tick, and the number of ticks since the boot.
     pub(crate) tick: Duration,
     pub(crate) ticks: u32,
     /// The effects of the current step. The node lends its list for the time of the step.
@@ -33,12 +37,13 @@ pub struct Io {
     pub(crate) store: Store,
     /// The call of each client that waits for an answer of this node.
     pub(crate) waiting: BTreeMap<ClientId, Caller>,
+    /// The client call that this node received last.
     pub(crate) latest_call: Call,
-    /// The syncs under way, oldest first, and how many are complete.
-    syncs: VecDeque<SyncPurpose>,
-    synced: u64,
+    /// The syncs under way, oldest first.
+    pending_syncs: VecDeque<SyncPurpose>,
+    completed_syncs: u64,
     /// The number of the clone for which the latest [`SyncPurpose::Clone`] began.
-    cloned: u64,
+    last_awaited_clone: u64,
     messages_since_tick: u64,
     bytes_since_tick: usize,
 }
@@ -107,7 +112,7 @@ impl Io {
         let mut io = Io {
             id: boot.id,
             nodes: boot.nodes,
-            life: boot.life,
+            incarnation: boot.life,
             disk: boot.disk.clone(),
             // The seed is inverted, so that this stream starts elsewhere than one that the library derives from `Boot::seed`.
             random: !boot.seed,
@@ -117,10 +122,10 @@ impl Io {
             store: Store::default(),
             waiting: BTreeMap::new(),
             latest_call: Call { client: 0, number: 0 },
-            syncs: VecDeque::new(),
-            synced: 0,
+            pending_syncs: VecDeque::new(),
+            completed_syncs: 0,
             // The disk has no pending records yet, so this only reads the number of the clone that survived.
-            cloned: boot.disk.take_syncing(drop),
+            last_awaited_clone: boot.disk.take_syncing(drop),
             messages_since_tick: 0,
             bytes_since_tick: 0,
         };
@@ -153,25 +158,26 @@ impl Io {
 
     /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then waits for them.
     pub(crate) fn persist(&mut self) {
-        let cloned = self.disk.take_syncing(|record| self.out.persist(record));
-        if cloned >= self.cloned + MAX_CLONES {
-            self.cloned = cloned;
-            self.await_disk(SyncPurpose::Clone(cloned));
+        let latest_clone = self.disk.take_syncing(|record| self.out.persist(record));
+        if latest_clone >= self.last_awaited_clone + MAX_CLONES {
+            self.last_awaited_clone = latest_clone;
+            self.await_disk(SyncPurpose::Clone(latest_clone));
         }
     }
 
+    /// Sends this node a message that arrives once all its records so far are durable.
     fn await_disk(&mut self, sync: SyncPurpose) {
-        self.syncs.push_back(sync);
-        let nth = self.synced + self.syncs.len() as u64;
-        self.out.send(NodeId(self.id as u32), Message::Synced { life: self.life, nth });
+        self.pending_syncs.push_back(sync);
+        let nth = self.completed_syncs + self.pending_syncs.len() as u64;
+        self.out.send(NodeId(self.id as u32), Message::Synced { life: self.incarnation, nth });
     }
 
     /// Returns the library's number for its oldest sync up to the `nth` one of this life. [`Message::Synced`] may be late,
     /// repeated or from an earlier life, and the library sees none of that.
     pub(crate) fn next_synced(&mut self, life: u64, nth: u64) -> Option<u64> {
-        while life == self.life && self.synced < nth {
-            let sync = self.syncs.pop_front()?;
-            self.synced += 1;
+        while life == self.incarnation && self.completed_syncs < nth {
+            let sync = self.pending_syncs.pop_front()?;
+            self.completed_syncs += 1;
             match sync {
                 SyncPurpose::Library(number) => return Some(number),
                 SyncPurpose::Clone(number) => self.disk.forget_clones_before(number),

@@ -20,8 +20,15 @@ use crate::{
 
 /// A node as the driver sees it.
 pub(crate) trait Hosted {
-    /// Takes a step, and emits it. `choices` seeds its random choices.
-    fn step(&mut self, steps: &mut StepLog, clock: Time, choices: u64, input: Input, parent: Option<Context>);
+    /// Runs the node's handler for an input, and emits the step.
+    fn step(
+        &mut self,
+        steps: &mut StepLog,
+        clock: Time,
+        choice_seed: u64,
+        input: Input,
+        parent: Option<Context>,
+    );
     /// Passes the effects of the last step to `to`, in order.
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
     /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
@@ -39,7 +46,7 @@ pub(crate) trait Hosted {
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
     /// Also refuses a request that the log could not carry.
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String>;
-    /// Answers between nodes are JSON, because some responses rely on its names.
+    /// Encodes an answer that another node relays to the client. The format is JSON, because some responses rely on field names.
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
     /// A response that cannot be encoded is the empty text.
@@ -48,9 +55,11 @@ pub(crate) trait Hosted {
     /// Says whether the node ignores this message, because its sender's disk is not the admitted one.
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool;
     fn leads(&self) -> bool;
+    /// Returns the algorithm's status for operators, such as its leader and members, if it offers one.
     fn report(&self) -> Option<Report>;
     /// Returns the node's view as JSON.
     fn view(&self) -> serde_json::Result<Vec<u8>>;
+    /// Returns a function that encodes the durable state.
     fn snapshot(&self) -> Encode;
     fn snapshot_in_parts(&self) -> EncodeParts;
 }
@@ -71,7 +80,8 @@ pub(crate) trait AnyMessage: Any + Send {
     fn kind(&self) -> &'static str;
     /// Says whether the message must be sent in fragments.
     fn is_long(&self) -> bool;
-    /// A message that cannot be encoded becomes the reason, which its receiver refuses and reports.
+    /// Encodes the message. Unless `with_names` is set, fields and variants are identified only by their positions. If encoding fails,
+    /// the payload holds the error, which the receiver reports.
     fn encode(&self, with_names: bool) -> Vec<u8>;
 }
 
@@ -154,9 +164,10 @@ pub(crate) struct BootInputs {
 pub(crate) struct TypedNode<N: Node, E> {
     node: N,
     config: N::Config,
+    /// The hooks and settings that the algorithm declares for real nodes.
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
-    /// This is `Node::default_deployment`, which does not depend on what the algorithm declares.
+    /// The hooks that the node's type brings (`Node::default_deployment`), whatever the algorithm declares.
     defaults: Deployment<N>,
     effects: protocol::Effects<N>,
     /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
@@ -169,7 +180,9 @@ pub(crate) struct TypedNode<N: Node, E> {
     encoding: PhantomData<E>,
 }
 
-struct StepEmitter<N: Node>(Option<Box<dyn Tracer<N>>>);
+struct StepEmitter<N: Node> {
+    tracer: Option<Box<dyn Tracer<N>>>,
+}
 
 impl<N: Node> StepEmitter<N> {
     /// Counts a step, and builds it only if it is recorded or traced.
@@ -181,14 +194,14 @@ impl<N: Node> StepEmitter<N> {
         what: &mut dyn FnMut() -> StepKind<'a, N>,
     ) -> Option<Context> {
         steps.next += 1;
-        if steps.recorder.is_none() && self.0.is_none() {
+        if steps.recorder.is_none() && self.tracer.is_none() {
             return None;
         }
         let step = Step { number: steps.next - 1, at: steps.now, place, what: what() };
         if let Some(recorder) = &mut steps.recorder {
             recorder.step(&step);
         }
-        self.0.as_mut()?.step(&step, parent)
+        self.tracer.as_mut()?.step(&step, parent)
     }
 }
 
@@ -215,8 +228,8 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
         let snapshot_worker = SnapshotWorker::start(durable);
-        let emitter = StepEmitter(tracer);
-        let mut it = TypedNode {
+        let emitter = StepEmitter { tracer };
+        let mut hosted = TypedNode {
             node,
             config,
             deployment,
@@ -229,12 +242,12 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             emitter,
             encoding: PhantomData,
         };
-        it.report_choices(steps);
-        it.emitter.emit(steps, Place::Node(steps.id), None, &mut || {
-            let effects = it.effects.as_slice().into();
-            StepKind::Booted { clock, records, effects, view: it.node.view(), durable: None }
+        hosted.report_choices(steps);
+        hosted.emitter.emit(steps, Place::Node(steps.id), None, &mut || {
+            let effects = hosted.effects.as_slice().into();
+            StepKind::Booted { clock, records, effects, view: hosted.node.view(), durable: None }
         });
-        it
+        hosted
     }
 
     /// Emits the random choices of the last handler, if it made any, as a step of their own.
@@ -267,7 +280,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         &mut self,
         steps: &mut StepLog,
         clock: Time,
-        choices: u64,
+        choice_seed: u64,
         input: Input,
         parent: Option<Context>,
     ) {
@@ -282,7 +295,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             }
             Input::Timer => (None, protocol::Input::Timer(*self.fired.last().expect("a timer was taken"))),
         };
-        self.effects.seed_choices(choices);
+        self.effects.seed_choices(choice_seed);
         self.effects.step(clock, &mut self.node, &input);
         self.report_choices(steps);
         self.emitter.emit(steps, Place::Node(steps.id), parent, &mut || {
@@ -342,13 +355,13 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn flush_spans(&mut self, now: Time) {
-        if let Some(tracer) = &mut self.emitter.0 {
+        if let Some(tracer) = &mut self.emitter.tracer {
             tracer.flush(now);
         }
     }
 
     fn set_method(&mut self, method: crate::Method) {
-        self.emitter.0.iter_mut().for_each(|tracer| tracer.set_method(method));
+        self.emitter.tracer.iter_mut().for_each(|tracer| tracer.set_method(method));
     }
 
     fn begin_tick(&mut self) {

@@ -66,7 +66,9 @@ pub(crate) struct Replaying<N: Node, E> {
     pub(crate) durable: N::Durable,
     /// The reading of the node's clock at its boot.
     pub(crate) clock_at_boot: Time,
+    /// The signing keys, for an algorithm whose nodes sign statements.
     pub(crate) keys: Option<Arc<dyn Keys>>,
+    /// A number that tells this disk from other disks of the same node, or 0 if it has none.
     pub(crate) disk_nonce: u32,
     /// Whether the snapshot or some record was stored without names.
     has_read_compact: bool,
@@ -88,6 +90,7 @@ impl<N: Node, E: Encoding> Replay for Replaying<N, E> {
         })
     }
 
+    /// Runs the algorithm's own check of the replayed state. Only the `Named` encoding has this check.
     fn verify(&mut self) -> Result<(), String> {
         let check = N::default_deployment().check_durable.filter(|_| E::HAS_NAMES);
         check.map_or(Ok(()), |check| check(&self.durable))
@@ -99,6 +102,7 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         E::HAS_NAMES
     }
 
+    /// Returns the state as a snapshot in the `Named` encoding, if the node uses that encoding and its log still has `Compact` data.
     fn converted(&self) -> Option<Parts> {
         (E::HAS_NAMES && self.has_read_compact).then(|| parts::<_, E>(&self.durable))
     }
@@ -125,11 +129,13 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
     }
 
     fn needs_connections(&self) -> bool {
+        // An algorithm asks for TCP-like links by defining a message that announces a new connection.
         N::reconnected(&self.setup.config).is_some()
     }
 
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
         let clock_at_boot = self.clock_at_boot;
+        // The callback is an `FnMut`, so it needs an `Option` to move the state out.
         let mut replaying = Some(*self);
         Driver::boot(boot, clock_at_boot, wire, &mut |booting, steps| {
             Box::new(TypedNode::boot(replaying.take().expect("a node boots once"), booting, steps))

@@ -8,7 +8,6 @@
 //! The first frame counts the parts, so that a file that was cut between two frames is noticed.
 //!
 //! N is the number of log records that the snapshot replaces. A frame is a payload with a length, a checksum and a number.
-//! `frame::read(bytes, offset, number, true)` accepts one only if its checksum and its number match.
 use std::io;
 
 use crate::{File, Replay, frame, segment::Damage};
@@ -17,10 +16,13 @@ use crate::{File, Replay, frame, segment::Damage};
 const COUNT_FRAME_NUMBER: u64 = u64::MAX;
 const COUNT_FRAME_BYTES: usize = frame::HEADER + 16;
 
+/// A frame is accepted only if its checksum and its number match.
+const VERIFY_FRAMES: bool = true;
+
 /// The file is fsynced after this many bytes. A single fsync of all of it would delay those of the log.
 const SYNC_BYTES: usize = 8 << 20;
 
-/// Returns the length of all parts.
+/// Writes a snapshot that replaces the first `records` records of the log. Returns the length of all parts.
 pub(crate) fn write(
     file: &mut dyn File,
     records: u64,
@@ -59,22 +61,25 @@ fn write_frame(file: &mut dyn File, at: usize, number: u64, content: &[u8]) -> i
     file.write(at, &bytes).map(|()| at + bytes.len())
 }
 
-/// Returns the length of the file's frames. The outer error is the disk's, and the inner one says that the file is damaged.
+/// Passes the snapshot's parts to `replay`, and returns the length of its frames. The outer error is the disk's, and the inner one says
+/// that the file is damaged.
 pub(crate) fn read(
     file: &dyn File,
     records: u64,
     replay: &mut dyn Replay,
 ) -> io::Result<Result<u64, Damage>> {
-    let counted =
-        frame::read(&file.read(0..COUNT_FRAME_BYTES)?, 0, COUNT_FRAME_NUMBER, true).and_then(|frame| {
+    let part_count = frame::read(&file.read(0..COUNT_FRAME_BYTES)?, 0, COUNT_FRAME_NUMBER, VERIFY_FRAMES)
+        .and_then(|frame| {
             let count = frame.payload.strip_prefix(&records.to_le_bytes())?;
             Some(u64::from_le_bytes(count.try_into().ok()?)).filter(|count| *count > 0)
         });
-    let (mut offset, first, count) = counted.map_or((0, records, 1), |count| (COUNT_FRAME_BYTES, 0, count));
+    // A file without a count frame has a single part, in frame N at offset 0.
+    let (mut offset, first_frame_number, count) =
+        part_count.map_or((0, records, 1), |count| (COUNT_FRAME_BYTES, 0, count));
     for part in 0..count {
         let length = frame::length(&file.read(offset..offset + frame::HEADER)?).unwrap_or(0);
         let bytes = file.read(offset..offset.saturating_add(length))?;
-        let replayed = match frame::read(&bytes, 0, first + part, true) {
+        let replayed = match frame::read(&bytes, 0, first_frame_number + part, VERIFY_FRAMES) {
             None => Err("its length or checksum is wrong".to_owned()),
             Some(frame) if part == 0 => replay.snapshot(frame.payload),
             Some(frame) => replay.record(frame.payload),

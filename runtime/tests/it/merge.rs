@@ -1,4 +1,7 @@
-//! Recordings of nodes become one trace in causal order.
+//! Tests of `merge`, which combines the recordings of real nodes, one file per boot, into one trace in causal order.
+//!
+//! The nodes run `Adder`, a toy that sums the numbers in its requests. For each request it sends n2 a message without waiting for its
+//! disk. The tests pass messages from a node's `Outbox` to the receiver themselves.
 use std::{
     fs,
     path::Path,
@@ -17,13 +20,24 @@ use crate::{
     folder,
 };
 
-/// Boots this incarnation of a toy node, `booted` seconds after 1970, with a recorder. For each request, the node sends n2 one message
-/// *early*, without waiting for its disk.
-fn boot_with_recorder(folder: &Path, id: u32, incarnation: u64, booted: u64) -> Box<dyn Machine> {
+/// The number of steps in the merged trace of `record_run`.
+const STEPS: u64 = 13;
+
+struct NodeBoot {
+    id: u32,
+    incarnation: u64,
+    unix_seconds: u64,
+}
+
+/// Boots a node that records its steps in `folder`.
+fn boot_with_recorder(
+    folder: &Path,
+    NodeBoot { id, incarnation, unix_seconds }: NodeBoot,
+) -> Box<dyn Machine> {
     let cluster = "test".into();
     let algorithm = "adder".into();
-    let booted = UNIX_EPOCH + Duration::from_secs(booted);
-    let head = Life {
+    let booted = UNIX_EPOCH + Duration::from_secs(unix_seconds);
+    let header = Life {
         cluster,
         algorithm,
         nodes: 2,
@@ -33,19 +47,21 @@ fn boot_with_recorder(folder: &Path, id: u32, incarnation: u64, booted: u64) -> 
         disk: 0,
         booted,
     };
-    let recorder = Recorder::create(folder, &head).expect("the folder takes it");
+    let recorder = Recorder::create(folder, &header).expect("the folder takes it");
     unbooted_adder().boot(boot(id, incarnation, Some(recorder)), &mut Outbox::default())
 }
 
-/// n1 sends a message early and is killed before its sync. n2 gets it, and its clock is ten seconds behind.
+/// n1 gets two requests to add 7, and restarts before it has synced. Only its first message reaches n2, whose clock is ten seconds
+/// behind.
 fn record_run(folder: &Path) {
-    let mut first = boot_with_recorder(folder, 1, 1, 100);
-    let mut second = boot_with_recorder(folder, 2, 1, 90);
+    let mut n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 1, unix_seconds: 100 });
+    let mut n2 = boot_with_recorder(folder, NodeBoot { id: 2, incarnation: 1, unix_seconds: 90 });
     let mut outbox = Outbox::default();
-    first.request(Time(5), CALLER, "7", None, &mut outbox).expect("it is a request");
-    first.request(Time(6), CALLER, "7", None, &mut outbox).expect("it is a request");
-    second.deliver(Time(9), NodeId(1), &outbox.parcels[0], &mut Outbox::default()).expect("it is a message");
-    for mut node in [first, second, boot_with_recorder(folder, 1, 2, 105)] {
+    n1.request(Time(5), CALLER, "7", None, &mut outbox).expect("it is a request");
+    n1.request(Time(6), CALLER, "7", None, &mut outbox).expect("it is a request");
+    n2.deliver(Time(9), NodeId(1), &outbox.parcels[0], &mut Outbox::default()).expect("it is a message");
+    let restarted_n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 2, unix_seconds: 105 });
+    for mut node in [n1, n2, restarted_n1] {
         node.flush(Time(9)).expect("the folder takes it");
     }
 }
@@ -55,11 +71,11 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
     let folder = folder("merged");
     record_run(&folder);
     let trace = folder.join("trace.jsonl");
-    assert_eq!(merge(&folder, &trace).expect("they make a run").steps, 13);
+    assert_eq!(merge(&folder, &trace).expect("they make a run").steps, STEPS);
     let text = fs::read_to_string(trace).expect("it is written");
     let steps: Vec<Step<'_, Adder>> =
         text.lines().skip(1).map(|line| serde_json::from_str(line).expect(line)).collect();
-    assert!(steps.is_sorted_by_key(|step| step.at) && steps.iter().map(|step| step.number).eq(0..13));
+    assert!(steps.is_sorted_by_key(|step| step.at) && steps.iter().map(|step| step.number).eq(0..STEPS));
     let lines = steps.iter().map(|step| {
         let what = format!("{:?}", step.what);
         format!(
@@ -78,15 +94,15 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
 fn a_torn_last_line_is_left_out_and_a_missing_recording_is_named() {
     let folder = folder("unmerged");
     record_run(&folder);
-    let first = folder.join("n1-life-1.steps.jsonl");
+    let recording_of_n1 = folder.join("n1-life-1.steps.jsonl");
     let trace = folder.join("trace.jsonl");
-    let text = fs::read_to_string(&first).expect("it is there");
-    fs::write(&first, format!("{text}{{\"number\":7,\"a")).expect("it is written");
-    assert_eq!(merge(&folder, &trace).expect("they make a run").steps, 13);
+    let text = fs::read_to_string(&recording_of_n1).expect("it is there");
+    fs::write(&recording_of_n1, format!("{text}{{\"number\":7,\"a")).expect("it is written");
+    assert_eq!(merge(&folder, &trace).expect("they make a run").steps, STEPS);
 
-    fs::write(&first, text.replacen("\"what\"", "\"whet\"", 1)).expect("it is written");
+    fs::write(&recording_of_n1, text.replacen("\"what\"", "\"whet\"", 1)).expect("it is written");
     assert!(merge(&folder, &trace).expect_err("it is damaged").to_string().contains("steps.jsonl, line 2: "));
-    fs::remove_file(&first).expect("it is there");
+    fs::remove_file(&recording_of_n1).expect("it is there");
     assert_snapshot!(redacted(&merge(&folder, &trace)
             .expect_err("it is gone")
             .to_string()), @"[dir]/unmerged: a node got a message that n1-life-1.steps.jsonl does not have; record all nodes, and copy their files into one folder");

@@ -1,5 +1,7 @@
-//! The data folders that an interrupted restore from a backup leaves. `Salvaged` is the backup's data, and its `seed` writes it to a new
-//! node.
+//! Tests the data folders that an interrupted restore leaves behind.
+//!
+//! The test restores a made-up backup of the cluster "old" into a new cluster of three nodes, and panics when the first node's data is to
+//! be written. Each folder's file `meta` must then say that its restore is unfinished.
 use std::{
     fs,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -17,24 +19,30 @@ use synod_runtime_log::Identity;
 use crate::folder;
 
 /// Stands in for the function that writes a node's first records.
-fn crash(_: &Json, _: NodeId, _: &mut FirstRecords<'_>) {
+fn panic_instead_of_writing(_: &Json, _: NodeId, _: &mut FirstRecords<'_>) {
     panic!("the restore ends here");
 }
 
 /// Nodes without folders could form an empty cluster. So a restore must mark all folders as unfinished before it fills the first.
 #[test]
-fn a_restore_that_ends_at_the_first_node_leaves_no_majority_without_folders() {
-    let node = |id: u32| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:700{id}\"\n");
-    let text = format!("name = \"new\"\n{}", [1, 2, 3].map(node).concat());
+fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
+    let node_toml = |id: u32| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:700{id}\"\n");
+    let text = format!("name = \"new\"\n{}", [1, 2, 3].map(node_toml).concat());
     let path = folder("interrupted-restore").join("cluster.toml");
     fs::write(&path, text).expect("it is written");
     let config = Config::read(&path).expect("it is a config");
     let cluster = "old".to_owned();
     let algorithm = "adder".to_owned();
-    let old = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
-    let salvage = || Ok(Salvaged { keys: 0, position: String::new(), digest: 1, seed: Box::new(crash) });
-    let run = || restore(&old, (&config, &Json::Null), &[1, 2, 3].map(NodeId), salvage);
-    assert!(catch_unwind(AssertUnwindSafe(run)).is_err());
+    // The numbers here are placeholders. A restore requires that the two clusters have different names.
+    let backup_origin = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
+    // The restore calls `seed` to write the backup's data to each new node.
+    let read_backup = || {
+        Ok(Salvaged { keys: 0, position: String::new(), digest: 1, seed: Box::new(panic_instead_of_writing) })
+    };
+    let node_config = Json::Null;
+    let run_restore =
+        || restore(&backup_origin, (&config, &node_config), &[1, 2, 3].map(NodeId), read_backup);
+    assert!(catch_unwind(AssertUnwindSafe(run_restore)).is_err());
     for member in &config.nodes {
         let meta = fs::read(member.data.join("meta")).expect("each node has a folder");
         let meta: Json = serde_json::from_slice(&meta).expect("it is JSON");

@@ -1,4 +1,13 @@
-//! Maps the place of a random decision to the numbers `a`, `b` and `k` of the released [`Draw`], which replay files store.
+//! Encodes which random decision of a run a [`Draw`] in a replay file stands for.
+//!
+//! The file format identifies a decision by its kind (`Site`), such as a packet's delay, and by three numbers:
+//!
+//! | decision about | `a` | `b` | `k` |
+//! |---|---|---|---|
+//! | a message | sender | receiver | index of the packet |
+//! | a request or an answer | client, with flag bits | call number | index of the packet |
+//! | a timer, fsync, crash or clock | node | incarnation | index of the decision |
+//! | a client's pause | client | call number | index of the pause |
 use synod_protocol::{ClientId, NodeId};
 
 use crate::Site;
@@ -79,9 +88,10 @@ impl Draw {
         (client, call): (ClientId, u64),
         (new_client, new_call): (ClientId, u64),
     ) -> Draw {
-        let marks: &[u64] = if self.site == Site::Client { &[0] } else { &[CLIENT, CLIENT | ANSWER] };
-        match marks.iter().find(|mark| self.a == *mark | u64::from(client.0) && self.b == call) {
-            Some(mark) => Draw { a: mark | u64::from(new_client.0), b: new_call, ..self },
+        let possible_flags: &[u64] =
+            if self.site == Site::Client { &[0] } else { &[CLIENT, CLIENT | ANSWER] };
+        match possible_flags.iter().find(|flags| self.a == *flags | u64::from(client.0) && self.b == call) {
+            Some(flags) => Draw { a: flags | u64::from(new_client.0), b: new_call, ..self },
             None => self,
         }
     }

@@ -1,7 +1,10 @@
-//! Records the deviations of a run, or replays those of its configuration, so that a failing run can be shrunk.
+//! Records or replays the random decisions of a run, so that a failing run can be shrunk.
 //!
-//! Each random decision has a nominal value, such as no loss or the middle delay, which a replay uses wherever no deviation is listed.
-//! Methods take the value that the seed gave as `drawn`, and return the value to use.
+//! Each decision has a nominal value, such as no loss or the middle delay. Recording lists the deviations: the decisions with another
+//! value, the clients' calls, and the injected faults. A replay uses the nominal value wherever no deviation is listed. So if the
+//! shrinker removes "the third packet from n1 to n2 is lost", that packet arrives, and all other decisions stay.
+//!
+//! Methods take the value that the seed gave as `drawn`, and return the value to use. Plain numbers for times are nanoseconds.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -19,9 +22,14 @@ use crate::fault_action::FaultAction;
 use crate::nemesis::Injection;
 use crate::network::Delivery;
 
+/// The nominal values of the decisions about a packet's loss, and about the delay of its duplicate.
+const NOT_LOST: i64 = 0;
+const NO_DUPLICATE: u64 = 0;
+
 /// The engine passes each random decision through this log. A `DrawPlace` says which decision it is, and a `Strike` is an injected fault.
 #[derive(Clone, Debug)]
 pub(crate) struct DeviationLog {
+    /// The number of nodes, including the second copies of Byzantine ones.
     nodes: u64,
     /// The nominal delay of a packet.
     nominal_delay: u64,
@@ -75,6 +83,7 @@ impl DeviationLog {
                 Deviation::Call(call) => {
                     calls.insert((call.client, call.number), *call);
                 }
+                // Shrinking may have removed nodes, so each fault is restricted to those that remain.
                 Deviation::Strike(strike) => strikes.extend(strike.within(config.places())),
             }
         }
@@ -96,7 +105,8 @@ impl DeviationLog {
         }
     }
 
-    /// Records a draw that is not nominal, or returns the value that takes its place.
+    /// Records a draw that is not nominal, or returns the value that replaces it. `site` is the kind of decision, and `place` says which
+    /// one of that kind it is.
     fn decide(&mut self, site: Site, place: DrawPlace, drawn: i64, nominal: i64) -> i64 {
         match &mut self.mode {
             Mode::Replay { draws, .. } => draws.get(&(site as u64, place)).copied().unwrap_or(nominal),
@@ -119,12 +129,16 @@ impl DeviationLog {
             Delivery::Lost => (true, self.nominal_delay, None),
             Delivery::Carried { after, duplicate_after } => (false, after, duplicate_after),
         };
-        if self.decide(Site::Loss, place, is_lost.into(), 0) != 0 {
+        if self.decide(Site::Loss, place, is_lost.into(), NOT_LOST) != NOT_LOST {
             return Delivery::Lost;
         }
         let after = self.decide_unsigned(Site::Delay, place, after, self.nominal_delay).max(1);
-        let duplicate_after = self.decide_unsigned(Site::Duplication, place, duplicate.unwrap_or(0), 0);
-        Delivery::Carried { after, duplicate_after: (duplicate_after > 0).then_some(duplicate_after) }
+        let duplicate_after =
+            self.decide_unsigned(Site::Duplication, place, duplicate.unwrap_or(NO_DUPLICATE), NO_DUPLICATE);
+        Delivery::Carried {
+            after,
+            duplicate_after: (duplicate_after != NO_DUPLICATE).then_some(duplicate_after),
+        }
     }
 
     /// Records that the packet waits for its turn by priority. Its delay is known when it is delivered.
@@ -136,7 +150,7 @@ impl DeviationLog {
         delivery: Delivery,
     ) {
         if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
-            self.decide_unsigned(Site::Duplication, place, duplicate, 0);
+            self.decide_unsigned(Site::Duplication, place, duplicate, NO_DUPLICATE);
         }
         self.hold(packet, place, now);
     }
@@ -187,6 +201,7 @@ impl DeviationLog {
         self.decide_unsigned(Site::Timer, place, drawn, nominal)
     }
 
+    /// Decides how long an fsync takes.
     pub(crate) fn sync(&mut self, place: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
         self.decide_unsigned(Site::Sync, place, drawn, middle(range))
     }
@@ -199,6 +214,7 @@ impl DeviationLog {
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
     fn clock(&mut self, node: NodeId, incarnation: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
         let drift = match (&self.mode, incarnation) {
+            // The first boot has already recorded the drift.
             (Mode::Record { .. }, 2..) => drift,
             _ => self.decide(Site::Clock, DrawPlace::of_drift(node), drift, 0),
         };

@@ -1,7 +1,7 @@
-//! Converts a run to a list of actions.
+//! Converts the steps of a run to a list of actions without times (deliver, fire, crash, …), which can be replayed and shrunk.
 //!
-//! Such a list can be replayed and shrunk. A delivery names its packet by link, kind and a digest of its content. A node's
-//! random choices are pinned by an `Action::Choose` before the action that makes them, so that the replay makes the same ones.
+//! A delivery selects its packet by an `Address`: link, kind and a digest of the content. If a node makes random choices in a step, an
+//! `Action::Choose` with their values precedes that step's action, so that the replay makes the same ones.
 use synod_protocol::{
     Answer, Caller, Choice, ClientId, Effect, Input, Message, Node, NodeId, Nodes, Observer, PacketId, Place,
     Step, StepKind, Violation,
@@ -27,8 +27,8 @@ pub struct Extract<N: Node> {
     delivered: SortedMap<PacketId, usize>,
     /// The number of each client's latest call, by which a retry is recognised.
     latest_call: SortedMap<ClientId, u64>,
-    /// The choices of steps that are still to come. In the trace of real nodes, steps of others may come first.
-    chosen: Vec<(NodeId, Vec<u32>)>,
+    /// A trace reports random choices before the step that made them, so they wait here. Steps of other real nodes may come in between.
+    pending_choices: Vec<(NodeId, Vec<u32>)>,
 }
 
 impl<N: Node> Default for Extract<N> {
@@ -40,7 +40,7 @@ impl<N: Node> Default for Extract<N> {
             original: SortedMap::default(),
             delivered: SortedMap::default(),
             latest_call: SortedMap::default(),
-            chosen: Vec::new(),
+            pending_choices: Vec::new(),
         }
     }
 }
@@ -54,21 +54,21 @@ impl<N: Node> Extract<N> {
     /// Returns the whole list, including the random choices of a last step that panicked.
     pub fn into_actions(mut self) -> Vec<Action<N>> {
         // A step in which an assertion failed is missing, and only its choices are known.
-        if let Some(&(id, _)) = self.chosen.last() {
-            self.pin(id);
+        if let Some(&(id, _)) = self.pending_choices.last() {
+            self.push_choices(id);
         }
         self.actions
     }
 
     fn chose(&mut self, id: NodeId, choices: &[Choice]) {
-        self.chosen.retain(|(node, _)| *node != id);
-        self.chosen.push((id, random_choices::values(choices)));
+        self.pending_choices.retain(|(node, _)| *node != id);
+        self.pending_choices.push((id, random_choices::values(choices)));
     }
 
-    /// Pins the choices of the node's step that is written down next.
-    fn pin(&mut self, node: NodeId) {
-        let Some(index) = self.chosen.iter().position(|(id, _)| *id == node) else { return };
-        let (_, values) = self.chosen.remove(index);
+    /// Appends the action that fixes the random choices of the node's next step, if that step makes any.
+    fn push_choices(&mut self, node: NodeId) {
+        let Some(index) = self.pending_choices.iter().position(|(id, _)| *id == node) else { return };
+        let (_, values) = self.pending_choices.remove(index);
         self.actions.push(match self.has_booted.contains(&node) {
             true => Action::Choose { node, values },
             false => Action::ChooseAtStart { node, values },
@@ -90,7 +90,7 @@ impl<N: Node> Extract<N> {
     }
 
     fn handled(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
-        self.pin(id);
+        self.push_choices(id);
         let this_node = Place::Node(id);
         // This must be the hash that an untimed cluster computes for the same content.
         let digest = digest(&Content::Input(input.clone()));
@@ -108,6 +108,7 @@ impl<N: Node> Extract<N> {
     fn called(&mut self, caller: Caller, request: &N::Request) {
         let Caller { client, number, via } = caller;
         let is_retry = self.latest_call.insert(client, number) == Some(number);
+        // The request does not arrive at once (`arrives: false`), because its delivery is an action of its own.
         self.actions.push(match is_retry {
             true => Action::Retry { client, via, arrives: false },
             false => Action::Request { client, via, request: request.clone(), arrives: false },
@@ -117,7 +118,7 @@ impl<N: Node> Extract<N> {
 
 impl<N: Node> Extract<N> {
     fn booted(&mut self, id: NodeId) {
-        self.pin(id);
+        self.push_choices(id);
         if self.has_booted.contains(&id) {
             self.actions.push(Action::Boot { node: id });
         } else {
@@ -125,6 +126,7 @@ impl<N: Node> Extract<N> {
         }
     }
 
+    /// Records a crash after which the disk has `records` records. The action says how many were lost.
     fn crashed(&mut self, id: NodeId, records: u64) {
         let written = self.written.get_or_default(id);
         let lose = written.saturating_sub(records);
@@ -132,6 +134,7 @@ impl<N: Node> Extract<N> {
         self.actions.push(Action::Crash { node: id, lose });
     }
 
+    /// Records a permanent failure, as a crash that loses no records.
     fn ended(&mut self, id: NodeId) {
         self.actions.push(Action::Crash { node: id, lose: 0 });
     }
@@ -141,9 +144,9 @@ impl<N: Node> Extract<N> {
         self.actions.push(Action::Wipe { node: id });
     }
 
-    fn duplicated(&mut self, packet: PacketId, twin: PacketId) {
+    fn duplicated(&mut self, packet: PacketId, copy: PacketId) {
         let original = self.original.get(&packet).copied().unwrap_or(packet);
-        self.original.insert(twin, original);
+        self.original.insert(copy, original);
     }
 
     fn returned(&mut self, client: ClientId, packet: PacketId, caller: Caller, answer: &Answer<N::Response>) {

@@ -45,12 +45,17 @@ pub struct NodeSpans<N> {
 
 /// The input of a step.
 enum Cause<'a> {
-    /// A boot or a timer, with the two parts of its name, and the root of its trace.
-    /// A `SpanScope` is a span with what its children inherit.
-    Local([&'a str; 2], Option<SpanScope>),
+    /// A boot or a timer.
+    Local {
+        /// The span's name is these two texts joined.
+        name_parts: [&'a str; 2],
+        /// The root span of the trace that the step belongs to. Without one, the step begins a trace of its own.
+        root: Option<SpanScope>,
+    },
     Message {
         from: NodeId,
         kind: &'static str,
+        /// The thing that the message asks its receiver to grant, such as "vote".
         question: Option<&'static str>,
         /// The sender's span for the packet.
         packet: Option<SpanScope>,
@@ -104,7 +109,7 @@ impl<N: Node> NodeSpans<N> {
         self.narrator.watch(step);
         match &step.what {
             StepKind::Booted { effects, .. } => {
-                self.node_step(step.number, Cause::Local(["boot", ""], None), effects)
+                self.node_step(step.number, Cause::Local { name_parts: ["boot", ""], root: None }, effects)
             }
             StepKind::Handled { input, effects, view, .. } => {
                 let node = open_spans.settings.node;
@@ -119,7 +124,7 @@ impl<N: Node> NodeSpans<N> {
                         let title = self.narrator.timer_title(*timer);
                         self.node_step(
                             step.number,
-                            Cause::Local(["timer ", title_without_values(&title)], root),
+                            Cause::Local { name_parts: ["timer ", title_without_values(&title)], root },
                             effects,
                         );
                     }
@@ -182,7 +187,9 @@ impl<N: Node> NodeSpans<N> {
         let node = open_spans.settings.node;
         let now = open_spans.now;
         let (parent, call) = match &cause {
-            Cause::Local(_, parent) | Cause::Message { packet: parent, .. } => (parent.as_ref(), None),
+            Cause::Local { root: parent, .. } | Cause::Message { packet: parent, .. } => {
+                (parent.as_ref(), None)
+            }
             Cause::Request(caller) => {
                 (None, open_spans.find_or_begin_trace(TraceKey::call(caller.client, caller.number)))
             }
@@ -213,28 +220,28 @@ impl<N: Node> NodeSpans<N> {
             .filter_map(|round| open_spans.write_round_and_begin_batch(&round, scope.context));
         let proposal_root = proposal_roots.collect::<Vec<_>>().pop();
 
-        // Only a step that handles a vote request needs a verdict, and the narrator may have to format a note to find one.
-        let is_asked = matches!(
+        // Only a step that handles a vote request grants or refuses anything, and asking the narrator about that may be slow.
+        let is_vote_request = matches!(
             &cause,
             Cause::Message { question: Some(_), .. }
                 | Cause::Message { note: Some(ElectionNote::Asks(_)), .. }
         );
-        // Events come first, because an answer carries the verdict that they give.
+        // Events come first, because they say whether the reply grants or refuses the request.
         let mut events = Vec::new();
-        let mut verdict = None;
-        let mut records = 0;
+        let mut grant_or_refusal = None;
+        let mut records_written = 0;
         for effect in effects {
             match effect {
                 Effect::Event(event) => {
-                    if is_asked && verdict.is_none() {
-                        verdict = narrator.verdict(node, event);
+                    if is_vote_request && grant_or_refusal.is_none() {
+                        grant_or_refusal = narrator.verdict(node, event);
                     }
                     if scope.context.is_sampled {
                         events.push((now, event.name(), fields_if_collected(&scope, event)));
                     }
-                    if let Some(turn) = narrator.turn(node, event) {
+                    if let Some(role_change) = narrator.turn(node, event) {
                         let (elections, mut writer) = open_spans.elections();
-                        elections.on_role_change(turn, event.name(), scope.context, &mut writer);
+                        elections.on_role_change(role_change, event.name(), scope.context, &mut writer);
                     }
                     for milestone in narrator.milestones(node, event) {
                         open_spans.record_milestone(milestone, &|| {
@@ -242,7 +249,7 @@ impl<N: Node> NodeSpans<N> {
                         });
                     }
                 }
-                Effect::Persist(_) => records += 1,
+                Effect::Persist(_) => records_written += 1,
                 _ => {}
             }
         }
@@ -252,16 +259,16 @@ impl<N: Node> NodeSpans<N> {
             Some((round.what, elections.announce(round.what, scope.context, &mut writer)?))
         });
         if let Cause::Message { question: Some(what), note: Some(note), .. } = &cause {
-            open_spans.announcement_received(note, what, verdict.as_ref(), scope.context);
+            open_spans.announcement_received(note, what, grant_or_refusal.as_ref(), scope.context);
         }
         for (effect, index) in effects.iter().zip(0..) {
             match effect {
                 Effect::Send(to, message) => {
-                    verdict = narrator.answer(message).or(verdict);
+                    grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
                     // A reply to a vote request carries the verdict. For any other message, the tracker of elections decides on the note.
                     let note = match &cause {
                         Cause::Message { from, note: Some(ElectionNote::Asks(id)), .. } if from == to => {
-                            Some(ElectionNote::Answers(*id, verdict.clone()))
+                            Some(ElectionNote::Answers(*id, grant_or_refusal.clone()))
                         }
                         _ => {
                             let (elections, _) = open_spans.elections();
@@ -292,11 +299,13 @@ impl<N: Node> NodeSpans<N> {
         if !scope.context.is_sampled {
             return;
         }
-        let (name, kind) = match (&cause, &verdict) {
+        let (name, kind) = match (&cause, &grant_or_refusal) {
             (Cause::Request(caller), _) => return open_spans.set_call_events(*caller, events),
-            (Cause::Local([first, second], _), _) => ([*first, *second, "", ""], Kind::Internal),
-            (Cause::Message { question: Some(question), .. }, Some(verdict)) => {
-                ([&*verdict.text, " (", *question, ")"], Kind::Consumer)
+            (Cause::Local { name_parts: [first, second], .. }, _) => {
+                ([*first, *second, "", ""], Kind::Internal)
+            }
+            (Cause::Message { question: Some(question), .. }, Some(grant_or_refusal)) => {
+                ([&*grant_or_refusal.text, " (", *question, ")"], Kind::Consumer)
             }
             (Cause::Message { kind, .. }, _) => ([*kind, " handle", "", ""], Kind::Consumer),
         };
@@ -314,8 +323,8 @@ impl<N: Node> NodeSpans<N> {
             end: now,
         };
         open_spans.batch.add(&head, |span| {
-            if records > 0 {
-                span.attributes(&[Attribute::new(key::RECORDS, records)]);
+            if records_written > 0 {
+                span.attributes(&[Attribute::new(key::RECORDS, records_written)]);
             }
             events.iter().for_each(|(at, name, attributes)| span.event(*at, name, attributes));
         });

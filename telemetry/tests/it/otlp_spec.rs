@@ -1,8 +1,8 @@
-//! The exporter follows the OTLP specification when a collector does not accept a request.
+//! Tests that the exporter follows the OTLP specification when a collector does not accept a request.
 //!
-//! `http_collector` and `grpc_collector` start a mock collector whose `Script` chooses the reply to the nth request, and return its log
-//! and address. `HttpOk(type, body)` is a `200 OK`, and `HttpStatus(status, header)` any other response. `target_at(endpoint)` is a
-//! target without backoff delays, and `assert_received_run` asserts that exactly the given spans arrived.
+//! Each test exports the spans of a sample run (`deliver`) to a mock collector on a local port. The mock logs what it receives, and a
+//! `Script` chooses its reply to the nth request: `HttpOk(content_type, body)`, `HttpStatus(status, headers)` or `Accepts`. Its error
+//! responses say "no room". A target from `target_at` retries without delay.
 use std::{
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener},
@@ -38,7 +38,7 @@ fn assert_not_a_collector(error: &ExportError) {
 }
 
 #[test]
-fn a_page_is_no_collector_although_it_says_ok() {
+fn a_200_response_that_is_not_otlp_is_an_error() {
     let spans = sample_spans();
     let pages: [Script; 4] = [
         |_| Reply::HttpOk("text/html; charset=utf-8", "<!doctype html>"),
@@ -65,7 +65,12 @@ fn a_page_is_no_collector_although_it_says_ok() {
         (|_| Reply::HttpOk("application/x-protobuf", ""), 0),
         (|_| Reply::HttpOk("application/json", "{}"), 0),
         (|_| Reply::HttpOk("application/json", r#"{"partialSuccess":{}}"#), 0),
-        (|nth| if nth == 0 { Reply::HttpOk("application/json", REJECTS) } else { Reply::Accepts }, 3),
+        (
+            |nth| {
+                if nth == 0 { Reply::HttpOk("application/json", REJECTS_THREE_SPANS) } else { Reply::Accepts }
+            },
+            3,
+        ),
         (|_| Reply::HttpOk("text/plain", ""), 0),
     ];
     for (script, rejected) in answers {
@@ -75,7 +80,7 @@ fn a_page_is_no_collector_although_it_says_ok() {
     }
 }
 
-const REJECTS: &str = r#"{"partialSuccess":{"rejectedSpans":"3","errorMessage":"too old"}}"#;
+const REJECTS_THREE_SPANS: &str = r#"{"partialSuccess":{"rejectedSpans":"3","errorMessage":"too old"}}"#;
 
 /// Starts an HTTP/1.1 server that rejects every request as malformed.
 fn web_server() -> SocketAddr {
@@ -96,7 +101,7 @@ fn web_server() -> SocketAddr {
 
 #[test]
 #[ignore = "slow"]
-fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
+fn a_port_with_the_wrong_protocol_is_reported_at_once() {
     let spans = sample_spans();
     let address = web_server();
     let error = deliver(&target_at(address), &spans).expect_err("it speaks HTTP/1.1");
@@ -125,9 +130,9 @@ fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
 #[ignore = "slow"]
 fn a_connection_that_breaks_is_opened_again_and_nothing_is_lost() {
     let spans = sample_spans();
-    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
-    let (http, at_http) = http_collector(|_| Reply::Accepts);
-    for (received, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
+    let (grpc, grpc_address) = grpc_collector(|_| Reply::Accepts);
+    let (http, http_address) = http_collector(|_| Reply::Accepts);
+    for (received, collector, path) in [(grpc, grpc_address, ""), (http, http_address, "/v1/traces")] {
         // Break the connection before the first response, and in the middle of the run.
         for bytes in [1_000, 100_000] {
             let before = received.requests().len();
@@ -140,25 +145,27 @@ fn a_connection_that_breaks_is_opened_again_and_nothing_is_lost() {
 }
 
 #[test]
-fn a_time_that_a_collector_asks_for_is_one_at_least() {
+fn retry_after_is_a_lower_bound_on_the_backoff() {
     let spans = sample_spans();
     // A delay of zero does not turn the backoff off.
     let (received, address) =
         http_collector(|_| Reply::HttpStatus("503 Service Unavailable", "Retry-After: 0\r\n"));
     let mut target = target_at(traces_url(address));
     target.backoff.first = Duration::from_millis(1);
+    // The delay doubles, so this total allows three retries.
     target.backoff.in_all = Duration::from_millis(1 + 2 + 4);
     let error = deliver(&target, &spans).expect_err("it never accepts");
     assert_snapshot!(redacted_message(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
     assert_eq!(received.requests().len(), 4);
 
-    let asks: [Script; 3] = [
+    // None of these is retried: the first two delays exceed the target's total backoff, and status 413 is final.
+    let retry_after_scripts: [Script; 3] = [
         |_| Reply::HttpStatus("429 Too Many Requests", "Retry-After: 60\r\n"),
-        |_| Reply::HttpStatus("503 Service Unavailable", DATES),
+        |_| Reply::HttpStatus("503 Service Unavailable", RETRY_AT_A_DATE_IN_90S),
         |_| Reply::HttpStatus("413 Content Too Large", "Retry-After: 1\r\n"),
     ];
     let mut errors = Vec::new();
-    for script in asks {
+    for script in retry_after_scripts {
         let (received, address) = http_collector(script);
         errors.push(redacted_message(
             &deliver(&target_at(traces_url(address)), &spans).expect_err("it never accepts"),
@@ -174,18 +181,19 @@ fn a_time_that_a_collector_asks_for_is_one_at_least() {
 }
 
 /// The date in `Retry-After` is by the collector's clock.
-const DATES: &str = "Date: Wed, 21 Oct 2015 07:28:00 GMT\r\nRetry-After: Wed, 21 Oct 2015 07:29:30 GMT\r\n";
+const RETRY_AT_A_DATE_IN_90S: &str =
+    "Date: Wed, 21 Oct 2015 07:28:00 GMT\r\nRetry-After: Wed, 21 Oct 2015 07:29:30 GMT\r\n";
 
 #[test]
 #[ignore = "slow"]
 fn the_environment_chooses_json_compression_and_headers() {
     let spans = sample_spans();
-    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
-    let (http, at_http) = http_collector(|_| Reply::Accepts);
+    let (grpc, grpc_address) = grpc_collector(|_| Reply::Accepts);
+    let (http, http_address) = http_collector(|_| Reply::Accepts);
     for (received, endpoint, protocol, header) in [
-        (&grpc, at_grpc.to_string(), "grpc", "grpc-encoding: gzip"),
-        (&http, format!("http://{at_http}"), "http/protobuf", "content-encoding: gzip"),
-        (&http, format!("http://{at_http}"), "http/json", "content-type: application/json"),
+        (&grpc, grpc_address.to_string(), "grpc", "grpc-encoding: gzip"),
+        (&http, format!("http://{http_address}"), "http/protobuf", "content-encoding: gzip"),
+        (&http, format!("http://{http_address}"), "http/json", "content-type: application/json"),
     ] {
         let before = received.requests().len();
         let target = Target::from_environment(Some(&endpoint), |name| match name {
@@ -197,10 +205,13 @@ fn the_environment_chooses_json_compression_and_headers() {
         });
         deliver(&target.expect("it makes sense"), &spans).expect("it accepts");
         assert_received_run(&spans, &received.requests().split_off(before));
-        let heads = received.heads().split_off(before);
+        let request_headers = received.heads().split_off(before);
         assert_eq!(received.heads().len(), received.requests().len());
         for header in [header, "x-key: a b"] {
-            assert!(heads.iter().all(|head| head.lines().any(|line| line == header)), "{header}: {heads:?}");
+            assert!(
+                request_headers.iter().all(|head| head.lines().any(|line| line == header)),
+                "{header}: {request_headers:?}"
+            );
         }
     }
 }

@@ -15,9 +15,13 @@ use crate::{
 /// The engine builds a set in memory to enumerate it, unless it is a range. TLC enumerates larger ones without that.
 const MAX_ELEMENTS: usize = 1_000_000;
 
-/// The estimated size in bytes of one element of a set or function that is being built, and that of a node without its items.
+/// The estimated size in bytes of one element of a set or function that is being built, and that of an empty collection.
 pub(super) const ELEMENT_BYTES: usize = 2 * size_of::<Value>();
-const NODE_BYTES: usize = 128;
+const COLLECTION_OVERHEAD_BYTES: usize = 128;
+
+/// The two ways to filter one set by membership in another.
+const KEEP_MEMBERS: bool = true;
+const KEEP_NON_MEMBERS: bool = false;
 
 /// The values that a bound name takes.
 #[derive(Clone)]
@@ -95,7 +99,7 @@ pub(crate) enum BindingSet {
     Range(Code, Code),
     Domain(Code),
     Set(Code),
-    /// A subset that has all elements that matter, and the whole set for the case that the subset has an error.
+    /// A prefiltered subset (see `candidates`), and the whole set as a fallback if the filter cannot be evaluated.
     Narrowed(Code, Box<BindingSet>),
 }
 
@@ -113,8 +117,8 @@ impl BindingSet {
                     _ => Elements::Explicit(values::domain(&function)?),
                 }
             }
-            BindingSet::Narrowed(part, whole) => {
-                part.run(m).map(Elements::Explicit).or_else(|_| whole.run(m))?
+            BindingSet::Narrowed(subset, whole) => {
+                subset.run(m).map(Elements::Explicit).or_else(|_| whole.run(m))?
             }
             BindingSet::Set(set) => {
                 let set = set.run(m)?;
@@ -127,6 +131,7 @@ impl BindingSet {
 }
 
 impl Compiler {
+    /// Compiles the `S` of `x \in S`.
     pub(super) fn elements(&mut self, set: &Expr) -> BindingSet {
         match set {
             Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
@@ -139,8 +144,8 @@ impl Compiler {
         }
     }
 
-    /// Compiles a set of which only the elements matter that satisfy a condition. If that begins like `m.type = "1a"`, a cached filter
-    /// selects them once, and not again for each node and ballot.
+    /// Compiles a set whose elements will be tested against `condition`. If that begins like `m.type = "1a"` in Paxos, a cached filter
+    /// selects those messages once, and not again for each node and ballot.
     pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> BindingSet {
         let whole = self.elements(set);
         let Some(test) =
@@ -148,8 +153,8 @@ impl Compiler {
         else {
             return whole;
         };
-        let part = Expr::SetFilter(name.clone(), set.clone().into(), test.clone().into());
-        BindingSet::Narrowed(self.value(&part), whole.into())
+        let subset = Expr::SetFilter(name.clone(), set.clone().into(), test.clone().into());
+        BindingSet::Narrowed(self.value(&subset), whole.into())
     }
 
     /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
@@ -161,7 +166,8 @@ impl Compiler {
         body: &Expr,
     ) -> (BindingSet, usize, Code) {
         let set = self.elements(set);
-        let (slot, body) = self.binding(name, |it| it.in_uncertain_order(|it| it.value(body)));
+        let (slot, body) =
+            self.binding(name, |compiler| compiler.in_uncertain_order(|compiler| compiler.value(body)));
         (set, slot, body)
     }
 
@@ -178,10 +184,11 @@ impl Compiler {
         (keys, sorted.into_iter().map(|(_, it)| self.value(it)).collect())
     }
 
-    fn set_operation(&mut self, a: &Expr, b: &Expr, of: fn(&Value, &Value) -> Value) -> Code {
+    /// Compiles a binary operator on sets. The code fails if TLC may be unable to compare the elements of one with those of the other.
+    fn set_operation(&mut self, a: &Expr, b: &Expr, operation: fn(&Value, &Value) -> Value) -> Code {
         self.binary(a, b, move |a, b, m| {
             m.order.comparable_across(elements(&a)?, elements(&b)?)?;
-            Ok(of(&a, &b))
+            Ok(operation(&a, &b))
         })
     }
 
@@ -197,7 +204,8 @@ impl Compiler {
                     Expr::And(..) => self.candidates(name, base, test),
                     _ => self.elements(base),
                 };
-                let (slot, test) = self.binding(name, |it| it.in_uncertain_order(|it| it.test(test)));
+                let (slot, test) = self
+                    .binding(name, |compiler| compiler.in_uncertain_order(|compiler| compiler.test(test)));
                 Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &test, m)?)))
             }
             Expr::SetMap(name, base, body) => {
@@ -216,10 +224,10 @@ impl Compiler {
             },
             Expr::Union(a, b) => self.set_operation(a, b, values::union),
             Expr::Intersect(a, b) => {
-                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, true))
+                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, KEEP_MEMBERS))
             }
             Expr::SetMinus(a, b) => {
-                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, false))
+                self.set_operation(a, b, |a, b| values::filter_by_membership(a, b, KEEP_NON_MEMBERS))
             }
             Expr::Implicit(at, set) => self.implicit(at.clone(), set),
             Expr::Cardinality(set) => {
@@ -289,6 +297,7 @@ fn leading_tag_test<'a>(name: &Name, condition: &'a Expr) -> Option<&'a Expr> {
     }
 }
 
+/// Builds a set. Fails if TLC may be unable to compare two of its elements, such as a number and a string.
 fn set_of(elements: Vec<Value>, m: &Machine) -> EvalResult<Value> {
     let set = Value::set(elements);
     m.order.comparable(set.items())?;
@@ -303,7 +312,7 @@ fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
 
 /// Estimates the size of a set, tuple or function with this many items.
 fn collection_bytes(width: usize) -> usize {
-    NODE_BYTES + width * size_of::<Value>()
+    COLLECTION_OVERHEAD_BYTES + width * size_of::<Value>()
 }
 
 /// Accounts for a set of `count` elements with `bytes` each, before it is built.

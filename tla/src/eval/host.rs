@@ -25,7 +25,11 @@ pub(crate) trait Host {
 impl Compiler {
     /// Returns whether a formula uses a name that is bound outside it.
     pub(crate) fn reads(&mut self, formula: &Expr, name: &Name) -> bool {
-        let (slot, inputs) = self.binding(name, |it| it.with_inputs(|it| it.test(formula)).1);
+        // The name gets a slot for its value. The formula is then compiled as a predicate, only to see whether its code reads that slot.
+        let (slot, inputs) = self.binding(name, |compiler| {
+            let (_code, inputs) = compiler.with_inputs(|compiler| compiler.test(formula));
+            inputs
+        });
         inputs.contains(&Input::Slot(slot))
     }
 
@@ -38,13 +42,14 @@ impl Compiler {
         Code::new(move |machine| host.answer(query, &operands, machine))
     }
 
-    /// Compiles a `CHOOSE` that reports a second candidate. The result is TLC's, where TLC's order is known.
+    /// Compiles a `CHOOSE` that returns the first element that satisfies its condition, and tells the host if a second one may do so too.
     pub(super) fn reported_choice(&mut self, choice: &Choice, host: Rc<dyn Host>) -> Code {
         let set = self.elements(&choice.set);
-        let (slot, condition) = self.binding(&choice.name, |it| it.test(&choice.condition));
+        let (slot, condition) = self.binding(&choice.name, |compiler| compiler.test(&choice.condition));
         let (name, at) = (choice.name.clone(), choice.at.clone());
         Code::new(move |machine| {
             let set = set.run(machine)?;
+            // The elements are tried in TLC's order where that is known, so that both engines choose the same one.
             let set = machine.order.sorted(&set).unwrap_or(set);
             let mut chosen = None;
             for index in 0..set.len() {

@@ -25,18 +25,20 @@ pub(crate) fn stands_for(json: &Json, value: &Value) -> bool {
         (Form::Int(one), View::Int(other)) => one == other,
         (Form::Text(one), View::Str(other) | View::Model(other)) => one == other,
         (Form::Null, View::Str(name) | View::Model(name)) => is_null(name),
-        (Form::Array(all) | Form::Tuple(all), View::Tuple(items)) => in_order(all.iter(), items),
-        (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
-            perfect_matching(&all.iter().collect::<Vec<_>>(), elements).is_some()
+        (Form::Array(json_items) | Form::Tuple(json_items), View::Tuple(items)) => {
+            in_order(json_items.iter(), items)
+        }
+        (Form::Array(json_items) | Form::Set(json_items), View::Set(elements)) => {
+            perfect_matching(&json_items.iter().collect::<Vec<_>>(), elements).is_some()
         }
         // A string and a model value are written alike, so the keys alone may not decide which pair is which.
-        (Form::Map(all), View::Function(..) | View::Tuple(_)) => {
+        (Form::Map(json_items), View::Function(..) | View::Tuple(_)) => {
             let pairs: Vec<_> = value.pairs().map(|(key, it)| Value::tuple(vec![key, it.clone()])).collect();
-            perfect_matching(&all.iter().collect::<Vec<_>>(), &pairs).is_some()
+            perfect_matching(&json_items.iter().collect::<Vec<_>>(), &pairs).is_some()
         }
         (_, View::Function(_, items) | View::Tuple(items)) => {
             let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
-            entries(json, &keys).is_some_and(|all| in_order(all.into_iter(), items))
+            entries(json, &keys).is_some_and(|json_items| in_order(json_items.into_iter(), items))
         }
         _ => false,
     }
@@ -76,13 +78,15 @@ impl<'a> Form<'a> {
                 int(number.as_i64().or_else(|| Some(whole()? as i64)))
             }
             Json::String(text) => Form::Text(text),
-            Json::Array(all) => Form::Array(all),
+            Json::Array(json_items) => Form::Array(json_items),
             Json::Object(members) => match members.iter().next().map(|(name, it)| (name.as_str(), it)) {
                 _ if members.len() > 1 => Form::Object(members),
                 Some(("#bigint", Json::String(digits))) => int(digits.parse().ok()),
-                Some(("#set" | "$set", Json::Array(all))) => Form::Set(all),
-                Some(("#tup", Json::Array(all))) => Form::Tuple(all),
-                Some(("#map", Json::Array(all))) if all.iter().all(is_pair) => Form::Map(all),
+                Some(("#set" | "$set", Json::Array(json_items))) => Form::Set(json_items),
+                Some(("#tup", Json::Array(json_items))) => Form::Tuple(json_items),
+                Some(("#map", Json::Array(json_items))) if json_items.iter().all(is_pair) => {
+                    Form::Map(json_items)
+                }
                 Some(("#bigint", _)) => Form::Invalid("needs a string of digits"),
                 Some(("#set" | "#tup", _)) => Form::Invalid("needs an array"),
                 Some(("#map", _)) => Form::Invalid("needs an array of [key, value] pairs"),
@@ -97,8 +101,8 @@ impl<'a> Form<'a> {
 pub(crate) fn invalid_part(json: &Json) -> Option<(&Json, &'static str)> {
     match Form::of(json) {
         Form::Invalid(why) => Some((json, why)),
-        Form::Array(all) | Form::Set(all) | Form::Tuple(all) | Form::Map(all) => {
-            all.iter().find_map(invalid_part)
+        Form::Array(json_items) | Form::Set(json_items) | Form::Tuple(json_items) | Form::Map(json_items) => {
+            json_items.iter().find_map(invalid_part)
         }
         Form::Object(members) => members.values().find_map(invalid_part),
         _ => None,
@@ -109,13 +113,17 @@ pub(crate) fn invalid_part(json: &Json) -> Option<(&Json, &'static str)> {
 pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json>> {
     let count_from = |first| iter::zip(first.., keys).all(|(index, key)| key.as_int() == Some(index));
     match Form::of(json) {
-        Form::Array(all) | Form::Tuple(all) if all.len() == keys.len() && count_from(1) => {
-            Some(all.iter().collect())
+        Form::Array(json_items) | Form::Tuple(json_items)
+            if json_items.len() == keys.len() && count_from(1) =>
+        {
+            Some(json_items.iter().collect())
         }
-        Form::Array(all) if all.len() == keys.len() && count_from(0) => Some(all.iter().collect()),
-        Form::Map(all) => {
-            let order = perfect_matching(&all.iter().map(|pair| &pair[0]).collect::<Vec<_>>(), keys)?;
-            Some(order.into_iter().map(|index| &all[index][1]).collect())
+        Form::Array(json_items) if json_items.len() == keys.len() && count_from(0) => {
+            Some(json_items.iter().collect())
+        }
+        Form::Map(json_items) => {
+            let order = perfect_matching(&json_items.iter().map(|pair| &pair[0]).collect::<Vec<_>>(), keys)?;
+            Some(order.into_iter().map(|index| &json_items[index][1]).collect())
         }
         Form::Object(members) if members.len() == keys.len() => {
             let member = |key: &Value| match key.view() {
@@ -123,11 +131,12 @@ pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json
                 View::Bool(truth) => members.get(&truth.to_string()).or(members.get(&key_text(key))),
                 _ => members.get(&key_text(key)),
             };
-            let all: Vec<_> = keys.iter().map(member).collect::<Option<_>>()?;
+            let json_items: Vec<_> = keys.iter().map(member).collect::<Option<_>>()?;
             // The keys `1` and `"1"` have one name, and must not share its member.
             let mut used = HashSet::new();
             let is_record = keys.iter().all(|it| it.as_str().is_some());
-            (is_record || all.iter().all(|it| used.insert(std::ptr::from_ref(*it)))).then_some(all)
+            (is_record || json_items.iter().all(|it| used.insert(std::ptr::from_ref(*it))))
+                .then_some(json_items)
         }
         _ => None,
     }
@@ -137,30 +146,34 @@ pub(super) fn is_null(name: &str) -> bool {
     ["null", "nil", "none"].iter().any(|it| name.eq_ignore_ascii_case(it))
 }
 
-fn in_order<'a>(all: impl ExactSizeIterator<Item = &'a Json>, items: &[Value]) -> bool {
-    all.len() == items.len() && iter::zip(all, items).all(|(json, it)| stands_for(json, it))
+fn in_order<'a>(json_items: impl ExactSizeIterator<Item = &'a Json>, items: &[Value]) -> bool {
+    json_items.len() == items.len() && iter::zip(json_items, items).all(|(json, it)| stands_for(json, it))
 }
 
 /// Pairs JSON and values one to one, and returns the index of the JSON for each value.
-fn perfect_matching(all: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
-    if all.len() != values.len() {
+fn perfect_matching(json_items: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
+    if json_items.len() != values.len() {
         return None;
     }
-    match_elements(all, values).ok()?.into_iter().collect()
+    match_elements(json_items, values).ok()?.into_iter().collect()
 }
 
 /// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the first JSON that gets none.
-pub(crate) fn match_elements<'a>(all: &[&'a Json], values: &[Value]) -> Result<Vec<Option<usize>>, &'a Json> {
-    let unkeyed = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
+pub(crate) fn match_elements<'a>(
+    json_items: &[&'a Json],
+    values: &[Value],
+) -> Result<Vec<Option<usize>>, &'a Json> {
+    // Each JSON is compared only with the values of the same hash, so that large sets do not take quadratic time.
+    let unkeyed_mask = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
     let mut values_by_hash: HashMap<u64, Vec<usize>> = HashMap::new();
     for (index, value) in values.iter().enumerate() {
-        values_by_hash.entry(hash_of_value(value, unkeyed)).or_default().push(index);
+        values_by_hash.entry(hash_of_value(value, unkeyed_mask)).or_default().push(index);
     }
-    let mut matching = Matching { all, values, partners: vec![None; values.len()] };
-    for (index, json) in all.iter().enumerate() {
+    let mut matching = Matching { json_items, values, partners: vec![None; values.len()] };
+    for (index, json) in json_items.iter().enumerate() {
         if !matching.augment(
             index,
-            values_by_hash.get(&hash_of_json(json, unkeyed)).ok_or(*json)?,
+            values_by_hash.get(&hash_of_json(json, unkeyed_mask)).ok_or(*json)?,
             &mut HashSet::new(),
         ) {
             return Err(json);
@@ -171,17 +184,17 @@ pub(crate) fn match_elements<'a>(all: &[&'a Json], values: &[Value]) -> Result<V
 
 /// A bipartite matching. A greedy one would not do, because `[1, 2]` stands for both `{1, 2}` and `<<1, 2>>`.
 struct Matching<'a> {
-    all: &'a [&'a Json],
+    json_items: &'a [&'a Json],
     values: &'a [Value],
-    /// For each value, the index of the JSON in `all` that it is matched with.
+    /// For each value, the index of the JSON in `json_items` that it is matched with.
     partners: Vec<Option<usize>>,
 }
 
 impl Matching<'_> {
     /// Gives the JSON at this index a free candidate, or one whose partner can move to another.
     fn augment(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
-        let Matching { all, values, .. } = *self;
-        let fits = |it: usize| stands_for(all[index], &values[it]);
+        let Matching { json_items, values, .. } = *self;
+        let fits = |it: usize| stands_for(json_items[index], &values[it]);
         let free = candidates.iter().copied().find(|it| self.partners[*it].is_none() && fits(*it));
         let found = free.or_else(|| {
             candidates.iter().copied().find(|&it| {
@@ -194,45 +207,57 @@ impl Matching<'_> {
     }
 }
 
-/// Returns a bit for each level of nesting at which the hash must ignore keys and positions, since JSON has several ways to write them.
+/// Returns a mask whose bit n is set if the hash must ignore keys and positions at depth n, since JSON has several ways to write them.
+///
+/// For `<<{1, 2}, {3}>>` the mask is `0b10`: the order of the tuple matters, and that within its sets does not. The hash functions rotate
+/// the mask as they descend, so that bit 0 is always about the current depth.
 fn unkeyed_levels(value: &Value) -> u64 {
-    let is_plain = |key: &Value| match key.view() {
+    let has_one_json_form = |key: &Value| match key.view() {
         View::Int(number) => number != 0,
         view => matches!(view, View::Str(_) | View::Model(_)),
     };
     let is_unkeyed = match value.view() {
-        View::Function(keys, _) => !keys.items().iter().all(is_plain),
+        View::Function(keys, _) => !keys.items().iter().all(has_one_json_form),
         view => matches!(view, View::Set(_)),
     };
     value.items().iter().fold(is_unkeyed.into(), |levels, it| levels | unkeyed_levels(it).rotate_left(1))
 }
 
 /// Returns a hash that a value shares with all JSON that stands for it.
-fn hash_of_value(value: &Value, unkeyed: u64) -> u64 {
-    let of = |it: &Value| hash_of_value(it, unkeyed.rotate_right(1));
+fn hash_of_value(value: &Value, unkeyed_mask: u64) -> u64 {
+    let hash_of_child = |it: &Value| hash_of_value(it, unkeyed_mask.rotate_right(1));
     match value.view() {
         View::Bool(truth) => truth.into(),
         View::Int(number) => number as u64,
         View::Str(text) | View::Model(text) => hash_of_text(text),
-        View::Set(all) | View::Tuple(all) => hash_of_pairs(iter::zip(1.., all.iter().map(of)), unkeyed),
-        View::Function(..) => hash_of_pairs(value.pairs().map(|(key, it)| (of(&key), of(it))), unkeyed),
+        View::Set(items) | View::Tuple(items) => {
+            hash_of_pairs(iter::zip(1.., items.iter().map(hash_of_child)), unkeyed_mask)
+        }
+        View::Function(..) => hash_of_pairs(
+            value.pairs().map(|(key, it)| (hash_of_child(&key), hash_of_child(it))),
+            unkeyed_mask,
+        ),
     }
 }
 
-fn hash_of_json(json: &Json, unkeyed: u64) -> u64 {
-    let of = |it: &Json| hash_of_json(it, unkeyed.rotate_right(1));
+fn hash_of_json(json: &Json, unkeyed_mask: u64) -> u64 {
+    let hash_of_child = |it: &Json| hash_of_json(it, unkeyed_mask.rotate_right(1));
     match Form::of(json) {
         Form::Null | Form::Invalid(_) => hash_of_text("null"),
         Form::Bool(truth) => truth.into(),
         Form::Int(number) => number as u64,
         Form::Text(text) => hash_of_text(text),
-        Form::Array(all) | Form::Set(all) | Form::Tuple(all) => {
-            hash_of_pairs(iter::zip(1.., all.iter().map(of)), unkeyed)
+        Form::Array(items) | Form::Set(items) | Form::Tuple(items) => {
+            hash_of_pairs(iter::zip(1.., items.iter().map(hash_of_child)), unkeyed_mask)
         }
-        Form::Map(all) => hash_of_pairs(all.iter().map(|pair| (of(&pair[0]), of(&pair[1]))), unkeyed),
-        Form::Object(all) => {
-            hash_of_pairs(all.iter().map(|(name, it)| (hash_of_text(name), of(it))), unkeyed)
-        }
+        Form::Map(items) => hash_of_pairs(
+            items.iter().map(|pair| (hash_of_child(&pair[0]), hash_of_child(&pair[1]))),
+            unkeyed_mask,
+        ),
+        Form::Object(items) => hash_of_pairs(
+            items.iter().map(|(name, it)| (hash_of_text(name), hash_of_child(it))),
+            unkeyed_mask,
+        ),
     }
 }
 
@@ -245,7 +270,7 @@ fn hash_of_text(text: &str) -> u64 {
     }
 }
 
-fn hash_of_pairs(pairs: impl Iterator<Item = (u64, u64)>, unkeyed: u64) -> u64 {
-    let of_pair = |(key, it)| mix(mix(mix(0, it), if unkeyed & 1 == 0 { key } else { 0 }), 0);
-    pairs.map(of_pair).fold(2, u64::wrapping_add)
+fn hash_of_pairs(pairs: impl Iterator<Item = (u64, u64)>, unkeyed_mask: u64) -> u64 {
+    let hash_of_pair = |(key, it)| mix(mix(mix(0, it), if unkeyed_mask & 1 == 0 { key } else { 0 }), 0);
+    pairs.map(hash_of_pair).fold(2, u64::wrapping_add)
 }

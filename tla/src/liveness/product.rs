@@ -1,7 +1,8 @@
-//! The product of the state graph and a tableau, and its breadth-first search.
+//! The product of the state graph and a tableau, in which the liveness check looks for a counterexample.
 //!
-//! A node is a state of the model and a location (a state of the tableau), packed into one array index.
-//! Its edges, the moves, are computed and never stored.
+//! The tableau is an automaton for the behaviours that violate the property. Its states are called locations, and each has `obligations`:
+//! the formulas that the rest of the behaviour must satisfy. A node of the product is the number `location * state_count + state`. Its
+//! edges (`Move`) pair an edge of the graph with a transition whose guard holds, and are computed on demand.
 
 use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
 use super::cases::Condition;
@@ -9,9 +10,10 @@ use super::tableau::{Location, Tableau};
 use super::{Budget, Formula, Graph, Meter};
 
 pub(super) struct Product<'a> {
+    /// The edges of state `s` have the numbers `starts[s]..starts[s + 1]`, which index `targets`.
     graph: &'a Graph,
     /// The truth of each atomic formula, by state or by edge.
-    tables: &'a [Vec<bool>],
+    truth_tables: &'a [Vec<bool>],
     tableau: &'a Tableau<'a>,
     /// A counterexample that meets the `trigger` of one of these infinitely often must also meet its `response` infinitely often.
     pub conditions: &'a [Condition],
@@ -46,11 +48,11 @@ pub(super) struct BfsTree {
 impl<'a> Product<'a> {
     pub(super) fn new(
         graph: &'a Graph,
-        tables: &'a [Vec<bool>],
+        truth_tables: &'a [Vec<bool>],
         tableau: &'a Tableau<'a>,
         conditions: &'a [Condition],
     ) -> Self {
-        Self { graph, tables, tableau, conditions, state_count: graph.starts.len().saturating_sub(1) }
+        Self { graph, truth_tables, tableau, conditions, state_count: graph.starts.len().saturating_sub(1) }
     }
 
     pub(super) fn size(&self) -> usize {
@@ -64,8 +66,8 @@ impl<'a> Product<'a> {
     /// Evaluates an atom on a step, or any formula on a stuttering step that repeats for ever.
     pub(super) fn holds(&self, formula: &Formula, step: &Move) -> bool {
         match formula {
-            State(table) => self.tables[*table][step.state],
-            Step(table) => self.tables[*table][step.edge],
+            State(atom) => self.truth_tables[*atom][step.state],
+            Step(atom) => self.truth_tables[*atom][step.edge],
             Not(inner) => !self.holds(inner, step),
             And(parts) => parts.iter().all(|part| self.holds(part, step)),
             Or(parts) => parts.iter().any(|part| self.holds(part, step)),
@@ -99,6 +101,8 @@ impl<'a> Product<'a> {
         })
     }
 
+    /// Finds the reachable nodes breadth first, and stops early at one where stuttering for ever is a counterexample. Vectors are
+    /// allocated through `meter`, which fails when the budget of memory or work runs out.
     pub(super) fn explore<B: Budget>(&self, meter: &mut Meter<'_, B>) -> Result<BfsTree, B::Error> {
         let mut seen = meter.filled(false, self.size())?;
         let mut tree = BfsTree::default();
@@ -109,6 +113,7 @@ impl<'a> Product<'a> {
             }
             meter.tick(1)
         };
+        // The initial states and the initial location are numbered first, so a root's node, state and rank are the same number.
         for state in 0..self.graph.initial {
             visit(&mut tree, state, state)?;
         }
@@ -121,7 +126,10 @@ impl<'a> Product<'a> {
                 let holds = |formula: &Formula| self.holds(formula, &step);
                 let location = self.location(node);
                 if location.obligations.iter().copied().all(holds)
-                    && self.conditions.iter().all(|pair| !holds(&pair.trigger) || holds(&pair.response))
+                    && self
+                        .conditions
+                        .iter()
+                        .all(|condition| !holds(&condition.trigger) || holds(&condition.response))
                 {
                     return Ok(BfsTree { stutters_at: Some(rank), ..tree });
                 }

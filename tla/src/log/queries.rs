@@ -1,8 +1,8 @@
-//! Lets a compiled action read the current line of a program's log, so that each action is compiled only once.
+//! Lets a compiled TLA+ action read the current line of a program's log, so that log validation compiles each action only once.
 //!
-//! The module `narrow`, which specialises the next-state relation to one action, registers each `Query` with `LogQueries`, and puts an
-//! `Expr::HostQuery` into the formula. The evaluator calls back for the answer through its `Host` trait, by which it also reports each
-//! `CHOOSE` with several candidates.
+//! For example, `\E v \in Nat : Write(v)` cannot be enumerated, but the line `{"action": "Write", "args": [5]}` leaves only one
+//! candidate. The formula therefore gets a placeholder (`Expr::HostQuery`) that asks for argument 0. Whenever the evaluator reaches a
+//! placeholder, it calls `LogQueries::answer`, which looks at the current line.
 use std::{cell::RefCell, collections::BTreeSet, iter, rc::Rc};
 
 use serde_json::Value as Json;
@@ -16,13 +16,14 @@ use crate::{
     value::Value,
 };
 
+/// A question about the current line. Its operands are the expressions that were registered with it.
 pub(super) enum Query {
     /// Are the operands the logged arguments? An operand without a value is an error only after the action, which may assign it.
     HasArguments { is_after_action: bool },
     /// Does the line have all these fields?
     IsLogged(Vec<LogField>),
-    /// Which values of this type may the JSON in these fields stand for? The operands are the type's explicit sets.
-    /// A `MemberType` is the shape of a set's members, such as sequences of numbers.
+    /// Which members of a set may the JSON in these fields stand for? `MemberType` gives the set's structure, such as `Seq(S)`, and the
+    /// operands are the enumerable sets within it, such as `S`.
     Decode(Vec<LogField>, MemberType),
 }
 
@@ -57,9 +58,10 @@ impl LogField {
     }
 }
 
+/// The registered queries, and the line from which they are answered.
 #[derive(Default)]
 pub(crate) struct LogQueries {
-    all: RefCell<Vec<Query>>,
+    queries: RefCell<Vec<Query>>,
     pub(super) line: RefCell<Rc<LogLine>>,
     /// The place of the first `CHOOSE` that had several candidates, and may affect a result.
     pub(crate) open_choice: RefCell<Option<Location>>,
@@ -74,27 +76,27 @@ impl LogQueries {
 
     /// Returns an expression whose value is the answer.
     pub(super) fn register(&self, query: Query, operands: Vec<Expr>) -> Expr {
-        let mut all = self.all.borrow_mut();
-        all.push(query);
-        Expr::HostQuery(all.len() - 1, operands)
+        let mut queries = self.queries.borrow_mut();
+        queries.push(query);
+        Expr::HostQuery(queries.len() - 1, operands)
     }
 
     /// Returns the part of the line that a [`Query::IsLogged`] is about, if the answer is yes.
     pub(super) fn logged_json<'a>(&self, query: usize, line: &'a LogLine) -> Option<&'a Json> {
-        let Query::IsLogged(log_fields) = &self.all.borrow()[query] else { return None };
+        let Query::IsLogged(log_fields) = &self.queries.borrow()[query] else { return None };
         let first = log_fields.first().filter(|_| log_fields.iter().all(|it| it.root(line).is_some()))?;
         first.read(line).or(first.root(line))
     }
 }
 
 impl Host for LogQueries {
-    fn answer(&self, query: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value> {
+    fn answer(&self, query: usize, operands: &[Code], machine: &mut Machine) -> EvalResult<Value> {
         let line = self.line.borrow();
-        match &self.all.borrow()[query] {
+        match &self.queries.borrow()[query] {
             Query::HasArguments { is_after_action } => {
                 let Some(logged) = &line.arguments else { return Ok(Value::bool(true)) };
                 for (json, operand) in iter::zip(logged, operands) {
-                    match operand.run(m) {
+                    match operand.run(machine) {
                         Ok(value) if !stands_for(json, &value) => return Ok(Value::bool(false)),
                         Err(stop) if *is_after_action => return Err(stop),
                         _ => {}
@@ -104,11 +106,11 @@ impl Host for LogQueries {
             }
             Query::IsLogged(_) => Ok(Value::bool(self.logged_json(query, &line).is_some())),
             Query::Decode(log_fields, member_type) => {
-                let mut all = Vec::new();
+                let mut candidates = Vec::new();
                 for json in log_fields.iter().filter_map(|it| it.read(&line)) {
-                    all.extend(member_type.decode(json, operands, m)?);
+                    candidates.extend(member_type.decode(json, operands, machine)?);
                 }
-                Ok(Value::set(all))
+                Ok(Value::set(candidates))
             }
         }
     }

@@ -16,12 +16,14 @@ use crate::{
     translate::{Purpose, TranslatedModel, translate},
 };
 
+/// Validates the JSON objects of `log` in order, up to the first one that does not fit.
 pub(super) fn validate_lines(
     module: &Module,
     model: &TranslatedModel,
     mut log: Objects<'_>,
     options: &LogOptions,
 ) -> Result<LogReport, LogError> {
+    // The vocabulary resolves the names in the log to the spec's actions and variables.
     let vocabulary = Vocabulary::of(model);
     let unlogged = options.unlogged.iter().map(|it| vocabulary.action(it)).collect::<Result<_, _>>();
     let bad = |why| TlaError::BadModule { path: module.tla.clone(), why: format!("--unlogged: {why}") };
@@ -32,7 +34,7 @@ pub(super) fn validate_lines(
         unlogged: unlogged.map_err(bad)?,
         possible: Vec::new(),
         steps: 0,
-        constrains: false,
+        has_specific_step: false,
         has_values: false,
         last_full_state: 0,
         skipped: None,
@@ -40,7 +42,10 @@ pub(super) fn validate_lines(
     };
     while let Some((number, object)) = log.next()? {
         match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
-            None => validation.skipped.get_or_insert((number, 0)).1 += 1,
+            None => {
+                let (_, count) = validation.skipped.get_or_insert((number, 0));
+                *count += 1;
+            }
             Some(line) => {
                 if let Some(misfit) = validation.check_line(line.into())? {
                     return Ok(validation.report(Some(misfit)));
@@ -57,11 +62,11 @@ struct Validation<'a> {
     stepper: Stepper<'a>,
     /// The actions that the program may take without logging them.
     unlogged: Vec<String>,
-    /// There are no states before the first line, and after one that the spec does not allow.
+    /// The states that fit the lines so far. There are none before the first line, and after one that the spec does not allow.
     possible: Vec<PossibleState>,
     steps: u64,
-    /// Whether a step has said more than that the next-state relation was taken.
-    constrains: bool,
+    /// Whether some step has logged a variable, or an action other than the whole `Next`. A log without such a step proves nothing.
+    has_specific_step: bool,
     /// Whether some line has had arguments or variables.
     has_values: bool,
     /// The last line that had all variables. No possible state is missing after it, whatever failed or was chosen before.
@@ -99,7 +104,8 @@ impl Validation<'_> {
         }
         if line.action.is_some() {
             self.steps += 1;
-            self.constrains = self.constrains || !line.state.is_empty() || line.action != self.name_of_next();
+            self.has_specific_step =
+                self.has_specific_step || !line.state.is_empty() || line.action != self.name_of_next();
         }
         Ok(None)
     }
@@ -111,16 +117,17 @@ impl Validation<'_> {
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
     fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<Misfit, LogError> {
-        let quoted = translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
+        let model_with_source_text =
+            translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
         Ok(match self.stepper.evaluation_error.clone() {
             _ if !self.possible.is_empty() => {
-                blame::explain_violation(&mut self.stepper, &quoted, line, &self.possible)
+                blame::explain_violation(&mut self.stepper, &model_with_source_text, line, &self.possible)
             }
             Some((at, why)) if at == line.number => return Err(LogError::Evaluation { line: at, why }),
             _ if line.action.is_none() && line.state.is_empty() => {
                 return Err(self.model.at.invalid("no state satisfies the initial predicate").into());
             }
-            _ => blame::explain_line(&mut self.stepper, &quoted, line, before),
+            _ => blame::explain_line(&mut self.stepper, &model_with_source_text, line, before),
         })
     }
 
@@ -130,14 +137,16 @@ impl Validation<'_> {
             None if self.steps == 0 => {
                 Status::NotChecked(format!("the log has no step; a line looks like {EXAMPLE}"))
             }
-            None if !self.constrains => Status::NotChecked(
+            None if !self.has_specific_step => Status::NotChecked(
                 "each step names only the whole next-state relation; log its actions, or some `state`".into(),
             ),
             None => Status::Holds,
         };
         let spec = &self.model.spec;
         let mut verdicts: Vec<PropertyVerdict> = Vec::new();
-        for name in properties(spec).iter().map(|it| it.0).chain(spec.liveness.iter().map(|it| &it.0)) {
+        for name in
+            properties(spec).iter().map(|(name, ..)| *name).chain(spec.liveness.iter().map(|(name, _)| name))
+        {
             if verdicts.iter().all(|it| *it.property != **name) {
                 let status = self.status_of(name, &status, misfit.as_ref());
                 verdicts.push(PropertyVerdict { property: name.to_string(), status });
@@ -154,7 +163,7 @@ impl Validation<'_> {
             format!("`{name}` in line {line} was not compared; a variable belongs in `state`")
         }));
         if status == Status::Holds {
-            warnings.extend(self.stepper.evaluation_error.as_ref().map(failure_text));
+            warnings.extend(self.stepper.evaluation_error.as_ref().map(evaluation_error_text));
             notes.extend((!self.has_values).then(|| {
                 "no line has `args` or `state`, so only the order of the actions was checked".into()
             }));
@@ -176,7 +185,7 @@ impl Validation<'_> {
     fn why_inconclusive(&self) -> Option<String> {
         let evaluation_error =
             self.stepper.evaluation_error.as_ref().filter(|(line, _)| *line > self.last_full_state);
-        evaluation_error.map(failure_text).or_else(|| {
+        evaluation_error.map(evaluation_error_text).or_else(|| {
             let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_full_state)?;
             Some(format!(
                 r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",
@@ -185,12 +194,14 @@ impl Validation<'_> {
         })
     }
 
+    /// Returns the verdict on one property. A property counts as violated only if every behaviour that fits the log violates it.
     fn status_of(&self, property: &Name, log_status: &Status, misfit: Option<&Misfit>) -> Status {
-        let all = properties(&self.model.spec);
-        let violation = |it: &PossibleState| {
-            Some(it.violations.iter().find(|(index, _)| all[**index].0 == property)?.1.line)
+        let names: Vec<&Name> = properties(&self.model.spec).into_iter().map(|(name, ..)| name).collect();
+        let line_of_violation = |state: &PossibleState| {
+            let (_, violation) = state.violations.iter().find(|(index, _)| names[**index] == property)?;
+            Some(violation.line)
         };
-        let lines: Vec<_> = self.possible.iter().filter_map(violation).collect();
+        let lines: Vec<_> = self.possible.iter().filter_map(line_of_violation).collect();
         if *log_status == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
             return Status::Violated;
         }
@@ -212,6 +223,6 @@ impl Validation<'_> {
     }
 }
 
-fn failure_text((line, why): &(u64, String)) -> String {
+fn evaluation_error_text((line, why): &(u64, String)) -> String {
     format!("in a possible state at line {line}, {why}")
 }

@@ -16,16 +16,16 @@ pub(super) struct Naming {
     pub(super) names: Vec<Name>,
     /// The actions that the user has listed.
     requested: BTreeSet<usize>,
-    /// The definitions that only lead to the actions.
+    /// The definitions that only choose among other actions, such as `Next` in the example above.
     dispatchers: BTreeSet<usize>,
-    /// The actions among which those definitions choose.
+    /// The actions among which the dispatchers choose, such as `A` and `B`.
     alternatives: BTreeSet<usize>,
 }
 
 impl Naming {
     pub(super) fn new(model: &TranslatedModel, wanted: &[String]) -> Result<Naming, String> {
-        let titles = model.actions.iter().map(|it| it.qualified_name().unwrap_or_default());
-        let names = titles.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
+        let action_names = model.actions.iter().map(|it| it.qualified_name().unwrap_or_default());
+        let names = action_names.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
         let mut naming = Naming {
             names,
             requested: BTreeSet::new(),
@@ -45,28 +45,30 @@ impl Naming {
             naming.requested.extend(found);
         }
         if let Some(next) = &model.spec.next {
-            naming.find_dispatchers(next, false);
+            let is_in_branch = false;
+            naming.find_dispatchers(next, is_in_branch);
         }
         Ok(naming)
     }
 
-    /// Returns whether a choice leads to a named action within this formula. `is_choice` says whether one encloses the formula.
-    fn find_dispatchers(&mut self, expr: &Expr, is_choice: bool) -> bool {
+    /// Sorts the definitions in this formula into `dispatchers` and `alternatives`, and returns whether it found any. `is_in_branch` says
+    /// whether a disjunction, `IF`, `CASE` or `\E` encloses the formula.
+    fn find_dispatchers(&mut self, expr: &Expr, is_in_branch: bool) -> bool {
         match expr {
             Expr::Action(label, body) if label.is_named => {
-                // Below the first choice, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
+                // Within a branch, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
                 let has_no_arguments = label.arguments.as_ref().is_some_and(Vec::is_empty);
-                let may_dispatch = !is_choice
+                let may_dispatch = !is_in_branch
                     || has_only_named_alternatives(body)
                     || has_no_arguments && has_named_alternative(body);
-                let is_dispatcher = may_dispatch && self.find_dispatchers(body, is_choice);
+                let is_dispatcher = may_dispatch && self.find_dispatchers(body, is_in_branch);
                 self.dispatchers.extend(is_dispatcher.then_some(label.action));
-                self.alternatives.extend((is_choice && !is_dispatcher).then_some(label.action));
-                is_choice || is_dispatcher
+                self.alternatives.extend((is_in_branch && !is_dispatcher).then_some(label.action));
+                is_in_branch || is_dispatcher
             }
-            Expr::Action(_, body) | Expr::Scope(_, body) => self.find_dispatchers(body, is_choice),
+            Expr::Action(_, body) | Expr::Scope(_, body) => self.find_dispatchers(body, is_in_branch),
             Expr::And(one, other) => {
-                self.find_dispatchers(one, is_choice) | self.find_dispatchers(other, is_choice)
+                self.find_dispatchers(one, is_in_branch) | self.find_dispatchers(other, is_in_branch)
             }
             Expr::Or(one, other) | Expr::If(_, one, other) => {
                 self.find_dispatchers(one, true) | self.find_dispatchers(other, true)
@@ -84,18 +86,19 @@ impl Naming {
         let tlc_choice =
             step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
-        let alternatives = step.calls.iter().find(|it| self.alternatives.contains(&it.action));
+        let outermost_alternative = step.calls.iter().find(|it| self.alternatives.contains(&it.action));
         innermost(&self.requested)
             .or(tlc_choice)
-            .or(alternatives)
+            .or(outermost_alternative)
             .or(innermost(&self.dispatchers))
             .or(step.call())
     }
 
     /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.
     pub(super) fn index(&self, call: Option<&Call>) -> usize {
-        let own = call.map_or(self.init() - 1, |it| it.action);
-        self.names.iter().position(|it| *it == self.names[own]).unwrap_or(own)
+        let unnamed_step = self.init() - 1;
+        let action = call.map_or(unnamed_step, |it| it.action);
+        self.names.iter().position(|it| *it == self.names[action]).unwrap_or(action)
     }
 
     /// Returns the index of the name for initial states.

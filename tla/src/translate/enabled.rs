@@ -14,9 +14,9 @@ use crate::expr::{Expr, Name};
 /// The innermost `ENABLED` around an expression.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct EnabledScope {
-    /// The instance whose module it is written in. `None`: the root module, or one that this extends.
+    /// The index of the `INSTANCE` whose module contains the `ENABLED`, or `None` for the root module and those that it extends.
     instance: Option<usize>,
-    /// The symbols from this one on were made within it.
+    /// The length of the symbol table at the start of the `ENABLED`. Symbols with lower indices were declared outside it.
     first_symbol: usize,
     /// Whether the expression came in as an argument, or by a `LET` outside. TLC substitutes in such an expression first.
     is_from_outside: bool,
@@ -34,10 +34,12 @@ impl<'a> Lowering<'a> {
         let enabled_scope =
             EnabledScope { instance, first_symbol: self.names.symbols.len(), is_from_outside: false };
         let cx = Context { enabled_scope: Some(enabled_scope), ..cx };
+        // The action must generate successor states (`Role::Next`), whereas the subscript is only evaluated.
         let mut conjuncts = vec![self.formula(action, cx.with(Role::Next))?];
         if let Some(subscript) = subscript {
             conjuncts.push(unary_op(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
         }
+        // `ENABLED A` is a state predicate, although `A` has primes.
         self.level = Level::State;
         Ok(unary_op(Expr::Enabled, and(conjuncts)))
     }
@@ -63,7 +65,9 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Box<[Expr; 3]>, SpecError> {
         let action = self.formula(action, cx)?;
-        Ok([action, self.lower_any(subscript, cx)?.0, self.primed(subscript, cx)?.0].into())
+        let (before, _) = self.lower_any(subscript, cx)?;
+        let (after, _) = self.primed(subscript, cx)?;
+        Ok([action, before, after].into())
     }
 
     /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
@@ -76,24 +80,25 @@ impl<'a> Lowering<'a> {
         cx
     }
 
-    /// Translates a variable of an instantiated module.
+    /// Translates a use of the variable `x` of a module that is instantiated `WITH x <- e`. The result is the expansion of `e`, unless an
+    /// enclosing `ENABLED` binds `x'`.
     pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
-        let Substitution { name, instance, value } = variable;
+        let Substitution { name, instance, value: substitute } = variable;
         let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
-            return self.call(value, &[], cx);
+            return self.call(substitute, &[], cx);
         };
         // The order of `ENABLED` and a substitution does not matter if that changes nothing. An instance keeps its variables if each
         // stands for the root module's variable of the same name.
         if self.names.is_within(instance, enabled_scope.instance)
             || self.names.keeps_variables(Some(instance))
         {
-            return self.call(value, &[], cx);
+            return self.call(substitute, &[], cx);
         }
         if enabled_scope.instance != Some(instance) || enabled_scope.is_from_outside {
             return Err(self.passed_action_error());
         }
         // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
-        let (_, kind) = self.call(value, &[], Context { is_primed: false, ..cx })?;
+        let (_, kind) = self.call(substitute, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
         Ok((Expr::Prime(Name::from(format!("{name}${symbol}"))), kind))
     }

@@ -1,6 +1,9 @@
 //! Resolves each `INSTANCE`: which expressions stand for the constants and variables of its module, and which definitions it provides.
 //!
-//! Instances are numbered, and `None` stands for the root module.
+//! For `R == INSTANCE Register WITH x <- y + 1`, the module `Register` is resolved anew. Its `VARIABLE x` then declares a symbol that
+//! stands for `y + 1`, and its definitions become `R!Read` and so on.
+//!
+//! Symbols and instances are referred to by their indices in the `SymbolTable`. The instance `None` is the root module.
 use std::{collections::BTreeMap, iter};
 
 use super::{
@@ -15,6 +18,7 @@ pub(super) struct Instance {
     /// The instance whose module has this one.
     outer: Option<usize>,
     pub(super) name: Option<String>,
+    /// Whether the module declares any constant or variable.
     has_parameters: bool,
     /// Whether each variable stands for the root module's variable of the same name.
     keeps_variables: bool,
@@ -29,10 +33,11 @@ pub(super) struct ModuleGroup<'a> {
     pub(super) instance: Option<Instantiation<'a>>,
     /// The exports of each module that has been read so far.
     pub(super) read: BTreeMap<&'a str, Exports<'a>>,
+    /// The names of the constants and variables.
     declared: Vec<&'a str>,
     has_variables: bool,
     /// The levels of the substitutions for constants.
-    constants: Vec<LevelInfo>,
+    constant_levels: Vec<LevelInfo>,
 }
 
 impl<'a> SymbolTable<'a> {
@@ -41,22 +46,24 @@ impl<'a> SymbolTable<'a> {
         &mut self,
         at: &Location,
         module: &'a str,
-        with: &'a [(String, Node)],
+        substitutions: &'a [(String, Node)],
         scope: Scope,
         outer: Option<usize>,
     ) -> Result<Exports<'a>, SpecError> {
         let number = self.instances.len();
         self.instances.push(Instance { outer, name: None, has_parameters: false, keeps_variables: true });
         let mut module_group =
-            ModuleGroup { instance: Some((number, with, scope)), ..ModuleGroup::default() };
+            ModuleGroup { instance: Some((number, substitutions, scope)), ..ModuleGroup::default() };
         let mut exports = self.exports(module, &mut module_group)?;
-        if let Some((name, _)) = with.iter().find(|(name, _)| !module_group.declared.contains(&&**name)) {
+        if let Some((name, _)) =
+            substitutions.iter().find(|(name, _)| !module_group.declared.contains(&&**name))
+        {
             let hint = did_you_mean(name, module_group.declared);
             return Err(at.invalid(format!("{module} has no constant or variable `{name}`{hint}")));
         }
         self.instances[number].has_parameters = !module_group.declared.is_empty();
         if module_group.has_variables {
-            self.require_level(at, &module_group.constants, Level::Constant)?;
+            self.require_level(at, &module_group.constant_levels, Level::Constant)?;
         }
         exports.retain(|(name, _)| !module_group.declared.contains(name));
         Ok(exports)
@@ -72,7 +79,8 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<Exports<'a>, SpecError> {
         module_group.declared.push(name);
         let is_variable = matches!(unit.what, UnitKind::Variable(_));
-        let Some((instance, with, outer)) = module_group.instance else {
+        // A constant may be an operator, but its parameters take no arguments themselves, so their arities are all 0.
+        let Some((instance, substitutions, outer_scope)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let symbol = self.add_symbol(meaning, vec![0; arity]);
             if is_variable {
@@ -83,29 +91,31 @@ impl<'a> SymbolTable<'a> {
             }
             return Ok(vec![(name, symbol)]);
         };
-        let value = match with.iter().find(|(replaced, _)| replaced == name) {
+        let substitute = match substitutions.iter().find(|(replaced, _)| replaced == name) {
             Some((_, node)) => {
-                let level_info = self.check_argument(node, arity, outer)?;
-                let symbol = self.add_symbol(Meaning::Argument(node, outer), vec![0; arity]);
+                let level_info = self.check_argument(node, arity, outer_scope)?;
+                let symbol = self.add_symbol(Meaning::Argument(node, outer_scope), vec![0; arity]);
                 self.symbols[symbol].level_info = level_info;
                 symbol
             }
-            None => self.lookup(outer, name).filter(|it| self.symbols[*it].arities.len() == arity).ok_or_else(|| {
-                let misspelled = with.iter().map(|(it, node)| (it, node, did_you_mean(it, [name]))).find(|(.., hint)| !hint.is_empty());
+            // Without a `WITH` clause for it, the name stands for the same name in the enclosing scope.
+            None => self.lookup(outer_scope, name).filter(|it| self.symbols[*it].arities.len() == arity).ok_or_else(|| {
+                let mut hints = substitutions.iter().map(|(it, node)| (it, node, did_you_mean(it, [name])));
+                let misspelled = hints.find(|(.., hint)| !hint.is_empty());
                 match misspelled {
                     Some((it, node, hint)) => node.at.invalid(format!("this INSTANCE substitutes for `{it}`, and not for `{name}`{hint}")),
                     None => unit.at.invalid(format!("an INSTANCE of this module has nothing for {name}; write `WITH {name} <- …` there")),
                 }
             })?,
         };
-        self.note_level(unit, value, module_group)?;
+        self.note_level(unit, substitute, module_group)?;
         if !is_variable {
-            return Ok(vec![(name, value)]);
+            return Ok(vec![(name, substitute)]);
         }
-        self.instances[instance].keeps_variables &= self.is_variable(value, name);
-        let symbol =
-            self.add_symbol(Meaning::Substituted(Substitution { name, instance, value }), Vec::new());
-        self.symbols[symbol].level_info = self.symbols[value].level_info.clone();
+        self.instances[instance].keeps_variables &= self.is_variable(substitute, name);
+        let symbol = self
+            .add_symbol(Meaning::Substituted(Substitution { name, instance, value: substitute }), Vec::new());
+        self.symbols[symbol].level_info = self.symbols[substitute].level_info.clone();
         Ok(vec![(name, symbol)])
     }
 
@@ -122,7 +132,7 @@ impl<'a> SymbolTable<'a> {
             module_group.has_variables = true;
             self.require_level(&unit.at, &[level_info], Level::State)?;
         } else {
-            module_group.constants.push(LevelInfo::of(level_info.level));
+            module_group.constant_levels.push(LevelInfo::of(level_info.level));
         }
         Ok(())
     }

@@ -15,37 +15,43 @@ use super::{
 };
 use crate::expr::{Expr, Name};
 
+/// Whether a translation adds run-time checks for comparisons between values of different types from its first formula on.
+enum Comparisons {
+    Unchecked,
+    Checked,
+}
+
 pub(super) fn translate(
     modules: &Modules,
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
 ) -> Result<TranslatedModel, SpecError> {
-    let model = translate_once(modules, root, config, purpose, false)?;
+    let model = translate_once(modules, root, config, purpose, Comparisons::Unchecked)?;
     // This engine ignores `SYMMETRY` and `VIEW`, so it cannot check the comparisons that TLC makes for them.
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
         _ if !model.mixes_kinds => Ok(model),
         Some((section, node)) => Err(node
             .at
             .unsupported(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
-        // The formulas before the first conflict need guards too.
-        None => translate_once(modules, root, config, purpose, true),
+        // The formulas that were translated before the mixed types showed up lack the checks, so the translation starts over.
+        None => translate_once(modules, root, config, purpose, Comparisons::Checked),
     }
 }
 
-/// Translates the model once. If it finds that values of different kinds may be compared, the caller repeats it with `are_mixed`, which
-/// adds run-time checks.
+/// Translates the model in one pass. The result has `mixes_kinds` set if values of different types may be compared.
 fn translate_once(
     modules: &Modules,
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
-    are_mixed: bool,
+    comparisons: Comparisons,
 ) -> Result<TranslatedModel, SpecError> {
     let (names, scope) = SymbolTable::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
-    lowering.mixes_kinds = are_mixed;
+    lowering.mixes_kinds = matches!(comparisons, Comparisons::Checked);
+    // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
     let cx = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = TranslatedModel::empty(
@@ -113,7 +119,7 @@ fn translate_once(
         lowering.primed_bodies.clear();
         let formula = lowering.formula(node, cx)?;
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
-        if !is_property(&formula) {
+        if !is_supported_property(&formula) {
             return Err(node.at.unsupported(format!("the shape of the property {}", name_of(node))));
         }
         if !is_temporal(&formula) {
@@ -144,7 +150,7 @@ fn translate_once(
     }
     model.actions = mem::take(&mut lowering.actions);
     model.bounds = mem::take(&mut lowering.bounds);
-    let checked = || {
+    let checked_formulas = || {
         config
             .invariants
             .iter()
@@ -152,11 +158,12 @@ fn translate_once(
             .chain(&config.constraints)
             .chain(&config.action_constraints)
     };
-    for node in checked().chain(&config.init).chain(&config.specification) {
+    for node in checked_formulas().chain(&config.init).chain(&config.specification) {
         let symbol = lowering.names.find(&node.at, scope, name_of(node))?;
         if let Meaning::Defined { definition, .. } = lowering.names.symbols[symbol].meaning {
             model.places.insert(name_of(node).into(), definition.body.at.clone());
-            if !checked().any(|it| std::ptr::eq(it, node)) {
+            // An error without a better location is reported at the SPECIFICATION or INIT.
+            if !checked_formulas().any(|it| std::ptr::eq(it, node)) {
                 model.at = definition.body.at.clone();
             }
         }
@@ -295,7 +302,7 @@ fn parts(formula: &Expr) -> Vec<&Expr> {
 }
 
 /// Returns whether the outermost operator is about steps: `[][A]_v`, `<<A>>_v`, `WF` or `SF`.
-fn is_of_steps(formula: &Expr) -> bool {
+fn is_action_operator(formula: &Expr) -> bool {
     matches!(
         formula,
         Expr::BoxAction(..) | Expr::DiamondAction(..) | Expr::WeakFairness(..) | Expr::StrongFairness(..)
@@ -303,7 +310,7 @@ fn is_of_steps(formula: &Expr) -> bool {
 }
 
 pub(crate) fn is_temporal(formula: &Expr) -> bool {
-    is_of_steps(formula)
+    is_action_operator(formula)
         || matches!(formula, Expr::Always(_) | Expr::Eventually(_) | Expr::LeadsTo(..))
         || parts(formula).into_iter().any(is_temporal)
 }
@@ -316,7 +323,7 @@ fn is_fairness(formula: &Expr) -> bool {
 }
 
 /// TLC takes `[][A]_v` only as a conjunct of the whole property, and other actions only as `WF`, `SF`, `[]<><<A>>_v` and `<>[][A]_v`.
-fn is_property(formula: &Expr) -> bool {
+fn is_supported_property(formula: &Expr) -> bool {
     fn is_liveness(formula: &Expr) -> bool {
         match formula {
             Expr::And(..) | Expr::Forall(..) => parts(formula).into_iter().all(is_liveness),
@@ -324,15 +331,15 @@ fn is_property(formula: &Expr) -> bool {
                 true
             }
             Expr::Eventually(inner) if matches!(**inner, Expr::BoxAction(..)) => true,
-            _ => is_fairness(formula) || is_of_states(formula),
+            _ => is_fairness(formula) || has_only_state_predicates(formula),
         }
     }
-    fn is_of_states(formula: &Expr) -> bool {
-        let is_plain = !is_of_steps(formula) && !matches!(formula, Expr::Equiv(..) | Expr::If(..));
-        !is_temporal(formula) || is_plain && parts(formula).into_iter().all(is_of_states)
+    fn has_only_state_predicates(formula: &Expr) -> bool {
+        let is_plain = !is_action_operator(formula) && !matches!(formula, Expr::Equiv(..) | Expr::If(..));
+        !is_temporal(formula) || is_plain && parts(formula).into_iter().all(has_only_state_predicates)
     }
     match formula {
-        Expr::And(one, other) => is_property(one) && is_property(other),
+        Expr::And(one, other) => is_supported_property(one) && is_supported_property(other),
         Expr::BoxAction(..) => true,
         _ => is_liveness(formula),
     }

@@ -1,7 +1,8 @@
-//! Trace validation on small explicit traces: which are accepted, and how a rejection is explained.
+//! Tests of trace validation (`follow`) on small traces: which are accepted, and how a rejection is explained.
 //!
-//! `follow` validates a list of events against a spec. In a trace spec, `l` is the position in `Trace`. `Original` is an accepted trace,
-//! against which edited copies are checked.
+//! The specs are `raft/Raft` with three servers, and the toy `DICE_TRACE` below. Each event names an `action` of the spec and its `node`.
+//! An event may add the received message `m`, and the node's state after the step, `post`. The spec's variable `l` is the position of the
+//! next event, counted from 1.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -11,7 +12,7 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tla::{Engine, Followed, Module, Original, SpecDir, TlaError, Verdict, export_for_tlc, follow};
 
-/// Returns a pre-vote request, and a reply that grants it.
+/// Returns a trace in which n1 gets the pre-vote of n2, and then starts an election.
 fn pre_vote_trace() -> Vec<Value> {
     let request = json!({"type": "PreVote", "term": 0, "from": "n1", "lastTerm": 0, "lastIndex": 0});
     let reply = json!({"type": "PreVoteReply", "term": 0, "from": "n2", "to": "n1", "granted": true});
@@ -50,7 +51,7 @@ fn rejection_reason(
 
 #[test]
 #[ignore = "slow"]
-fn what_the_spec_does_is_accepted_and_so_is_its_beginning() {
+fn a_valid_trace_and_all_its_prefixes_are_accepted() {
     let events = pre_vote_trace();
     for up_to in 0..=events.len() {
         let accepted = Followed::Accepted { states: up_to as u64 + 1 };
@@ -59,7 +60,7 @@ fn what_the_spec_does_is_accepted_and_so_is_its_beginning() {
 }
 
 #[test]
-fn an_action_too_early_is_not_enabled_for_want_of_votes() {
+fn an_election_without_a_quorum_of_pre_votes_is_rejected() {
     let mut events = pre_vote_trace();
     events.remove(2);
     let conjunct = "in CoreStartElection, MayStartElection, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3";
@@ -83,7 +84,7 @@ fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
 }
 
 #[test]
-fn another_state_than_was_seen_is_reported_as_such() {
+fn a_wrong_recorded_state_is_rejected() {
     let mut events = pre_vote_trace();
     events[3]["post"]["votedFor"] = json!("n2");
     let conjunct = "in Post: votedFor'[s] = Ev.post.votedFor, which is \"n1\" = \"n2\"";
@@ -213,8 +214,8 @@ fn a_property_that_breaks_is_a_rejection() {
     assert_eq!(rejected.conjunct.as_deref(), Some("thrown # 6, which is 6 # 6 (DiceTrace.tla:14)"));
 }
 
-/// Reads a module with its cfg as any spec is read, and finds the verdict as TLC does.
-fn reaches_its_end(module: &Path) -> bool {
+/// Model-checks an exported trace, as TLC would. The invariant `TraceNotAccepted` is violated exactly if the whole trace can be matched.
+fn is_accepted_by_model_check(module: &Path) -> bool {
     let cfg = fs::read_to_string(module.with_extension("cfg")).expect("a cfg") + "\nCHECK_DEADLOCK FALSE";
     let scratch = crate::modules::empty_spec_dir();
     let model =
@@ -231,7 +232,7 @@ fn an_exported_trace_has_the_same_verdict() {
     for (events, is_accepted) in [(&elected_leader_trace()[..], true), (&elected_leader_trace()[1..], false)]
     {
         export_for_tlc(&specs, "raft/Raft", &nodes, events, &folder).expect("it can be written");
-        assert_eq!(reaches_its_end(&folder.join("Run.tla")), is_accepted);
+        assert_eq!(is_accepted_by_model_check(&folder.join("Run.tla")), is_accepted);
     }
 }
 
@@ -244,13 +245,13 @@ fn the_examples_for_tlc_are_accepted() {
     let examples: Vec<PathBuf> = files.map(|file| file.path()).filter(is_example).collect();
     assert!(examples.len() >= 11, "only {examples:?}");
     for example in examples {
-        assert!(reaches_its_end(&example), "{} is rejected", example.display());
+        assert!(is_accepted_by_model_check(&example), "{} is rejected", example.display());
     }
 }
 
-/// Only the event after the one choice says which face it was.
+/// One throw has six possible results, and only the next event reveals which it was. Validation must keep all six until then.
 #[test]
-fn a_choice_is_kept_open_wherever_it_falls() {
+fn a_later_event_resolves_a_choice_at_any_position() {
     let specs = dice_specs("");
     for choice in 0..10 {
         let mut events = vec![throw(1); 12];
@@ -261,7 +262,8 @@ fn a_choice_is_kept_open_wherever_it_falls() {
     }
 }
 
-/// A copy has the verdict that it would have alone, though only its end is followed.
+/// `Original` keeps the states of an accepted trace, and validates an edited copy only from the first difference on. The verdict must be
+/// that of a full validation.
 #[test]
 #[ignore = "slow"]
 fn a_copy_is_judged_from_where_it_differs() {

@@ -1,9 +1,11 @@
-//! Checks that the messages, records and responses of a run match what the spec sees.
+//! Checks the parts of a recorded run that trace validation against a TLA+ spec cannot see.
 //!
-//! A trace spec reads events, the messages that are handled, and views. The audit ties the rest of a step to these: a message that is
-//! handled is one that was sent, the records add up to the view, and a [`Judge`] checks the responses to clients.
+//! The spec sees only events, received messages, and each node's view (the part of its state that traces record). The audit also checks
+//! that:
 //!
-//! A record is a write to a node's disk, and a view is the part of its state that traces record.
+//! - every received message or response was really sent;
+//! - the records that a node wrote to its disk add up to the state in its view;
+//! - the responses to clients are correct, according to the algorithm's [`Judge`].
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     fmt,
@@ -54,6 +56,7 @@ pub struct Context<'a, N: Node> {
     requests: &'a Requests<N>,
 }
 
+/// The requests that nodes have received, by client and call number.
 type Requests<N> = BTreeMap<(ClientId, u64), Vec<<N as Node>::Request>>;
 
 impl<'a, N: Node> Context<'a, N> {
@@ -72,6 +75,7 @@ pub(super) enum Breach {
     Promise(String),
 }
 
+/// Tracks the disks, requests and sent messages of a run of the algorithm `A`.
 pub(super) struct Audit<A: Conforms> {
     judge: Option<Box<dyn Judge<A::Node>>>,
     disks: BTreeMap<NodeId, Disk<A::Node>>,
@@ -262,20 +266,21 @@ impl<A: Conforms> Audit<A> {
             let (disk, records) = (&disk.written, disk.records());
             judge.stepped(&Context { node, input, action, disk, records, view, requests });
         }
-        check_disk_matches_view(&A::on_disk(&disk.written), || A::post(view))
+        let view_as_json = || A::post(view);
+        check_disk_matches_view(&A::on_disk(&disk.written), view_as_json)
     }
 }
 
 /// Compares what the records say with the same fields of the view.
 fn check_disk_matches_view(
     on_disk: &serde_json::Value,
-    post: impl Fn() -> serde_json::Value,
+    view_as_json: impl Fn() -> serde_json::Value,
 ) -> Result<(), Breach> {
     let Some(on_disk) = on_disk.as_object() else { return Ok(()) };
-    let post = post();
-    match on_disk.iter().find(|(name, value)| post[*name] != **value) {
+    let view = view_as_json();
+    match on_disk.iter().find(|(name, value)| view[*name] != **value) {
         Some((name, value)) => {
-            Err(Breach::Contract(format!("has {name} = {}, and its records say {value}", post[name])))
+            Err(Breach::Contract(format!("has {name} = {}, and its records say {value}", view[name])))
         }
         None => Ok(()),
     }
@@ -297,7 +302,7 @@ pub fn shown(value: &impl Serialize) -> String {
     synod_film::text::truncated(&serde_json::to_string(value).unwrap_or_default(), 240)
 }
 
-/// Compares a response with the expected one.
+/// Returns an error that describes the difference, unless the response is the expected one.
 pub fn differs<T: Serialize + PartialEq>(caller: Caller, reported: &T, expected: &T) -> Result<(), String> {
     if reported == expected {
         return Ok(());
@@ -305,7 +310,7 @@ pub fn differs<T: Serialize + PartialEq>(caller: Caller, reported: &T, expected:
     Err(format!("answers {} with {}, but {} is expected", call(caller), shown(reported), shown(expected)))
 }
 
-/// Does the same as [`differs`], with a result for each request that was made under the call's number.
+/// Works like [`differs`], but accepts any of several responses: one for each request that was made under the call's number.
 pub fn is_among<T: Serialize + PartialEq>(
     caller: Caller,
     reported: &T,

@@ -8,17 +8,19 @@ use synod_simulator::untimed::Address;
 
 use super::Line;
 
-/// The nodes, network and clients of an untimed run.
+/// The nodes, network and clients of a run in which the debugger chooses each delivery, timer and crash.
 #[doc(hidden)]
 pub trait Cluster {
-    /// Executes an action, given as a line of a replay file. `at_us` replaces its time. Returns `None` if it is invalid or not enabled.
+    /// Executes an action, given in JSON as in a replay file. `at_us` replaces its time. Returns the line to record for it, or `None` if
+    /// the action is invalid or not enabled.
     fn act(&mut self, action: &str, at_us: Option<u64>) -> Option<Line>;
     /// Returns the time of the last action, in microseconds.
     fn now_us(&self) -> u64;
-    /// Writes the steps since the last call to the camera, and returns how many steps there were in all.
+    /// Passes the steps since the last call to `camera`, which builds the HTML timeline. Returns the number of all steps so far.
     fn record(&mut self, camera: &mut Camera) -> u64;
-    /// Returns the packets in flight in the order of their sending, each with a number that it keeps.
+    /// Returns the packets in flight, oldest first. Each has a stable number, and the `Address` by which an action selects it.
     fn packets(&self) -> Vec<(u64, Address)>;
+    /// Returns the payload of a packet, or `None` if no such packet is in flight.
     fn content(&self, packet: &Address) -> Option<Content>;
     fn timers(&self) -> Vec<Timer>;
     fn is_up(&self, node: NodeId) -> bool;
@@ -28,8 +30,10 @@ pub trait Cluster {
     fn request(&self, client: ClientId, seed: u64) -> Json;
     /// Returns the violation of an invariant, or of the guarantee to clients.
     fn violation(&self) -> Option<Violation>;
-    /// Returns the violation under its most precise name, which [`verdicts`](Cluster::verdicts) uses. Replay files have the promise's name.
+    /// Returns the same violation under its most precise name, such as "Strict Serializability", which [`verdicts`](Cluster::verdicts)
+    /// uses. Replay files keep the name that `violation` gives.
     fn shown_violation(&self) -> Option<Violation>;
+    /// Says for each property whether it holds so far, is violated, or was not checked.
     fn verdicts(&self) -> Verdicts;
 }
 
@@ -39,9 +43,9 @@ pub trait Cluster {
 pub struct Content {
     pub text: String,
     pub value: Json,
-    /// The name and the look that the algorithm gives the message, if it has one.
+    /// The label and the style of the message's arrow, if the algorithm defines them.
     pub look: Option<(String, Look)>,
-    /// Present for a redirect of the client's current attempt, with the node that it names.
+    /// `Some` if the packet redirects the client's current attempt. The inner value is the node to try next, if the sender knows one.
     pub redirect: Option<Option<NodeId>>,
 }
 
@@ -54,5 +58,6 @@ pub struct Timer {
     pub name: String,
     /// The step that set it, and the index of that effect.
     pub set_by: (u64, usize),
+    /// The range of the timer's delay.
     pub after: Range<Duration>,
 }

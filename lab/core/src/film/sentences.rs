@@ -1,7 +1,13 @@
 //! Describes the events of a step in whole sentences, for students.
 //!
-//! An event's own caption is terse, because it also has to fit a column of a terminal. Lesson files quote it, so it stays as it is. A
-//! phrase says the same in plain words, and has the node as its subject: `becomes the leader of term 2`.
+//! An algorithm's `Captions` are terse, because they must fit a column of a terminal, and lesson files quote them. `in_sentences` adds a
+//! longer phrase for each event, and `join` makes sentences of the phrases of one step:
+//!
+//! ```text
+//! caption    LEADS TERM 2
+//! phrase     becomes the leader of term 2
+//! sentence   n1 becomes the leader of term 2, and sends a heartbeat.
+//! ```
 use synod_film::{InSnapshot, Look};
 use synod_protocol::{Node, NodeId, Step};
 
@@ -30,7 +36,7 @@ pub fn counted(count: impl Into<u64>, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Joins the phrases of a step. Two plain ones share a sentence.
+/// Joins the phrases of a step into sentences about the node. Two simple phrases are combined with "and".
 pub(super) fn join(node: NodeId, mut phrases: Vec<String>) -> Option<String> {
     phrases.retain(|phrase| !phrase.is_empty());
     phrases.dedup();
@@ -48,6 +54,7 @@ pub(super) fn join(node: NodeId, mut phrases: Vec<String>) -> Option<String> {
     (!sentences.is_empty()).then(|| format!("{node} {}.", sentences.join(". It ")))
 }
 
+/// Overrides `phrase`, and delegates all other methods to the algorithm's captions.
 struct InSentences<N: Node> {
     captions: Box<dyn Captions<N>>,
     phrase: Phrase<N>,
@@ -55,6 +62,7 @@ struct InSentences<N: Node> {
 
 impl<N: Node> Captions<N> for InSentences<N> {
     fn phrase(&self, step: &Step<'_, N>, event: &N::Event, caption: Option<&str>) -> Option<String> {
+        // An event without a phrase keeps its caption, without the capitals that highlight it in a terminal.
         (self.phrase)(step, event).or_else(|| caption.map(without_emphasis))
     }
 

@@ -1,7 +1,8 @@
 //! Tests that diagrams, the HTML timeline, the summary and OpenTelemetry traces all follow from `Simulated::describe`.
 //!
-//! That method returns a `Note` for each event, here of a made-up election. The summary has the `major` notes, and the `detail` ones only
-//! if verbose. For traces, the narrator derives a `Verdict` (a request is granted or refused) or a `Turn` (a change of leadership).
+//! The fixture is a made-up election (`EVENTS`): n1 becomes a candidate in term 4, refuses n2 its vote, wins with the vote of n3, sends a
+//! heartbeat, and steps down. `describe` returns a `Note` for each event, with its text, its meaning for the election, and its
+//! importance. The summary always has `major` notes, and `detail` notes only if it is verbose. Only diagrams show `routine` notes.
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
@@ -73,7 +74,10 @@ impl Simulated for Election<true> {
 
     fn describe(event: &ElectionEvent) -> Note {
         match event {
-            ElectionEvent::BecameCandidate => Note::new("stands").stands("vote", "term", 4).detail(),
+            ElectionEvent::BecameCandidate => {
+                let (asks_for, epoch_name, epoch) = ("vote", "term", 4);
+                Note::new("stands").stands(asks_for, epoch_name, epoch).detail()
+            }
             ElectionEvent::Refused => Note::new("refuses n2").refuses("it voted for n1"),
             // The voter is made up from the term: n2 votes in term 3, and n3 in term 4.
             ElectionEvent::GotVote(term) => Note::silent().gets_vote(NodeId(*term as u32 - 1), term),
@@ -103,6 +107,7 @@ const EVENTS: [ElectionEvent; 7] = [
     ElectionEvent::GaveUp,
 ];
 
+/// Returns a step of n1 for each of `EVENTS`.
 fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
     let step = |(event, number): (ElectionEvent, u64)| {
         let input = Cow::Owned(Input::Timer(()));
@@ -116,12 +121,14 @@ fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
 
 /// Returns the captions of the timeline, and its roles without repetitions.
 fn timeline<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
-    let mut film = interpreter::<A>(&Header::new(A::NAME, 0, 3, Json::Null)).expect("there is one");
+    let (seed, nodes) = (0, 3);
+    let mut step_reader =
+        interpreter::<A>(&Header::new(A::NAME, seed, nodes, Json::Null)).expect("there is one");
     let mut captions = Vec::new();
     let mut roles = Vec::new();
     for step in steps(view) {
-        roles.push(film.step(&serde_json::to_vec(&step).expect("a step is JSON")).role);
-        captions.extend(film.caption());
+        roles.push(step_reader.step(&serde_json::to_vec(&step).expect("a step is JSON")).role);
+        captions.extend(step_reader.caption());
     }
     roles.dedup();
     (captions, roles)
@@ -150,7 +157,8 @@ fn a_timeline_has_the_reasons_and_the_roles() {
     assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
     let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
     assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
-    assert_eq!(timeline::<Election<true>>(Some("follower")).1, [None], "the role in a view counts more");
+    let (_, roles_from_notes) = timeline::<Election<true>>(Some("follower"));
+    assert_eq!(roles_from_notes, [None], "the role in a view counts more");
 }
 
 #[test]
@@ -161,12 +169,12 @@ fn a_summary_has_the_important_events_and_who_elected_the_leader() {
 }
 
 #[test]
-fn traces_have_the_verdicts_and_the_turns() {
+fn traces_have_refused_votes_and_changes_of_role() {
     let mut narrator = Election::<true>::narrator();
     let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));
-    let asks = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
-    assert_eq!(narrator.turn(node, &ElectionEvent::BecameCandidate), Some(asks));
+    let asks_for_votes = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
+    assert_eq!(narrator.turn(node, &ElectionEvent::BecameCandidate), Some(asks_for_votes));
     assert!(
         matches!(narrator.turn(node, &ElectionEvent::Won), Some(Turn::Leads { term, .. }) if term == "term 04")
     );

@@ -129,6 +129,7 @@ impl<N: Node> Observer<N> for UntilOldDisk<N> {
     }
 }
 
+/// Wraps the checks in `UntilOldDisk`, unless they cope with an old disk, or the algorithm never has a disk replaced.
 fn until_old_disk<A: Simulated>(
     checks: Box<dyn Invariants<A::Node>>,
     covers: fn(&str) -> bool,
@@ -165,7 +166,7 @@ fn label<A: Simulated>(input: &Input<A::Node>) -> String {
     }
 }
 
-/// Returns all checks that run after each step.
+/// Returns all checks that run after each step: one for endless message loops, and the invariants of the nodes that are not Byzantine.
 #[inline(never)]
 pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     let loop_check = Labelled { checks: MessageLoopCheck::default(), label: label::<A> };
@@ -180,13 +181,13 @@ pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     }
 }
 
-/// Returns the algorithm's own invariants and the check of its reads, if it has either.
+/// Returns the algorithm's own invariants, and the check that a quorum has confirmed each read. Returns `None` if it has neither.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
-    let is_own = |name: &str| {
+    let is_algorithm_invariant = |name: &str| {
         ![CONFIRMED_READS, Violation::LIVENESS, synod_simulator::CONVERGENCE, A::promise().property()]
             .contains(&name)
     };
-    let invariants = until_old_disk::<A>(A::invariants(), is_own);
+    let invariants = until_old_disk::<A>(A::invariants(), is_algorithm_invariant);
     match A::confirmed_reads() {
         Some(reads) => {
             let reads =
@@ -210,11 +211,12 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
     names
 }
 
-/// Returns the names of the algorithm's own properties: the invariants, the promise to clients, and convergence.
+/// Returns the names of the algorithm's own properties: the invariants, the consistency model, such as linearizability, and convergence.
 pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
     let mut properties = invariant_names::<A>(config);
-    let promise = A::promise();
-    properties.extend((!promise.is_nothing()).then(|| promise.property()));
-    properties.extend(A::disagreement().map(|_| synod_simulator::CONVERGENCE));
+    let consistency_model = A::promise();
+    properties.extend((!consistency_model.is_nothing()).then(|| consistency_model.property()));
+    let convergence_check = A::disagreement();
+    properties.extend(convergence_check.map(|_| synod_simulator::CONVERGENCE));
     properties
 }

@@ -1,6 +1,7 @@
-//! A cluster that stays in memory between the debugger's actions, without the types of its algorithm.
+//! Implements the debugger's type-erased `Cluster` for each algorithm. The cluster stays in memory between the user's actions.
 //!
-//! The cluster buffers its steps as trace lines, from which a `Camera` builds the HTML timeline.
+//! A session starts from a replay file's contents (a `Counterexample`, although it need not fail). The cluster buffers its steps as trace
+//! lines, from which a `Camera` builds the HTML timeline.
 use std::{cell::RefCell, collections::BTreeSet, io::Write};
 
 use serde_json::Value as Json;
@@ -36,9 +37,9 @@ pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
 
 /// Implements [`boot`] for one algorithm.
 pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
-    let node = node_config_from_json::<A>(&run.node);
-    let properties = Properties::of::<A>(&node);
-    let checker = UntimedChecker::<A>::of(run.nodes, node, &run.node);
+    let node_config = node_config_from_json::<A>(&run.node);
+    let properties = Properties::of::<A>(&node_config);
+    let checker = UntimedChecker::<A>::of(run.nodes, node_config, &run.node);
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
@@ -51,13 +52,13 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     })));
     let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
-    let history = HistoryVerdict::Consistent;
+    let consistency = HistoryVerdict::Consistent;
     Box::new(TypedCluster::<A> {
         cluster: checker.world(run.nodes, recorder, random_choices),
         recorder,
         properties,
-        history,
-        answered: 0,
+        consistency,
+        answered_calls: 0,
     })
 }
 
@@ -66,9 +67,9 @@ struct TypedCluster<A: Simulated> {
     cluster: UntimedCluster<A::Node, DynObserver<'static, A::Node>>,
     recorder: &'static RefCell<Recorder<A::Node>>,
     properties: Properties,
-    /// The verdict on the clients' history, and how many responses it had.
-    history: HistoryVerdict,
-    answered: usize,
+    /// The cached verdict on the clients' history, and the number of responses that it covers.
+    consistency: HistoryVerdict,
+    answered_calls: usize,
 }
 
 /// Observes each step: buffers its trace line, tracks the armed timers, and checks the invariants.
@@ -126,6 +127,7 @@ impl<A: Simulated> TypedCluster<A> {
     fn unwritten_values(&self) -> impl Iterator<Item = i64> {
         let mut written = BTreeSet::new();
         for call in self.cluster.calls() {
+            // `renumber` maps each value that a request writes. Here it only visits them.
             A::renumber(&mut call.request.clone(), &mut |value| {
                 written.insert(value);
                 value
@@ -144,11 +146,11 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         if !scheduled.execute(&mut self.cluster) {
             return None;
         }
-        let answered = self.cluster.calls().iter().filter(|call| call.returned.is_some()).count();
+        let answered_calls = self.cluster.calls().iter().filter(|call| call.returned.is_some()).count();
         // Only a new call or a new answer changes the history, so other actions need no new check.
-        if answered != self.answered || matches!(scheduled.action, Action::Request { .. }) {
-            self.history = history_verdict::<A>(self.cluster.calls());
-            self.answered = answered;
+        if answered_calls != self.answered_calls || matches!(scheduled.action, Action::Request { .. }) {
+            self.consistency = history_verdict::<A>(self.cluster.calls());
+            self.answered_calls = answered_calls;
         }
         Some(scheduled.line())
     }
@@ -218,6 +220,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         let (client, nth) = self.cluster.next_call(client);
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
         let mut request = A::request(client, nth, &mut draws);
+        // The workload's long values are replaced by small ones, which are easier to read.
         let mut unwritten = self.unwritten_values();
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
         // Some requests quote an earlier response, such as a fencing token.
@@ -228,7 +231,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
     }
 
     fn violation(&self) -> Option<Violation> {
-        match (self.cluster.violation(), &self.history) {
+        match (self.cluster.violation(), &self.consistency) {
             (Some(violation), _) | (None, HistoryVerdict::Violated(violation)) => Some(violation.clone()),
             _ => None,
         }
@@ -236,9 +239,13 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
 
     fn shown_violation(&self) -> Option<Violation> {
         let violation = self.violation()?;
-        let is_strict_only =
+        let violates_only_real_time_order =
             self.cluster.violation().is_none() && A::promise().fails_only_strictness(self.cluster.calls());
-        Some(if is_strict_only { Violation::new(STRICT_SERIALIZABILITY, violation.story) } else { violation })
+        if !violates_only_real_time_order {
+            return Some(violation);
+        }
+        let message = violation.story;
+        Some(Violation::new(STRICT_SERIALIZABILITY, message))
     }
 
     fn verdicts(&self) -> Verdicts {
@@ -247,10 +254,10 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             stopped: None,
             liveness: None,
             requirements: None,
-            has_answers: self.answered > 0,
+            has_answers: self.answered_calls > 0,
         };
         let not_checked = |name: &str| self.recorder.borrow().invariants.as_ref()?.not_checked(name);
-        let mut verdicts = self.properties.verdicts(&end, Some(&self.history.result()), &not_checked);
+        let mut verdicts = self.properties.verdicts(&end, Some(&self.consistency.result()), &not_checked);
         if let Some(violation) = self.shown_violation() {
             if violation.property == STRICT_SERIALIZABILITY {
                 verdicts.set(A::promise().property(), Verdict::Holds);

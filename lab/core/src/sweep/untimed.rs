@@ -1,6 +1,7 @@
-//! Decides whether the seeds of a sweep add their untimed runs, and writes the notes that tell the user what the options skip or change.
+//! Decides whether a sweep makes untimed runs, and writes the notes that tell the user what the options skip or change.
 //!
-//! An old disk is a replaced disk that boots again, which only an untimed run can simulate.
+//! Each seed simulates the algorithm (the `Subject`) once in virtual time. Normally it adds untimed runs, which order deliveries and
+//! timers freely. Only those can boot an old disk: one that was replaced, and comes back beside its replacement.
 use synod_simulator::{Config, Fault};
 
 use super::Options;
@@ -14,7 +15,7 @@ impl Options {
     /// Returns notes on untimed runs that are skipped, on times that were fitted to a slow network, and on settings that are never mixed.
     pub fn notes(&self, subject: &Subject) -> Vec<String> {
         let mut notes = Vec::new();
-        if let Some(why) = self.why_only_timed(subject) {
+        if let Some(why) = self.why_untimed_runs_are_skipped(subject) {
             let search = if self.has_search_settings() { ", and with them the guided search" } else { "" };
             notes.push(format!("the untimed runs are skipped{search}, because {why}"));
         }
@@ -37,26 +38,29 @@ impl Options {
     /// Tells a user who has asked for old disks what the sweep makes of that.
     fn old_disk_note(&self, subject: &Subject) -> Option<String> {
         let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
-        let mut asked = Config::new(0);
-        asked.set_knob(name, value).ok()?;
-        asked.extra().old_disk_share.filter(|share| *share > 0.0)?;
-        let keeps_disks =
+        // A scratch configuration parses the setting's value.
+        let mut parsed = Config::new(0);
+        parsed.set_knob(name, value).ok()?;
+        parsed.extra().old_disk_share.filter(|share| *share > 0.0)?;
+        let why_no_disk_is_lost =
             (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
-        if let Some(why) = keeps_disks.or(subject.only_timed()) {
+        if let Some(why) = why_no_disk_is_lost.or(subject.only_timed()) {
             return Some(format!("no old disk boots, because {why}"));
         }
-        self.why_only_timed(subject)?;
+        // A note is needed only if the other untimed runs are skipped.
+        self.why_untimed_runs_are_skipped(subject)?;
         Some("the untimed runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned())
     }
 
+    /// Returns whether the user has given a `search.*` setting, which configures the guided search.
     pub(crate) fn has_search_settings(&self) -> bool {
         self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH))
     }
 
     /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm need not survive that, or if
     /// they would ignore what the user has asked for.
-    fn why_only_timed(&self, subject: &Subject) -> Option<String> {
-        let is_honoured = |name: &str| {
+    fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
+        let applies_to_untimed_runs = |name: &str| {
             name.starts_with(byzantine::PREFIX)
                 || name.starts_with(SEARCH)
                 || name.starts_with(MIXED)
@@ -70,7 +74,7 @@ impl Options {
         } else if subject.faults.iter().any(|fault| !self.faults.contains(fault)) {
             Some("they cannot be limited to the chosen faults".to_owned())
         } else {
-            let (name, _) = self.overrides.set.iter().find(|(name, _)| !is_honoured(name))?;
+            let (name, _) = self.overrides.set.iter().find(|(name, _)| !applies_to_untimed_runs(name))?;
             Some(format!("they would ignore the setting {name}"))
         }
     }
@@ -78,7 +82,7 @@ impl Options {
     /// Returns the configuration for the untimed runs of a seed, given that of its timed run. Returns `None` if they are skipped.
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
-        let only_old_disk = self.why_only_timed(subject).is_some();
+        let only_old_disk = self.why_untimed_runs_are_skipped(subject).is_some();
         if only_old_disk {
             // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
             timed.extra().old_disk_share?;

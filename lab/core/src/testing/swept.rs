@@ -1,6 +1,6 @@
 //! [`Sweep`] runs a sweep as a test: first the replay files that earlier failures saved, then the seeds.
 //!
-//! The test passes only if it could have failed.
+//! The test also fails if it proves too little: if it has no seeds, too many seeds have no verdict, or runs are not deterministic.
 use std::{env, ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
@@ -93,12 +93,13 @@ pub struct Sweep {
     subject: &'static Subject,
     /// Lists the steps of a run as text, for the reports of hangs and of nondeterminism.
     collect_steps: CollectSteps,
+    /// The test's name, and the folder of its saved failures.
     test: Test,
     poll_interval: Duration,
     shrink_time_limit: Duration,
     keep_going: bool,
     shows_settings: bool,
-    /// The properties that not every subject offers, each with what it needs.
+    /// The name of each property that is checked only on request, with what the user must supply for that check.
     optional_properties: &'static [(&'static str, &'static str)],
     faults: Option<Vec<Fault>>,
     overrides: Overrides,
@@ -246,12 +247,12 @@ impl Sweep {
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
         // `hung::sweep` runs the seeds under a watchdog. `coverage` says how many seeds have checked each property.
-        let (Swept { tally, refused }, coverage) =
+        let (Swept { tally, refused: invalid_config }, coverage) =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
                 Err(hung_seed) => return Err(self.hang_report(hung_seed, &options)),
             };
-        if let Some((seed, error)) = refused {
+        if let Some((seed, error)) = invalid_config {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
         }
         if !tally.violated.is_empty() {
@@ -285,19 +286,19 @@ impl Sweep {
                 print_uncaptured(&format!("warning: {}: {warning}", self.test.name));
             }
         }
-        let can_spare = |nodes: u32| {
+        let can_lose_a_disk = |nodes: u32| {
             let tolerance = (subject.tolerance)(&Default::default(), nodes);
             (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
         };
-        if options.faults.contains(&Fault::Wipe) && !can_spare(subject.least_nodes.max(5)) {
+        if options.faults.contains(&Fault::Wipe) && !can_lose_a_disk(subject.least_nodes.max(5)) {
             print_uncaptured(&format!(
                 "warning: {} has `Fault::Wipe` among its faults, but its `tolerance` needs every disk, so none was replaced",
                 subject.name
             ));
         }
-        let unreached: Vec<_> = tally.sometimes.unreached().collect();
-        if !unreached.is_empty() {
-            println!("untested: no seed reached {}", unreached.join(", "));
+        let unreached_goals: Vec<_> = tally.sometimes.unreached().collect();
+        if !unreached_goals.is_empty() {
+            println!("untested: no seed reached {}", unreached_goals.join(", "));
         }
         Ok(())
     }
@@ -305,6 +306,8 @@ impl Sweep {
     /// Validates the settings, because a run would silently ignore an unknown one.
     fn options(&self, from: u64, to: u64) -> Result<Options, String> {
         let faults = self.faults.clone().unwrap_or_else(|| self.subject.faults.to_vec());
+        // A scratch configuration validates the simulator's settings. Drawing the first seed's configuration then validates those of the
+        // nodes.
         for (name, value) in self.overrides.set.iter().filter(|it| !node_knobs::is_of_nodes(it)) {
             Config::new(0).set_knob(name, value).map_err(|error| format!("{name}={value}: {error}"))?;
         }
@@ -328,8 +331,9 @@ impl Sweep {
             }
         };
         let first = tally.undecided.iter().copied().min().unwrap_or_default();
-        let alone = Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
-        if let Ok((_, coverage)) = hung::sweep(self.subject, alone, self.poll_interval) {
+        let only_first_seed =
+            Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
+        if let Ok((_, coverage)) = hung::sweep(self.subject, only_first_seed, self.poll_interval) {
             let unchecked = coverage.iter().filter(|it| it.not_checked > 0);
             report.extend(unchecked.map(|it| format!("\n  {}: {}", it.property, it.reason())));
         }
@@ -393,15 +397,17 @@ impl Sweep {
         )
     }
 
-    /// Returns the command that repeats a seed. A guided search repeats its find only with the same budget.
+    /// Returns the command that repeats a seed. A guided search finds the same failure only with the same budget.
     fn command_for(&self, seed: u64) -> String {
         let budget = env::var(SEARCH_STEPS).map(|steps| format!("{SEARCH_STEPS}={} ", steps.trim()));
         format!("{}SYNOD_SEED={seed} {}", budget.unwrap_or_default(), self.test.command())
     }
 
     /// Returns the lines between the headline and the diagram: the settings if they are wanted, and a note on shrinking.
-    fn notes(&self, found: &Counterexample, note: Option<String>) -> Option<String> {
-        let Some(settings) = found.node.as_object().filter(|_| self.shows_settings) else { return note };
+    fn notes(&self, counterexample: &Counterexample, note: Option<String>) -> Option<String> {
+        let Some(settings) = counterexample.node.as_object().filter(|_| self.shows_settings) else {
+            return note;
+        };
         let settings: Vec<_> = settings.iter().map(|(name, value)| format!("{name}={value}")).collect();
         Some(format!(
             "  settings: {}{}",
@@ -439,23 +445,25 @@ impl Sweep {
     /// again.
     fn replay_saved_failure(&self, saved: &SavedFailure) -> Result<(), String> {
         let run_again = || saved.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
-        let found = match saved.read(self.subject) {
-            Ok(found) => found,
+        let counterexample = match saved.read(self.subject) {
+            Ok(counterexample) => counterexample,
             Err(why) => {
                 run_again()?;
                 return Err(saved.unreadable(&why));
             }
         };
-        let replay = || (self.subject.replay)(&found, Until::default());
-        let replayed = step_log::logged(found.seed, "replay", replay).map_err(|error| error.to_string())?;
+        let replay = || (self.subject.replay)(&counterexample, Until::default());
+        let replayed =
+            step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;
         if let Some(violation) = replayed.violation {
             let _muted = step_log::mute();
-            let found = Counterexample { violation, ..found };
-            let notes = self.notes(&found, Some(REPLAY_NOTE.to_owned()));
+            let counterexample = Counterexample { violation, ..counterexample };
+            let notes = self.notes(&counterexample, Some(REPLAY_NOTE.to_owned()));
+            let unshrunk_length = None;
             return Err(report(
                 self.subject,
-                &found,
-                None,
+                &counterexample,
+                unshrunk_length,
                 notes,
                 Some(self.test.command()),
                 Some((&saved.path, Ok(()))),

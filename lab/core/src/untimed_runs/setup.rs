@@ -4,11 +4,10 @@
 //!
 //! - random walks, and sometimes a guided search;
 //! - a run with late replies, which arrive while their receiver awaits the reply to a newer request;
-//! - a race, in which rivals take turns with the same voters;
+//! - a race, in which competing nodes, such as two candidates, take turns to reach the same voters;
 //! - sometimes a run with an old disk: a replaced disk that boots again.
 //!
-//! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result. `run` is the configuration of the
-//! seed's timed run.
+//! A `Setup` boots a cluster, lets one of the simulator's schedulers drive it, and checks the result.
 use synod_protocol::{NodeId, Nodes};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
@@ -50,16 +49,17 @@ pub(super) struct Setup<A: Simulated> {
 
 impl<A: Simulated> Setup<A> {
     /// Draws the setup of the random walks.
-    pub(super) fn for_walks(run: &Config, draws: &mut Draws) -> Self {
-        let nodes = drawn_size(run, draws);
-        let loses_disks = Self::may_lose_disks(run) && draws.chance(0.75);
-        Setup::new(run, nodes, loses_disks, draws.bits(), draws).with_drawn_or_default_workload(draws)
+    pub(super) fn for_walks(timed_config: &Config, draws: &mut Draws) -> Self {
+        let nodes = drawn_size(timed_config, draws);
+        let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.75);
+        Setup::new(timed_config, nodes, loses_disks, draws.bits(), draws)
+            .with_drawn_or_default_workload(draws)
     }
 
-    /// A sweep has few searches, so each may lose disks if the algorithm tolerates that. Most styles of its walks keep them anyway.
-    pub(super) fn for_search(run: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
-        let nodes = nodes.unwrap_or_else(|| drawn_size(run, draws));
-        Setup::new(run, nodes, Self::may_lose_disks(run), draws.bits(), draws)
+    /// Draws the setup of a guided search. A sweep has few searches, so each may lose disks if the algorithm tolerates that.
+    pub(super) fn for_search(timed_config: &Config, nodes: Option<u32>, draws: &mut Draws) -> Self {
+        let nodes = nodes.unwrap_or_else(|| drawn_size(timed_config, draws));
+        Setup::new(timed_config, nodes, Self::may_lose_disks(timed_config), draws.bits(), draws)
             .with_drawn_or_default_workload(draws)
     }
 
@@ -69,18 +69,21 @@ impl<A: Simulated> Setup<A> {
     }
 
     /// Runs that lose disks mostly get five nodes, because only then can a majority know nothing of two lost disks.
-    pub(super) fn for_late_replies(run: &Config, draws: &mut Draws) -> Self {
-        let loses_disks = Self::may_lose_disks(run) && draws.chance(0.5);
+    pub(super) fn for_late_replies(timed_config: &Config, draws: &mut Draws) -> Self {
+        let loses_disks = Self::may_lose_disks(timed_config) && draws.chance(0.5);
         let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 };
-        Setup::new(run, nodes, loses_disks, !run.seed, draws)
+        let choice_seed = !timed_config.seed;
+        Setup::new(timed_config, nodes, loses_disks, choice_seed, draws)
     }
 
     /// Draws the setup of a run in which a replaced disk boots again. Some sizes and workloads can spare no disk,
     /// so this draws a few times.
-    pub(super) fn for_old_disk(run: &Config, draws: &mut Draws) -> Self {
+    pub(super) fn for_old_disk(timed_config: &Config, draws: &mut Draws) -> Self {
         let mut draw = || {
             let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
-            Self::new(run, nodes, true, draws.bits(), draws).with_drawn_or_default_workload(draws)
+            let loses_disks = true;
+            Self::new(timed_config, nodes, loses_disks, draws.bits(), draws)
+                .with_drawn_or_default_workload(draws)
         };
         for _ in 0..8 {
             let setup = draw();
@@ -97,17 +100,25 @@ impl<A: Simulated> Setup<A> {
         draw()
     }
 
-    pub(super) fn may_lose_disks(run: &Config) -> bool {
-        A::FAULTS.contains(&Fault::Wipe) && run.liars.plan.untimed().is_empty()
+    pub(super) fn may_lose_disks(timed_config: &Config) -> bool {
+        A::FAULTS.contains(&Fault::Wipe) && timed_config.liars.plan.untimed().is_empty()
     }
 
     /// Byzantine nodes are planned for one cluster, so a seed that has them keeps its size. So does one whose size the user has set.
-    fn new(run: &Config, nodes: u32, loses_disks: bool, choice_seed: u64, draws: &mut Draws) -> Self {
-        let liars = run.liars.plan.untimed();
-        let has_fixed_size = UntimedLimits::of(run).keeps_size || !liars.is_empty();
-        let nodes = if has_fixed_size { run.nodes } else { nodes.max(A::LEAST_NODES) };
-        let mut params = Config { load: A::drawn_load(nodes, draws), ..Config::new(run.seed) }.workload();
-        let nodes = take_size(&mut params).filter(|_| !has_fixed_size).unwrap_or(nodes);
+    fn new(
+        timed_config: &Config,
+        nodes: u32,
+        loses_disks: bool,
+        choice_seed: u64,
+        draws: &mut Draws,
+    ) -> Self {
+        let liars = timed_config.liars.plan.untimed();
+        let has_fixed_size = UntimedLimits::of(timed_config).keeps_size || !liars.is_empty();
+        let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::LEAST_NODES) };
+        let mut params =
+            Config { load: A::drawn_load(nodes, draws), ..Config::new(timed_config.seed) }.workload();
+        let size_for_workload = take_size(&mut params);
+        let nodes = size_for_workload.filter(|_| !has_fixed_size).unwrap_or(nodes);
         let mut tolerance = A::tolerance_under(&params, nodes);
         if !A::FAULTS.contains(&Fault::Crash) {
             let nodes_and_twins = liars.places(nodes);
@@ -116,15 +127,15 @@ impl<A: Simulated> Setup<A> {
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::drawn_config(nodes, draws);
-        // `Some(0)` configures the nodes for clocks that do not drift.
-        let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
+        let no_drift = Some(0);
+        let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
         Setup {
             checker,
             tolerance,
             load,
             loses_disks,
-            checks_liveness: run.liveness.operations > 0,
+            checks_liveness: timed_config.liveness.operations > 0,
             choice_seed,
         }
     }
@@ -133,7 +144,8 @@ impl<A: Simulated> Setup<A> {
     pub(super) fn boot<'a>(&self, invariants: DynObserver<'a, A::Node>) -> ObservedCluster<'a, A::Node> {
         let mut cluster =
             self.checker.world(self.checker.nodes, invariants, RandomChoices::seeded(self.choice_seed));
-        // Some bugs need timeouts that have only partly passed, so one run in four fires single ticks.
+        // If nodes count ticks, the schedulers fire the tick timer as often as a node needs to act. Some bugs need timeouts that have
+        // only partly passed, so one run in four fires single ticks instead.
         cluster.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| self.choice_seed % 4 != 2);
         cluster.may_duplicate = A::FAULTS.contains(&Fault::Duplication);
         cluster
@@ -207,7 +219,8 @@ impl<A: Simulated> Setup<A> {
         checks: Checks,
     ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
-        let violation = checker.end(cluster).or_else(|| {
+        let safety_violation = checker.end(cluster);
+        let violation = safety_violation.or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it owes no progress.
             if checks == Checks::Safety
                 || checker.liars.identities().len() as u32 > A::byzantine(checker.nodes).tolerated
@@ -231,8 +244,8 @@ impl<A: Simulated> Setup<A> {
 }
 
 /// Most bugs show soonest with three nodes. Some need four or five, and a few the size of the timed run, which may be larger.
-fn drawn_size(run: &Config, draws: &mut Draws) -> u32 {
-    [3, 3, 3, 3, 3, 3, 4, 5, 5, run.nodes][draws.below(10) as usize]
+fn drawn_size(timed_config: &Config, draws: &mut Draws) -> u32 {
+    [3, 3, 3, 3, 3, 3, 4, 5, 5, timed_config.nodes][draws.below(10) as usize]
 }
 
 type Scheduler<'a, N> = dyn FnMut(&WalkOptions<'_, N>, Option<&LostDisks<'_, N>>) -> Vec<Action<N>> + 'a;

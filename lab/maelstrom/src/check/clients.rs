@@ -1,6 +1,7 @@
-//! The few requests that clients make in a model check, and the verdict of the workload's checker on their history.
+//! The clients of `synod maelstrom check`, which model-checks a program.
 //!
-//! A doubt is an error that Maelstrom would let pass, and is reported as a warning.
+//! Each workload gets a fixed script of a few requests. `Clients::judge` passes each history that the search reaches to the workload's
+//! checker, and collects its findings over the whole search.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -8,15 +9,18 @@ use serde_json::{Value, json};
 use super::{model::Operation, steps::StepCache};
 use crate::{Call, Findings, Outcome, Test};
 
+/// An unanswered call ends at this time, which is after all other calls.
+const UNANSWERED_END_MS: u64 = 1_000_000;
+
 pub(super) struct Clients {
     test: Test,
     /// The request that each node gets after `init`.
     pub(super) setup: Option<Value>,
     /// The requests of each client, in order.
     pub(super) scripts: Vec<Vec<Value>>,
-    /// The request that each node gets after the nodes have recovered.
+    /// The read that each node gets at the end, when the faults are over and the nodes have had time to converge.
     pub(super) last_read: Option<Value>,
-    /// The first warning of each kind, in any history.
+    /// The kind and text of the first warning of each kind. A warning is about an error that Maelstrom would let pass.
     pub(super) warnings: Vec<(String, String)>,
     /// The message of each violation that was found, with its property.
     pub(super) violations: Vec<(String, String)>,
@@ -31,7 +35,7 @@ impl Clients {
     pub(super) fn of(test: &Test) -> Option<Clients> {
         let read = json!({"type": "read"});
         // One client adds 1 and then reads, and another adds `second`. The result is the scripts and the last read.
-        let adds = |kind: &str, field: &str, second: i64| {
+        let scripts_that_add = |kind: &str, field: &str, second: i64| {
             let add = |value: i64| json!({"type": kind, field: value});
             (vec![vec![add(1), read.clone()], vec![add(second)]], Some(read.clone()))
         };
@@ -44,10 +48,10 @@ impl Clients {
         let (scripts, last_read) = match test.workload.name() {
             "echo" => (vec![["a", "b"].map(|echo| json!({"type": "echo", "echo": echo})).into()], None),
             "unique-ids" => ([2, 1].map(|calls| vec![json!({"type": "generate"}); calls]).into(), None),
-            "broadcast" => adds("broadcast", "message", 2),
-            "g-set" => adds("add", "element", 2),
-            "g-counter" => adds("add", "delta", 2),
-            "pn-counter" => adds("add", "delta", -2),
+            "broadcast" => scripts_that_add("broadcast", "message", 2),
+            "g-set" => scripts_that_add("add", "element", 2),
+            "g-counter" => scripts_that_add("add", "delta", 2),
+            "pn-counter" => scripts_that_add("add", "delta", -2),
             "kafka" => {
                 let poll = json!({"type": "poll", "offsets": {"k": 0}});
                 let send = |message: u8| json!({"type": "send", "key": "k", "msg": message});
@@ -75,7 +79,7 @@ impl Clients {
         })
     }
 
-    /// Returns the first violation as the error.
+    /// Checks one history, and returns its first violation as the error. `steps` holds the texts of its requests and replies.
     pub(super) fn judge(&mut self, steps: &StepCache, history: &[Operation]) -> Result<(), String> {
         let calls = calls(steps, history);
         let mut findings = Findings::default();
@@ -85,9 +89,9 @@ impl Clients {
             self.violations.push((message.clone(), self.test.property_of(&finding.kind)));
             return Err(message);
         }
-        for doubt in findings.doubts {
-            if self.warnings.iter().all(|(kind, _)| *kind != doubt.kind) {
-                self.warnings.push((doubt.kind, doubt.text));
+        for warning in findings.doubts {
+            if self.warnings.iter().all(|(kind, _)| *kind != warning.kind) {
+                self.warnings.push((warning.kind, warning.text));
             }
         }
         for call in calls.iter().filter(|call| !call.is_final) {
@@ -97,9 +101,10 @@ impl Clients {
         // has them, and a verdict from the checker.
         if self.inconclusive.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
             let has_needed_reads = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
-            let unread =
+            let why_no_last_reads =
                 (!has_needed_reads).then(|| "the network never became quiet for the last reads".into());
-            self.inconclusive = unread.or(findings.unknown.pop());
+            let why_no_verdict = findings.unknown.pop();
+            self.inconclusive = why_no_last_reads.or(why_no_verdict);
         }
         Ok(())
     }
@@ -135,7 +140,7 @@ fn calls(steps: &StepCache, history: &[Operation]) -> Vec<Call> {
             reply: reply.map(Into::into),
             outcome: reply.map_or(Outcome::Unknown, Outcome::of),
             began: Duration::from_millis(operation.called),
-            ended: Duration::from_millis(operation.returned.map_or(1_000_000, |(at, _)| at)),
+            ended: Duration::from_millis(operation.returned.map_or(UNANSWERED_END_MS, |(at, _)| at)),
             is_final: operation.last_read_of.is_some(),
         });
     }

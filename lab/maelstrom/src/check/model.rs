@@ -1,10 +1,10 @@
-//! A stepped program as a [`Node`] of the model checker.
+//! Wraps an external program as a [`Node`] of the model checker, for `synod maelstrom check`.
 //!
-//! A `Node` is plain data and cannot hold a process. The search therefore runs on one thread, and finds the process in [`SEARCH_CONTEXT`].
+//! The program runs in the stepped mode: it takes a state and one input, and returns the new state and its effects. `StepCache` calls it,
+//! remembers the results, and interns states, messages and records as `TextId`s. A `Node` is plain data and cannot hold a process, so the
+//! search runs on one thread, and finds the cache in [`SEARCH_CONTEXT`].
 //!
-//! A stepped program is an external process that takes a state and one input, and returns the new state and its effects. In a
-//! quiet state no message is in flight; from there the nodes recover without faults, and each answers a last read.
-//! States, messages and records are interned texts, each known by its `TextId`.
+//! Whenever no message is in flight, the nodes also get time to converge without faults, and each must then answer a last read.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,12 @@ pub(super) const NO_LAST_READ: &str = "Every node answers its last read";
 /// record advances the clock of the next boot by a second, and no id is reused after a restart.
 const SENT_A_REQUEST: TextId = TextId::MAX;
 
+/// The client that sends `init` and the workload's setup. Its calls are not part of the history.
+const SETUP_CLIENT: u32 = 0;
+
+/// The clock in nanoseconds and the surviving records, which a program gets with `init` and with no other message.
+type BootInput = (u64, TextId);
+
 thread_local! {
     pub(super) static SEARCH_CONTEXT: RefCell<Option<SearchContext>> = const { RefCell::new(None) };
 }
@@ -35,7 +41,7 @@ thread_local! {
 pub(super) struct SearchContext {
     pub(super) steps: StepCache,
     pub(super) clients: Clients,
-    /// The verdicts so far. The nodes are part of the key if the verdict is about the last reads.
+    /// Caches the results of `judge`, by its arguments.
     pub(super) verdicts: HashMap<(Vec<Operation>, Vec<NodeState>), Result<(), Violation>>,
 }
 
@@ -71,7 +77,7 @@ impl NodeState {
         &mut self,
         steps: &mut StepCache,
         message: TextId,
-        boot: Option<(u64, TextId)>,
+        boot: Option<BootInput>,
     ) -> Option<Rc<StepOutcome>> {
         let input = Input { node: self.index, state: self.state, message, boot };
         let outcome = steps.take_step(input);
@@ -98,13 +104,12 @@ impl NodeState {
         if self.has_failed { Err(Violation::new(STEP_FAILS, "")) } else { Ok(()) }
     }
 
-    /// Takes a step, and converts its outcome to the model checker's effects. `boot` is set only for `init`, to the clock and the
-    /// surviving records.
+    /// Takes a step, and converts its outcome to the model checker's effects.
     fn handle(
         &mut self,
         steps: &mut StepCache,
         message: TextId,
-        boot: Option<(u64, TextId)>,
+        boot: Option<BootInput>,
         out: &mut Effects<NodeState>,
     ) {
         let Some(outcome) = self.take_step(steps, message, boot) else { return };
@@ -123,8 +128,7 @@ impl NodeState {
         for sent in &outcome.sent {
             match *sent {
                 Sent::Message { to, message } => out.send(NodeId(to as u32 + 1), Envelope(message)),
-                // Client 0 only sets the nodes up, so its replies are not part of the history.
-                Sent::Reply { client: 0, .. } => {}
+                Sent::Reply { client: SETUP_CLIENT, .. } => {}
                 Sent::Reply { client, call, body } => {
                     let via = NodeId(self.index as u32 + 1);
                     out.reply(Caller { client: ClientId(client), number: call, via }, body);
@@ -134,7 +138,7 @@ impl NodeState {
     }
 }
 
-/// Returns the message that carries a client's request. Client 0 sets the nodes up.
+/// Returns the message that carries a client's request.
 pub(super) fn request_message(steps: &mut StepCache, client: u32, call: u64, mut body: Value) -> TextId {
     body["msg_id"] = call.into();
     steps.message(&format!("c{client}"), &body)
@@ -181,13 +185,14 @@ impl Node for NodeState {
                     _ => records.extend(steps.text(id).lines().map(str::to_owned)),
                 }
             }
-            let mut boot = Some((now, steps.intern_text(&live_records(&records))));
+            let from_last_snapshot = live_records(&records);
+            let mut boot = Some((now, steps.intern_text(&from_last_snapshot)));
             let index = id.0 as usize - 1;
             let mut node =
                 NodeState { index, state: steps.intern(Value::Null), timers: Vec::new(), has_failed: false };
             let init = json!({"type": "init", "node_id": steps.names[index], "node_ids": steps.names});
             for (body, call) in [init].into_iter().chain(clients.setup.clone()).zip(1..) {
-                let message = request_message(steps, 0, call, body);
+                let message = request_message(steps, SETUP_CLIENT, call, body);
                 node.handle(steps, message, boot.take(), out);
             }
             node
@@ -257,7 +262,8 @@ pub(super) fn judge(calls: &[Call<'_, NodeState>], nodes: Vec<NodeState>) -> Res
         if let Some(verdict) = context.verdicts.get(&key) {
             return verdict.clone();
         }
-        let verdict = super::ending::judge(context, key.0.clone(), key.1.clone());
+        let (history, nodes) = key.clone();
+        let verdict = super::ending::judge(context, history, nodes);
         context.verdicts.insert(key, verdict.clone());
         verdict
     })

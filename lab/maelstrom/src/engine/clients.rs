@@ -1,7 +1,10 @@
-//! The clients. Each has one request at a time, and never sends it again.
+//! The simulated clients of a Maelstrom test. Each has one request at a time, and never sends it again.
 //!
-//! With n nodes, the first n clients only set up the node of the same index, and the others run the workload. As in Jepsen, a client
-//! takes a new `process` number after a call with an unknown outcome. Final reads follow when all faults are healed.
+//! With n nodes, client i < n only sends `init` and the workload's setup to node i, so its index is also that of its node. The other
+//! clients make the requests of the plan, the test's schedule of requests and faults, and then the final reads. As in Jepsen, a client
+//! takes a new `process` number after a call with an unknown outcome.
+//!
+//! A `Broken` error ends the test, because a node has exited or violated the protocol.
 use std::{borrow::Cow, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
@@ -107,15 +110,17 @@ impl Engine<'_> {
     pub(super) fn request(&mut self, at: u64, preferred: usize, operation: &Value) {
         let nodes = self.test.nodes.len();
         let clients = self.test.clients;
-        let mut all = (0..clients).map(|step| (preferred + step) % clients);
-        let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
-        // This maps the index of the plan's item to that of its first call, so that shrinking can find the items behind a violation.
-        self.run.first_call_of_request.push((self.run.played.len(), self.run.calls.len()));
+        let mut candidates = (0..clients).map(|step| (preferred + step) % clients);
+        let Some(client) = candidates.find(|client| self.clients[nodes + client].is_free()) else { return };
+        // The run records the items of the plan that were carried out, so that shrinking can find those behind a violation.
+        let (plan_item, first_call) = (self.run.played.len(), self.run.calls.len());
+        self.run.first_call_of_request.push((plan_item, first_call));
         self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
         let request = self.clients[nodes + client].session.request(operation);
         self.call(nodes + client, request);
     }
 
+    /// Ends the plan, and has each free client send the workload's final read, if there is one.
     pub(super) fn final_reads(&mut self) {
         self.has_plan_ended = true;
         let nodes = self.test.nodes.len();
@@ -136,6 +141,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Lets each free client repeat its final read, if the workload asks for that.
     pub(super) fn retry_final_reads(&mut self, until: Duration) {
         for index in self.test.nodes.len()..self.clients.len() {
             let client = &mut self.clients[index];
@@ -149,6 +155,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Sends a request of the client with this index, adds the call to the history, and starts its timeout.
     pub(super) fn call(&mut self, index: usize, request: Value) {
         let packet = self.request_packet(index, &request);
         let began = self.next_timestamp();
@@ -192,7 +199,7 @@ impl Engine<'_> {
         self.log_receive(packet);
         let caller = self.caller(index);
         let body = &packet.message.body;
-        let Some(waited) = self.clients[index].pending.take_if(|_| packet.caller == Some(caller)) else {
+        let Some(pending) = self.clients[index].pending.take_if(|_| packet.caller == Some(caller)) else {
             self.drop_packet(packet, Loss::Down);
             self.note_stray_reply(&packet.message, "came after the timeout, or after another reply");
             return Ok(());
@@ -200,7 +207,7 @@ impl Engine<'_> {
         let answer = Cow::Owned(Answer::Done(Body(body.clone())));
         let returned = StepKind::Returned { packet: packet.id, caller, answer };
         self.trace(Place::Client(caller.client), returned);
-        match waited {
+        match pending {
             Pending::Call(call) => {
                 // The history keeps the reply, so it counts towards the run's memory limit.
                 self.stored_message_bytes += packet.size();

@@ -1,17 +1,21 @@
 //! Tests of the services that Maelstrom offers to nodes: the linearizable, sequentially consistent and last-write-wins stores, and the
-//! timestamp oracle.
-//!
-//! `Services::new` takes a seed and the number of nodes, and `serve` the indexes of a service and of the asking node. `seq-kv` may answer
-//! from any of its last 32 states.
+//! timestamp oracle. Each test passes JSON requests straight to `Services::serve`, without a network.
 use serde_json::{Value, json};
 use synod_lab_maelstrom::Services;
 
 use crate::error_code;
 
+// Services and nodes are named by their indices.
 const LIN_KV: usize = 0;
 const SEQ_KV: usize = 1;
 const LWW_KV: usize = 2;
 const LIN_TSO: usize = 3;
+const NODE_A: usize = 0;
+const NODE_B: usize = 1;
+const NODE_C: usize = 2;
+
+/// `seq-kv` may answer from any of this many latest states.
+const SEQ_KV_STATES: u64 = 32;
 
 fn write(services: &mut Services, service: usize, node: usize, value: u64) {
     let reply = services.serve(service, node, &json!({"type": "write", "key": "k", "value": value}));
@@ -25,7 +29,9 @@ fn read(services: &mut Services, service: usize, node: usize) -> u64 {
 
 #[test]
 fn lin_kv_is_a_map_of_registers() {
-    let mut services = Services::new(1, 1);
+    let (seed, nodes) = (1, 1);
+    let mut services = Services::new(seed, nodes);
+    // Each request comes with the reply's error code, or else its value, or else its type.
     let exchanges: [(Value, Value); 10] = [
         (json!({"type": "read", "key": 1}), json!(error_code::KEY_DOES_NOT_EXIST)),
         (json!({"type": "cas", "key": 1, "from": 1, "to": 2}), json!(error_code::KEY_DOES_NOT_EXIST)),
@@ -43,7 +49,7 @@ fn lin_kv_is_a_map_of_registers() {
     ];
     for (id, (mut request, expected)) in exchanges.into_iter().enumerate() {
         request["msg_id"] = id.into();
-        let reply = services.serve(LIN_KV, 0, &request);
+        let reply = services.serve(LIN_KV, NODE_A, &request);
         assert_eq!(
             ["code", "value", "type"].iter().find_map(|field| reply.get(field)),
             Some(&expected),
@@ -57,14 +63,15 @@ fn lin_kv_is_a_map_of_registers() {
 fn seq_kv_is_stale_but_never_goes_back() {
     let mut stale = 0;
     for seed in 0..20 {
-        let mut services = Services::new(seed, 3);
-        (1..=100).for_each(|value| write(&mut services, SEQ_KV, 0, value));
-        assert_eq!(read(&mut services, SEQ_KV, 0), 100, "a node reads its own writes");
-        let reads: Vec<u64> = (0..50).map(|_| read(&mut services, SEQ_KV, 1)).collect();
-        assert!(reads.is_sorted() && reads[0] > 100 - 32 && reads[49] == 100, "{reads:?}");
+        let nodes = 3;
+        let mut services = Services::new(seed, nodes);
+        (1..=100).for_each(|value| write(&mut services, SEQ_KV, NODE_A, value));
+        assert_eq!(read(&mut services, SEQ_KV, NODE_A), 100, "a node reads its own writes");
+        let reads: Vec<u64> = (0..50).map(|_| read(&mut services, SEQ_KV, NODE_B)).collect();
+        assert!(reads.is_sorted() && reads[0] > 100 - SEQ_KV_STATES && reads[49] == 100, "{reads:?}");
         stale += u64::from(reads[0] < 100);
-        services.serve(SEQ_KV, 2, &json!({"type": "write", "key": "other", "value": seed}));
-        assert_eq!(read(&mut services, SEQ_KV, 2), 100, "a write brings its node up to date");
+        services.serve(SEQ_KV, NODE_C, &json!({"type": "write", "key": "other", "value": seed}));
+        assert_eq!(read(&mut services, SEQ_KV, NODE_C), 100, "a write brings its node up to date");
     }
     assert!(stale > 10);
 }
@@ -72,9 +79,10 @@ fn seq_kv_is_stale_but_never_goes_back() {
 #[test]
 fn a_cas_of_seq_kv_changes_only_the_latest_state() {
     for seed in 0..20 {
-        let mut services = Services::new(seed, 2);
-        (1..=2).for_each(|value| write(&mut services, SEQ_KV, 0, value));
-        let reply = services.serve(SEQ_KV, 1, &json!({"type": "cas", "key": "k", "from": 1, "to": 9}));
+        let nodes = 2;
+        let mut services = Services::new(seed, nodes);
+        (1..=2).for_each(|value| write(&mut services, SEQ_KV, NODE_A, value));
+        let reply = services.serve(SEQ_KV, NODE_B, &json!({"type": "cas", "key": "k", "from": 1, "to": 9}));
         assert_eq!(reply["type"], "error");
     }
 }
@@ -83,9 +91,10 @@ fn a_cas_of_seq_kv_changes_only_the_latest_state() {
 fn lww_kv_goes_back_and_converges() {
     let mut went_back = 0;
     for seed in 0..20 {
-        let mut services = Services::new(seed, 1);
-        (1..=2).for_each(|value| write(&mut services, LWW_KV, 0, value));
-        let reads: Vec<u64> = (0..100).map(|_| read(&mut services, LWW_KV, 0)).collect();
+        let nodes = 1;
+        let mut services = Services::new(seed, nodes);
+        (1..=2).for_each(|value| write(&mut services, LWW_KV, NODE_A, value));
+        let reads: Vec<u64> = (0..100).map(|_| read(&mut services, LWW_KV, NODE_A)).collect();
         assert_eq!(reads[80..], [2; 20]);
         went_back += u64::from(!reads.is_sorted());
     }
@@ -94,7 +103,8 @@ fn lww_kv_goes_back_and_converges() {
 
 #[test]
 fn timestamps_count_up_over_all_nodes() {
-    let mut services = Services::new(1, 2);
+    let (seed, nodes) = (1, 2);
+    let mut services = Services::new(seed, nodes);
     for ts in 0..4 {
         assert_eq!(
             services.serve(LIN_TSO, ts % 2, &json!({"type": "ts"})),
@@ -102,7 +112,7 @@ fn timestamps_count_up_over_all_nodes() {
         );
     }
     assert_eq!(
-        services.serve(LIN_TSO, 0, &json!({"type": "read", "key": 1}))["code"],
+        services.serve(LIN_TSO, NODE_A, &json!({"type": "read", "key": 1}))["code"],
         error_code::NOT_SUPPORTED
     );
 }

@@ -1,7 +1,8 @@
-//! Reads the snapshot and the segments of a data folder, and changes nothing.
+//! Reads the snapshot and the write-ahead log of a data folder, and changes nothing.
 //!
-//! A *sealed* segment has a successor, and so must be complete. The last one must have the records that its marks have *promised* to be
-//! durable, and may end in a torn one. The marks are the segment's header, and its records follow from the offset `FRAMES` on.
+//! The log is a series of segment files, each named after its first record. A segment has a header, and then one checksummed frame per
+//! record. The header says how many records are known to be durable, or holds `SEALED` once the segment has a successor. A sealed segment
+//! must be complete. The last segment must have its durable records, and may end in a torn one.
 use super::{
     SEALED, SEGMENT, SNAPSHOT, damage_error, disk_error, file_name, file_numbers, io_error_or_damage,
     open_tracking_errors,
@@ -62,53 +63,60 @@ pub(super) fn read_all(
     replay: &mut dyn Replay,
 ) -> Result<Contents, LogError> {
     let snapshot_bytes = snapshot.map_or(Ok(0), |records| read_snapshot(dir, records, replay))?;
-    let mut first = snapshot.unwrap_or(0);
-    let segments: Vec<u64> = file_numbers(names, SEGMENT).into_iter().filter(|it| *it >= first).collect();
-    if segments.first() != Some(&first) {
-        return Err(damage_error(dir, &file_name(SEGMENT, first))(Damage {
+    let mut first_record = snapshot.unwrap_or(0);
+    let segments: Vec<u64> =
+        file_numbers(names, SEGMENT).into_iter().filter(|it| *it >= first_record).collect();
+    if segments.first() != Some(&first_record) {
+        return Err(damage_error(dir, &file_name(SEGMENT, first_record))(Damage {
             offset: 0,
             what: "it is missing".into(),
         }));
     }
-    let mut take = |content: &[u8]| replay.record(content);
+    let mut on_record = |content: &[u8]| replay.record(content);
     let mut sealed_bytes = 0;
-    for &next in &segments[1..] {
-        sealed_bytes += read_sealed(dir, first, next, &mut take)?;
-        first = next;
+    for &next_segment in &segments[1..] {
+        sealed_bytes += read_sealed(dir, first_record, next_segment, &mut on_record)?;
+        first_record = next_segment;
     }
-    let last = file_name(SEGMENT, first);
+    let last = file_name(SEGMENT, first_record);
     let file = open_tracking_errors(dir, &last)?;
-    let scanned = check_last(&file).and_then(|promised| {
-        segment::scan(&file, Position::first(first), promised, VERIFY_CHECKSUMS, &mut take)
+    let scanned = check_last_header(&file).and_then(|durable_records| {
+        segment::scan(&file, Position::first(first_record), durable_records, VERIFY_CHECKSUMS, &mut on_record)
     });
     let end = scanned.map_err(io_error_or_damage(dir, &last, &file))?.end;
     Ok(Contents { snapshot_bytes, segments, sealed_bytes, end })
 }
 
 /// Reads a segment that has a successor, and returns the length of its frames.
-fn read_sealed(dir: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
-    let name = file_name(SEGMENT, first);
+fn read_sealed(
+    dir: &dyn Folder,
+    first_record: u64,
+    next_segment: u64,
+    on_record: segment::Take<'_>,
+) -> Result<usize, LogError> {
+    let name = file_name(SEGMENT, first_record);
     let file = open_tracking_errors(dir, &name)?;
-    // All records before `next` must be there.
-    let end = segment::scan(&file, Position::first(first), next, VERIFY_CHECKSUMS, take)
+    // All records before `next_segment` must be there.
+    let end = segment::scan(&file, Position::first(first_record), next_segment, VERIFY_CHECKSUMS, on_record)
         .map_err(io_error_or_damage(dir, &name, &file))?
         .end;
-    if end.records != next {
-        let what = format!("it has records up to {}, and the next segment begins with {next}", end.records);
+    if end.records != next_segment {
+        let what =
+            format!("it has records up to {}, and the next segment begins with {next_segment}", end.records);
         return Err(damage_error(dir, &name)(Damage { offset: end.offset, what }));
     }
     Ok(end.offset - FRAMES)
 }
 
-/// Checks the marks of the last segment. Every segment is created with marks, so blank ones mean that the file was emptied. A seal means
-/// that a later segment is missing. Returns how many records were promised.
-fn check_last(file: &dyn File) -> Result<u64, Damage> {
+/// Checks the header of the last segment, and returns how many records are known to be durable. Every segment is created with a header,
+/// so a blank one means that the file was emptied. A seal means that a later segment is missing.
+fn check_last_header(file: &dyn File) -> Result<u64, Damage> {
     let is_blank =
-        file.read(0..FRAMES).is_ok_and(|marks| marks.len() < FRAMES || marks.iter().all(|it| *it == 0));
+        file.read(0..FRAMES).is_ok_and(|header| header.len() < FRAMES || header.iter().all(|it| *it == 0));
     let what = match segment::promised(file)? {
         SEALED => "the segment that follows it is missing",
         _ if is_blank => "its marks are gone",
-        promised => return Ok(promised),
+        durable_records => return Ok(durable_records),
     };
     Err(Damage { offset: 0, what: what.into() })
 }

@@ -1,8 +1,8 @@
-//! The guard that every change of a cluster's members passes at the leader, whether it came by the gRPC call `Members`, by `EditMembers`
-//! or as JSON. Each becomes an `Edit`. The algorithm's `Report` has the current members.
+//! Validates each change of a cluster's members at the leader. The gRPC calls `Members` and `EditMembers`, and requests in JSON, all
+//! become an `Edit`, and pass through `change_members`.
 //!
-//! The guard finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the edit.
-//! In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
+//! This guard finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the
+//! edit. In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -112,11 +112,13 @@ fn members(report: &Report) -> impl Iterator<Item = NodeId> {
     report.voters.iter().chain(&report.learners).copied()
 }
 
+/// Builds the response with which Raft itself would deny a change. `why` is one of its reasons, such as `Stranger` for an unknown node.
 fn denial_json(why: Json) -> String {
     json!({ "denied_by_raft": why }).to_string()
 }
 
 impl Services {
+    /// Asks the event loop for the algorithm's status, which includes the leader and the current members.
     pub(super) async fn report(&self) -> Result<Report, Status> {
         Ok(ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
     }
@@ -157,7 +159,8 @@ impl Services {
         edit: Edit,
         rpc: Request<impl SessionRequest>,
     ) -> RpcResult<Done> {
-        let answer = self.change_members((&path[1..], codes::code_name_of_answer), &rpc, edit).await;
+        let path_without_slash = &path[1..];
+        let answer = self.change_members((path_without_slash, codes::code_name_of_answer), &rpc, edit).await;
         let read = |json: String| {
             Ok(done(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
         };
@@ -171,12 +174,13 @@ impl Services {
         rpc: &Request<impl SessionRequest>,
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
-        // `reached` lists the peers to which this node has a stream.
-        let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+        let (report, connected_peers) =
+            ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
         let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
-        if report.leader != Some(id) && report.needs.iter().any(|it| matches!(it, Need::Leader { .. })) {
-            // The algorithm must not see the call, because this node could become the leader first.
+        let is_leader_based = report.needs.iter().any(|it| matches!(it, Need::Leader { .. }));
+        if report.leader != Some(id) && is_leader_based {
+            // The call is redirected here. If the algorithm saw it, this node could become the leader first, and apply it unchecked.
             let (new_session, _) =
                 ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
             return Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader));
@@ -191,16 +195,16 @@ impl Services {
 
         // A stream outlives a frozen peer by seconds, so each peer is asked now.
         let may_be_up =
-            |node: &NodeId| reached.contains(node) || edit.addresses.iter().any(|(it, _)| it == node);
+            |node: &NodeId| connected_peers.contains(node) || edit.addresses.iter().any(|(it, _)| it == node);
         let peers: Vec<_> = involved.iter().copied().filter(may_be_up).collect();
         let current = self.info.live_config.get();
         let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
         let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT);
-        let answers =
+        let probe_replies =
             outbound::probe(&config, current.tls.as_ref(), &self.info.greeting, &peers, limit).await;
-        let answers = answers.map_err(|error| Status::internal(error.to_string()))?;
+        let probe_replies = probe_replies.map_err(|error| Status::internal(error.to_string()))?;
         let is_up =
-            |node: &NodeId| *node == id || answers.iter().any(|(peer, it)| peer == node && it.is_ok());
+            |node: &NodeId| *node == id || probe_replies.iter().any(|(peer, it)| peer == node && it.is_ok());
         let (live, down): (Vec<_>, Vec<_>) = involved.iter().copied().partition(is_up);
         let down = Vec::from_iter(down.iter().map(NodeId::to_string)).join(", ");
         if !down.is_empty() {
@@ -211,7 +215,7 @@ impl Services {
         let no_live_majority = denial_json(json!("NoLiveMajority"));
         let answer = if self.info.members.are_replicated() {
             if !is_forced {
-                self.check_new_addresses(&edit, &report, &reached, &answers)?;
+                self.check_new_addresses(&edit, &report, &connected_peers, &probe_replies)?;
                 edit.live = Some(live);
             }
             self.fill_in_addresses(&mut edit, &config, &report, &involved)?;
@@ -263,14 +267,14 @@ impl Services {
         &self,
         edit: &Edit,
         report: &Report,
-        reached: &[NodeId],
-        answers: &[GreetingReply],
+        connected_peers: &[NodeId],
+        probe_replies: &[GreetingReply],
     ) -> Result<(), Status> {
         for (id, address) in &edit.addresses {
             let known = self.info.live_config.address(*id);
             // Raft waits only for new voters, so nothing else would look at the process there.
             let stays_voter = edit.voters.contains(id) && report.voters.contains(id) && *id != self.info.id;
-            let why = match answers.iter().find(|(peer, _)| peer == id).map(|(_, answer)| answer) {
+            let why = match probe_replies.iter().find(|(peer, _)| peer == id).map(|(_, answer)| answer) {
                 Some(Ok(Some(profile))) if stays_voter && !profile.has_records => {
                     format!(
                         "{id} is a voter already, and the process there has no log. A replacement rejoins by itself once the earlier {id} is off"
@@ -283,11 +287,11 @@ impl Services {
                 {
                     outbound::why_unusable(refusal)
                 }
-                _ if known != *address && (reached.contains(id) || *id == self.info.id) => {
+                _ if known != *address && (connected_peers.contains(id) || *id == self.info.id) => {
                     format!("it runs at {known}")
                 }
                 // A peer that is only slow must not fail the retry of the call that has added it.
-                _ if stays_voter && !reached.contains(id) => {
+                _ if stays_voter && !connected_peers.contains(id) => {
                     "it is a voter already, and does not answer there. `members update` only sets the address"
                         .into()
                 }
@@ -299,8 +303,8 @@ impl Services {
         Ok(())
     }
 
-    /// Sends the messages for each added node only to its given address, so that it is the process there that catches up. Returns the
-    /// tokens of the pins, or `None` if another change has pinned such a node elsewhere.
+    /// Routes the messages for each added node only to its given address, so that the process there is the one that catches up. Each
+    /// route lasts until its returned token is dropped. Returns `None` if another change has pinned such a node elsewhere.
     fn pin_addresses(&self, edit: &Edit, report: &Report) -> Option<Vec<Arc<()>>> {
         let is_added = |id: &NodeId| edit.added().any(|it| it == *id) && !report.voters.contains(id);
         let mut tokens = Vec::new();
@@ -315,7 +319,8 @@ impl Services {
         Some(tokens)
     }
 
-    /// Gives each member the address that this node knows. While a member of an earlier release could not read that, the log gets none.
+    /// Adds the addresses that this node knows to the edit, so that Raft's log replicates them. They are left out while a member runs an
+    /// earlier release that cannot read them, and an edit that needs them is then refused.
     fn fill_in_addresses(
         &self,
         edit: &mut Edit,
@@ -341,7 +346,7 @@ impl Services {
             }
             return Ok(());
         };
-        // That member knows only the nodes that its file had at its start, which this node can only judge by its own.
+        // `old_peer` knows only the nodes in its config file. This node cannot see that file, and assumes that it equals its own.
         let is_new = |node: &NodeId| members(report).all(|member| member != *node);
         let needs_addresses =
             |node: NodeId| !report.addresses.is_empty() || self.info.config.member(node).is_none();

@@ -1,39 +1,41 @@
-//! Has Raft compact its log before the node writes a snapshot. That log is part of the durable state, and holds deleted values.
+//! The first half of the gRPC call `Admin/Snapshot`: has Raft compact its log before the node writes a snapshot.
 //!
-//! This is the first half of the gRPC call `Admin/Snapshot`. Only Raft replicates its members, and its report has the end of its log in
-//! `Need::Leader`.
+//! Raft's log is part of the durable state, so without this step the snapshot would still hold deleted values.
 use std::time::Duration;
 
 use synod_protocol::deployment::Need;
+use synod_runtime_driver::Method;
 use tokio::time::sleep;
 use tonic::{Request, Status};
 
 use super::{Services, Unanswered, codes};
 use crate::{kv_json, proto::CallRequest};
 
-/// In this time a leader's followers get the entries that are in flight, and so need no snapshot. A follower learns that they are
-/// committed, for which it may wait several times.
-const PAUSE: Duration = Duration::from_millis(200);
-const MAX_PAUSES: usize = 10;
+/// The time between checks of whether the log is committed. The node waits at least once, so that its followers receive the entries in
+/// flight, and need no snapshot to catch up.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const MAX_POLLS: usize = 10;
 
 impl Services {
+    /// Waits up to two seconds for the current log to be committed, and then asks Raft to compact it. Does nothing for other algorithms.
     pub(super) async fn compact_log(&self) -> Result<(), Status> {
-        if !self.info.members.are_replicated() {
+        // Only Raft keeps the list of members in its log.
+        let is_raft = self.info.members.are_replicated();
+        if !is_raft {
             return Ok(());
         }
+        // The node's status report lists its conditions for readiness, and Raft's condition includes the end of its log.
         let Some(&Need::Leader { last_index }) = self.report().await?.needs.last() else { return Ok(()) };
-        for _ in 0..MAX_PAUSES {
-            sleep(PAUSE).await;
+        for _ in 0..MAX_POLLS {
+            sleep(POLL_INTERVAL).await;
             if self.report().await?.commit_index >= Some(last_index) {
                 break;
             }
         }
-        let call = Request::new(CallRequest::default());
+        let empty_rpc = Request::new(CallRequest::default());
         let request = kv_json::Request::CompactLog(last_index);
-        match self
-            .call_in_any_form(("synod.v1.Admin/Snapshot", codes::code_name_of_answer), &call, request)
-            .await
-        {
+        let grpc_method: Method = ("synod.v1.Admin/Snapshot", codes::code_name_of_answer);
+        match self.call_in_any_form(grpc_method, &empty_rpc, request).await {
             Ok(json) => kv_json::Response::read(&json).map(drop),
             Err(Unanswered::Failed(status)) => Err(status),
             Err(Unanswered::Elsewhere(..)) => {

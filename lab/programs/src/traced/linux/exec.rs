@@ -1,7 +1,7 @@
 //! Replaces the real clock and real randomness of a process that has just called `exec`.
 //!
 //! The kernel hands both over without a system call, in the auxiliary vector on the new stack. `AT_RANDOM` points to 16 random bytes, and
-//! `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The driver overwrites the bytes, and patches the process's private
+//! `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The tracer overwrites the bytes, and patches the process's private
 //! copy of the library.
 use std::{fs, ops::Range};
 
@@ -13,7 +13,7 @@ use crate::program::Random;
 /// Each reading advances the clock by this many nanoseconds, so that a loop that waits for the clock ends.
 const CLOCK_READ_NS: u8 = 100;
 /// Each replaced function gets this many bytes at the end of the vDSO, where no code is.
-const SLOT: u64 = 64;
+const REPLACEMENT_BYTES: u64 = 64;
 const CODE_SEGMENT_OF_64_BITS: u64 = 0x33;
 
 /// Replaces the random bytes and the clock of a stopped process, and returns a handle to its memory.
@@ -59,7 +59,7 @@ fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
     let mut slot = vdso.end;
     for (name, entry) in symbols(memory, vdso.start)? {
         let Some(code) = replacement(&name, memory.clock()) else { continue };
-        slot -= SLOT;
+        slot -= REPLACEMENT_BYTES;
         // A relative jump has 5 bytes, and counts from its own end.
         let distance = slot.wrapping_sub(entry + 5) as u32;
         memory.write(slot, &code)?;
@@ -71,35 +71,40 @@ fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
 /// Lists the names and addresses in the table of dynamic symbols of the ELF file at `base`.
 fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
     const DYNAMIC_SYMBOLS: u32 = 11;
-    // The ELF64 offsets are those of `e_shoff` (0x28) and `e_shnum` (0x3c), and in a 64-byte section header those of `sh_type` (4),
-    // `sh_offset` (24), `sh_size` (32) and `sh_link` (40). A 24-byte symbol has `st_name` at 0 and `st_value` at 8.
-    let sections = base + memory.u64(base, 0x28)?;
-    let count = memory.u32(base, 0x3c)? & 0xffff;
-    let section = |index: u32| sections + 64 * u64::from(index);
-    let is_table = |&header: &u64| memory.u32(header, 4) == Ok(DYNAMIC_SYMBOLS);
+    const SECTION_HEADER_BYTES: u64 = 64;
+    const SYMBOL_BYTES: usize = 24;
+    // These are the offsets of ELF64's fields in the file header, in a section header, and in a symbol.
+    let (e_shoff, e_shnum) = (0x28, 0x3c);
+    let (sh_type, sh_offset, sh_size, sh_link) = (4, 24, 32, 40);
+    let (st_name, st_value) = (0, 8);
+    let sections = base + memory.u64(base, e_shoff)?;
+    let count = memory.u32(base, e_shnum)? & 0xffff;
+    let section = |index: u32| sections + SECTION_HEADER_BYTES * u64::from(index);
+    let is_table = |&header: &u64| memory.u32(header, sh_type) == Ok(DYNAMIC_SYMBOLS);
     let table = (0..count).map(section).find(is_table).ok_or(Errno::ENOENT)?;
-    let first = base + memory.u64(table, 24)?;
-    let size = memory.u64(table, 32)?;
-    let names = base + memory.u64(section(memory.u32(table, 40)?), 24)?;
+    let first = base + memory.u64(table, sh_offset)?;
+    let size = memory.u64(table, sh_size)?;
+    let names = base + memory.u64(section(memory.u32(table, sh_link)?), sh_offset)?;
     let mut symbols = Vec::new();
-    for symbol in (first..first + size).step_by(24) {
-        let mut name = memory.bytes(names + u64::from(memory.u32(symbol, 0)?), 32)?;
+    for symbol in (first..first + size).step_by(SYMBOL_BYTES) {
+        let mut name = memory.bytes(names + u64::from(memory.u32(symbol, st_name)?), 32)?;
         name.truncate(name.iter().position(|&byte| byte == 0).unwrap_or(0));
-        symbols.push((name, base + memory.u64(symbol, 8)?));
+        symbols.push((name, base + memory.u64(symbol, st_value)?));
     }
     Ok(symbols)
 }
 
 /// Returns the machine code that replaces a function of the vDSO, if it needs any.
 ///
-/// Programs call `clock_gettime` very often, so it counts in the word at `clock` and needs no stop.
-fn replacement(name: &[u8], clock: u64) -> Option<Vec<u8>> {
+/// Programs call `clock_gettime` very often. To avoid a ptrace stop, its replacement reads and advances the process's own copy of the
+/// virtual time, which is at `clock_address`.
+fn replacement(name: &[u8], clock_address: u64) -> Option<Vec<u8>> {
     // mov eax, number; syscall; ret
     let system_call = |number: i64| [&b"\xb8"[..], &(number as u32).to_le_bytes(), b"\x0f\x05\xc3"].concat();
     Some(match name {
         b"__vdso_clock_gettime" => [
-            &b"\x48\xb9"[..], // mov rcx, clock
-            &clock.to_le_bytes(),
+            &b"\x48\xb9"[..], // mov rcx, clock_address
+            &clock_address.to_le_bytes(),
             &[0x48, 0x83, 0x01, CLOCK_READ_NS], // add qword [rcx], CLOCK_READ_NS
             b"\x48\x8b\x01\x31\xd2",            // mov rax, [rcx]; xor edx, edx
             b"\xb9\x00\xca\x9a\x3b",            // mov ecx, 1000000000
