@@ -1,7 +1,8 @@
-//! A type-erased state, so that searches which need not be fast are compiled once instead of once for each algorithm.
+//! `AnyState` hides the algorithm's types in a state of the model checker, so that the random walks and stateright's searches are
+//! compiled once instead of once for each algorithm.
 //!
-//! The budget limits faults, timers and requests, while deliveries and restarts are free. Random walks schedule these free actions by
-//! their link.
+//! Behind it is a `ClusterState`: a `State` with its `Cluster`, the model that lists its actions and computes its successors. `N` is the
+//! algorithm's node, and `W` checks its invariants.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, OnceLock},
@@ -11,15 +12,20 @@ use synod_protocol::{Digest, Node, Violation};
 
 use crate::{Action, Cluster, State, Watch};
 
+/// An arbitrary seed for the hash that identifies a link.
+const LINK_HASH_SEED: u64 = 9;
+
 /// The operations that a search needs on a state. Actions are identified by index.
 pub(crate) trait Explorable: Send + Sync {
     fn violation(&self) -> Option<&Violation>;
     /// Returns the number of enabled actions.
     fn action_count(&self) -> usize;
-    /// Returns an id of the link on which this action delivers, or `None` if the action uses the budget.
+    /// Returns an id of the network link on which this action delivers. A random walk makes some links slow, by postponing the actions
+    /// with their ids. Returns `None` for a fault, a timer or a request.
     fn link(&self, index: usize) -> Option<u64>;
     /// Returns the state after an action, or `None` if the action changes nothing.
     fn successor(&self, index: usize) -> Option<AnyState>;
+    /// Returns the further operations that only stateright needs.
     #[cfg(feature = "stateright")]
     fn details(&self) -> &dyn crate::with_stateright::Details;
 }
@@ -63,12 +69,14 @@ impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
 
     fn link(&self, index: usize) -> Option<u64> {
         let action = match &self.enabled()[index] {
+            // This wrapper only fixes the node's random choices during the action.
             Action::Choosing { action, .. } => action,
             action => action,
         };
         match action {
+            // With `again`, a duplicate would stay in flight, which is a fault.
             Action::Deliver { packet, again: false } => {
-                let mut digest = Digest::new(9);
+                let mut digest = Digest::new(LINK_HASH_SEED);
                 (packet.from, packet.to).hash(&mut digest);
                 Some(digest.finish())
             }

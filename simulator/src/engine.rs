@@ -1,6 +1,7 @@
-//! The non-generic state of a run, and the main event loop.
+//! The simulator's event loop, and the state of a run. `step` pops the next `Event` in virtual time and calls its handler. The handlers
+//! are methods of `Engine` in the sibling modules.
 //!
-//! Faults are injected in the safety phase, by the `nemesis`. The liveness phase then heals enough nodes, and checks that they serve
+//! A run has two phases. Faults are injected in the safety phase. The liveness phase then heals enough nodes, and checks that they serve
 //! calls and finish their work.
 use std::time::Duration;
 
@@ -33,6 +34,7 @@ pub(crate) type Engine<'a> = State<dyn Cluster + 'a>;
 #[derive(Clone)]
 pub(crate) struct State<C: ?Sized> {
     pub(crate) config: Config,
+    /// The settings that `Config` stores as text, in decoded form.
     pub(crate) extra: ExtraSettings,
     pub(crate) now: Time,
     /// How many events in a row happened at this same time.
@@ -42,13 +44,17 @@ pub(crate) struct State<C: ?Sized> {
     /// Numbers and hashes the steps, and keeps the violation.
     pub(crate) stream: StepStream,
     pub(crate) phase: Phase,
+    /// The verdict of the liveness phase.
     pub(crate) liveness: Liveness,
+    /// The progress that the algorithm guarantees, and that the liveness phase checks.
     pub(crate) promise: LivenessPromise,
+    /// Measures the outages that clients see.
     pub(crate) availability: Availability,
     /// Present if the scenario limits outages or changes of leader.
     pub(crate) requirements: Option<Requirements>,
     pub(crate) counts: Counts,
 
+    /// The simulated machine of each node, with its disk and timers. A machine outlives its node's crashes.
     pub(crate) servers: Vec<Server>,
     /// The range of an fsync's duration. `slow_sync` replaces it while a disk is slow.
     pub(crate) sync: DrawRange,
@@ -65,6 +71,7 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) connections: Option<Box<Connections>>,
     pub(crate) clients: Clients,
 
+    /// Schedules and injects the faults.
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) always_restarts: fn(NodeId) -> bool,
@@ -77,6 +84,7 @@ pub(crate) struct State<C: ?Sized> {
     /// Present only if the run's random decisions are recorded or replayed for shrinking.
     pub(crate) deviation_log: Option<Box<DeviationLog>>,
 
+    /// The algorithm's nodes and the contents of their messages. Only this field depends on the algorithm's types.
     pub(crate) cluster: C,
 }
 
@@ -93,7 +101,7 @@ pub(crate) enum Event {
     Timer(NodeId, TimerId),
     /// An fsync completes that the node began in this incarnation.
     Synced(NodeId, u64),
-    /// The alarm of the client in this slot rings.
+    /// The client with this index wakes up, because its pause or its timeout is over.
     Client(u32),
     /// A node boots, perhaps after this fault took it down.
     Boot(NodeId, Option<FaultSource>),
@@ -104,7 +112,7 @@ pub(crate) enum Event {
     /// An intermittent fault toggles.
     ToggleFault(FaultSource),
     FaultEnds(FaultSource),
-    /// A slow node finishes a step of the slow phase with this number.
+    /// A slowed node finishes a step. The number identifies the period of slowness in which the step began.
     StepDone(NodeId, u64),
     /// The next message by priority is delivered.
     Deliver,
@@ -116,7 +124,7 @@ pub(crate) enum Event {
     CheckSettled,
     /// A node tries to connect to this peer again.
     Connect(NodeId, NodeId),
-    /// The next call of an open loop is due.
+    /// The next call is due, in a workload whose calls arrive at a set rate without waiting for answers.
     OpenLoopCall,
 }
 
@@ -185,10 +193,13 @@ impl<C> State<C> {
 }
 
 impl Engine<'_> {
-    /// Queues the first events. `notice` is the kind of the message that reports a new connection, if the nodes ask for links like TCP.
-    pub(crate) fn start(&mut self, clock_bound: Option<Duration>, notice: Option<&'static str>) {
+    /// Queues the first events. `reconnect_kind` is the kind of the message that reports a new connection, if the nodes ask for links
+    /// like TCP.
+    pub(crate) fn start(&mut self, clock_bound: Option<Duration>, reconnect_kind: Option<&'static str>) {
         self.clock_bound = clock_bound;
-        self.connections = notice.map(|notice| Connections::new(notice, self.config.nodes));
+        self.connections =
+            reconnect_kind.map(|reconnect_kind| Connections::new(reconnect_kind, self.config.nodes));
+        // The trace begins with the Byzantine faults that are not tied to a time.
         for fault in self.config.liars.plan.untimed().faults() {
             self.announce(FaultEvent::Byzantine(fault));
         }
@@ -200,7 +211,8 @@ impl Engine<'_> {
         self.start_nemesis();
     }
 
-    /// Moves all events to another kind of queue. Alarms cancel their events by ticket, so each gets its new ticket.
+    /// Moves all events to another implementation of the queue. The timer (`alarm`) of a client or node keeps a handle (`ticket`) to
+    /// cancel its event, so it gets the new handle.
     pub(crate) fn move_to(&mut self, kind: QueueKind) {
         let queue = std::mem::replace(&mut self.queue, Queue::new(QueueKind::Tree));
         self.queue = queue.moved_to(kind, |event, ticket| {

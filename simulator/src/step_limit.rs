@@ -4,7 +4,8 @@ use synod_protocol::Time;
 use crate::{Config, Counts};
 
 /// Every run may take this many steps.
-const BASE: u64 = 10_000_000;
+const BASE_STEPS: u64 = 10_000_000;
+const TEN_MS_IN_NANOS: u64 = 10_000_000;
 
 /// The limit of one run. The default grows with the work that the run was asked to do, so that long runs and large clusters
 /// do not reach it.
@@ -20,14 +21,16 @@ impl StepLimit {
         match max_steps {
             Some(base) => StepLimit { base, allowance: 0 },
             // One call may make every node send a few messages to every other node.
-            None => StepLimit { base: BASE, allowance: 1_000 + 10 * u64::from(nodes).pow(2) },
+            None => StepLimit { base: BASE_STEPS, allowance: 1_000 + 10 * u64::from(nodes).pow(2) },
         }
     }
 
+    /// Returns whether `steps` is above the limit at this time. `counts.tries` counts the requests that clients have sent, including
+    /// retries.
     #[inline]
     pub(crate) fn is_exceeded(self, steps: u64, counts: &Counts, now: Time) -> bool {
         steps > self.base
-            && steps - self.base > self.allowance.saturating_mul(counts.tries + now.0 / 10_000_000)
+            && steps - self.base > self.allowance.saturating_mul(counts.tries + now.0 / TEN_MS_IN_NANOS)
     }
 }
 
@@ -37,7 +40,9 @@ impl Config {
     /// The limit is 10 million steps, plus 1,000 + 10 × nodes² for each request that a client sends and for each 10 ms of virtual
     /// time. The setting `max_steps` replaces it by a fixed number.
     pub fn has_stopped(&self, counts: &Counts, end: Time) -> bool {
-        StepLimit::new(self.extra().max_steps, self.places()).is_exceeded(counts.steps, counts, end)
+        // A Byzantine node that runs as two copies counts twice.
+        let nodes = self.places();
+        StepLimit::new(self.extra().max_steps, nodes).is_exceeded(counts.steps, counts, end)
     }
 }
 

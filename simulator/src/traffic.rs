@@ -1,5 +1,6 @@
-//! Links that do more than delay: bandwidth, clogs, filters by kind of message, and deliveries by priority. Only runs that
-//! have one of these have a [`Traffic`].
+//! Traffic shaping in the simulated network: limited bandwidth, clogs (which hold a node's messages for a while), filters that drop one
+//! kind of message, and deliveries by priority. These apply after a message's ordinary loss and delay (`Delivery`) have been drawn. Only
+//! runs that use one of them have a [`Traffic`].
 //!
 //! Priorities belong to links and not to messages, because the messages of a link then keep their order, as the
 //! steps of a thread do in PCT (Burckhardt et al. 2010). A message is overtaken by those of other links, and that is where bugs of
@@ -64,6 +65,11 @@ const MAX_BACKLOG_NS: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
+/// The independent random streams for deliveries by priority.
+const CHANGE_POINT_STREAM: u64 = 0;
+const LINK_PRIORITY_STREAM: u64 = 1;
+const INTERVAL_STREAM: u64 = 2;
+
 impl Traffic {
     /// Returns `None` if the run uses none of these features.
     pub(crate) fn new(config: &Config) -> Option<Box<Self>> {
@@ -73,7 +79,8 @@ impl Traffic {
         is_needed.then(|| Traffic::new_unconditionally(config))
     }
 
-    /// Creates the traffic model even if the run uses none of its features, because a deviation log sees every message here.
+    /// Creates the traffic model even if the run uses none of its features. A run that is recorded for shrinking needs it, because each
+    /// message's delay is logged here.
     pub(crate) fn new_unconditionally(config: &Config) -> Box<Self> {
         let nodes = config.nodes as usize;
         let link = Link { free_at: Time::ZERO, clogged_until: Time::ZERO };
@@ -152,14 +159,14 @@ impl Traffic {
         let link = &mut self.links[(from.0 as usize - 1) * self.nodes + to.0 as usize - 1];
         if let Some(bandwidth) = self.bandwidth {
             let begins = link.free_at.max(now);
-            let takes = (HEADER_BYTES + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
-            let waits = begins.0 + takes - now.0;
-            if waits > MAX_BACKLOG_NS.max(takes) {
+            let transmission_ns = (HEADER_BYTES + cluster.json_length(message)) * 1_000_000_000 / bandwidth;
+            let added_delay_ns = begins.0 + transmission_ns - now.0;
+            if added_delay_ns > MAX_BACKLOG_NS.max(transmission_ns) {
                 return Delivery::Lost;
             }
-            link.free_at = Time(begins.0 + takes);
-            after += waits;
-            duplicate_after = duplicate_after.map(|after| after + waits);
+            link.free_at = Time(begins.0 + transmission_ns);
+            after += added_delay_ns;
+            duplicate_after = duplicate_after.map(|after| after + added_delay_ns);
         }
         Delivery::Carried { after, duplicate_after }
     }
@@ -198,7 +205,7 @@ impl PriorityPool {
             deliveries: 0,
             waiting: 0,
             interval: DrawRange::new(&priorities.slot),
-            key: DrawKey::new(config.seed, Site::Priority, 2, 0),
+            key: DrawKey::new(config.seed, Site::Priority, INTERVAL_STREAM, 0),
         })
     }
 
@@ -238,18 +245,22 @@ impl PriorityPool {
     }
 }
 
+/// Draws the deliveries at which a link drops to the lowest priority, from the first `priorities.among` ones.
 fn drawn_change_points(seed: u64, priorities: &Priorities) -> Vec<u64> {
-    let key = DrawKey::new(seed, Site::Priority, 0, 0);
-    let among = DrawRange::of(1, priorities.among.max(1).saturating_add(1));
-    let mut points: Vec<u64> = (0..priorities.change_points).map(|k| among.at(key.bits(k.into()))).collect();
+    let key = DrawKey::new(seed, Site::Priority, CHANGE_POINT_STREAM, 0);
+    let delivery_numbers = DrawRange::of(1, priorities.among.max(1).saturating_add(1));
+    let mut points: Vec<u64> =
+        (0..priorities.change_points).map(|k| delivery_numbers.at(key.bits(k.into()))).collect();
     points.sort_unstable_by(|a, b| b.cmp(a));
     points
 }
 
 /// Draws a priority for each link. All are above the priorities of links that have fallen behind.
 fn drawn_priorities(config: &Config, change_points: u32) -> Vec<u64> {
-    let priority =
-        |link| u64::from(change_points) + (DrawKey::new(config.seed, Site::Priority, 1, link).bits(0) >> 1);
+    let priority = |link| {
+        u64::from(change_points)
+            + (DrawKey::new(config.seed, Site::Priority, LINK_PRIORITY_STREAM, link).bits(0) >> 1)
+    };
     (0..u64::from(config.nodes).pow(2)).map(priority).collect()
 }
 
@@ -265,11 +276,12 @@ impl Engine<'_> {
         // The deviation log records each packet's delay or loss, so that a timed run can be shrunk.
         if let Some(log) = &mut self.deviation_log {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
-            let draw_place = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
+            // The log identifies a message by its link, and by its number among the messages sent on that link.
+            let log_key = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
             match (is_held, is_pooled) {
-                (true, _) => log.hold(packet.id, draw_place, now),
-                (false, true) => log.hold_for_priority(packet.id, draw_place, now, delivery),
-                (false, false) => delivery = log.packet(draw_place, delivery),
+                (true, _) => log.hold(packet.id, log_key, now),
+                (false, true) => log.hold_for_priority(packet.id, log_key, now, delivery),
+                (false, false) => delivery = log.packet(log_key, delivery),
             }
         }
         let event = Event::Message(packet, from, to);

@@ -1,6 +1,7 @@
-//! The expressions that `translate` makes of a module, and that `eval` compiles.
+//! The intermediate representation of the built-in TLA+ checker: `translate` turns a module into an `Expr`, and `eval` compiles that.
 //!
-//! Definitions are inlined, except recursive ones. Each bound name is unique, and a prime applies only to a variable.
+//! Definitions are inlined, except recursive ones. Each bound name is unique, and a prime applies only to a variable. Most variants are
+//! TLA+ operators. The others cache values, label parts for reports, or make an evaluation fail wherever TLC's would.
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::translate::{Location, SpecError};
@@ -13,6 +14,7 @@ pub(crate) enum Literal {
     Bool(bool),
     Int(i64),
     Str(Name),
+    /// A model value: an opaque constant that the cfg introduces, and that equals only itself.
     Model(Name),
     Set(BTreeSet<Literal>),
 }
@@ -27,13 +29,14 @@ pub(crate) enum Expr {
     Not(Box<Expr>),
     And(Box<Expr>, Box<Expr>),
     Or(Box<Expr>, Box<Expr>),
-    /// A disjunction in a guard. TLC evaluates all its parts while a variable has no next value.
+    /// A disjunction in an action's enabling condition. TLC does not short-circuit it while a variable has no next value, so an error in
+    /// any part counts.
     StrictOr(Vec<Expr>),
     Implies(Box<Expr>, Box<Expr>),
     Equiv(Box<Expr>, Box<Expr>),
     Exists(Name, Box<Expr>, Box<Expr>),
     Forall(Name, Box<Expr>, Box<Expr>),
-    /// A quantifier that may have to look past the deciding element, because TLC may fail at another one.
+    /// An `Exists` or `Forall` that may go on after its result is known, because TLC may visit another element and fail there.
     StrictQuantifier(Visits, Box<Expr>),
     If(Box<Expr>, Box<Expr>, Box<Expr>),
     /// Guards with their values. The last guard is true.
@@ -64,7 +67,7 @@ pub(crate) enum Expr {
     Intersect(Box<Expr>, Box<Expr>),
     SetMinus(Box<Expr>, Box<Expr>),
     BigUnion(Box<Expr>),
-    /// A set that may be too large to build, with the place to name in the refusal.
+    /// A set that may be too large to build, such as `SUBSET S`, with its source location for the error in that case.
     Implicit(Location, Box<ImplicitSet>),
     Cardinality(Box<Expr>),
     IsFiniteSet(Box<Expr>),
@@ -91,7 +94,7 @@ pub(crate) enum Expr {
 
     /// A name for a value that is computed at once.
     Let(Name, Box<Expr>, Box<Expr>),
-    /// A use of an argument or a `LET` definition, with a number that its other uses have too.
+    /// A use of an argument or a `LET` definition. All its uses have the same number, under which the value is cached.
     Shared(usize, Arc<Expr>),
     /// Within this body, the [`Expr::Shared`] of these numbers are each computed at most once. Without the scope, they have the same values.
     Scope(Vec<usize>, Box<Expr>),
@@ -100,7 +103,7 @@ pub(crate) enum Expr {
     /// A call of an enclosing [`Expr::Recursive`].
     Call(Name, Vec<Expr>),
 
-    /// The value of the inner expression, which is never taken for an assignment, and never taken apart.
+    /// An expression that is only evaluated: within it, `x' = e` compares instead of assigning, and a disjunction does not branch.
     ValueOnly(Box<Expr>),
     /// True if all these can be evaluated.
     Defined(Vec<Expr>),
@@ -114,7 +117,7 @@ pub(crate) enum Expr {
     Action(Label, Box<Expr>),
     /// A condition with its source text, which explains a rejected trace.
     Quoted(Arc<Quote>, Box<Expr>),
-    /// The answer of the evaluator's host to the query of this number, with its operands. Only log validation inserts one.
+    /// A callback, with its number and operands, by which a formula reads the current line of the log that is being validated.
     HostQuery(usize, Vec<Expr>),
 
     Enabled(Box<Expr>),
@@ -168,6 +171,7 @@ pub(crate) enum Shape {
     Record(Vec<Name>),
 }
 
+/// `CHOOSE name \in set : condition`.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Choice {
     pub(crate) at: Location,
@@ -187,6 +191,7 @@ pub(crate) struct Update {
     pub(crate) new: Expr,
 }
 
+/// The definition of a recursive operator or function.
 #[derive(PartialEq)]
 pub(crate) struct Operator {
     pub(crate) at: Location,
@@ -217,7 +222,7 @@ pub(crate) struct Quote {
 }
 
 impl Expr {
-    /// Returns the expression within any marks of sharing.
+    /// Returns the expression without its `Shared` and `Scope` wrappers.
     pub(crate) fn unshared(&self) -> &Expr {
         match self {
             Expr::Shared(_, inner) => inner.unshared(),

@@ -1,7 +1,7 @@
-//! Simulates runs as `synod run` does, for tests that inspect their steps or their outcome.
+//! Helpers with which the tests of an algorithm `A` simulate runs as `synod run` does, and inspect their steps or their outcome.
 //!
-//! `Config::safety` is the length of the phase with faults, and `think` is the range of a client's pause between calls. A complaint is
-//! the description of a failed check.
+//! A test builds a `config`, calls `run`, and asks `complaint` whether an invariant, liveness or linearizability was violated.
+//! `complaints` repeats such a check for many seeds.
 use std::{num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread, time::Duration};
 
 use synod_lab_core::{
@@ -17,12 +17,14 @@ pub fn config<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> 
     config.nodes = size.nodes;
     config.clients = size.clients;
     config.operations = size.operations;
+    // Faults are injected for this long. A phase without new faults follows, in which the cluster must make progress.
     config.safety = size.sim_time;
-    // Clients think so long that the calls, if nothing goes wrong, fill four fifths of the time.
+    // Clients pause ("think") between calls for so long that, without faults, the calls fill four fifths of the time.
     let per_call = size.sim_time.mul_f64(0.8 * f64::from(size.clients) / size.operations as f64);
     // The call itself is allowed 20 ms. The range ends at twice the mean pause.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     config.client.think = Duration::ZERO..think.min(Duration::from_secs(10));
+    // The algorithm declares which node failures it tolerates, and whether its nodes can rejoin with an empty disk.
     config.tolerance = A::tolerance(size.nodes);
     config.process.may_wipe = A::FAULTS.contains(&Fault::Wipe);
     config
@@ -52,6 +54,7 @@ pub fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
     if !matches!(outcome.liveness, Liveness::Live { .. }) {
         return Some(format!("{:?}", outcome.liveness));
     }
+    // Only an algorithm that promises linearizable objects, such as registers, can be checked here.
     let history = A::promise().history(&outcome.calls).expect("clients call one after the other");
     let History::Objects(history) = history else {
         panic!("{} has no history of objects, and must be checked by a sweep", A::NAME)
@@ -69,7 +72,8 @@ pub fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
 pub fn complaints(count: u64, check: &(dyn Fn(u64) -> Option<String> + Sync)) -> Vec<String> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let mut all = Vec::new();
-    hunt(0..count, cores, &AtomicBool::new(false), &check, &mut |_, complaint| {
+    let interrupted = AtomicBool::new(false);
+    hunt(0..count, cores, &interrupted, &check, &mut |_, complaint| {
         all.extend(complaint);
         ControlFlow::Continue(())
     });

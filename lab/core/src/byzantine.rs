@@ -1,8 +1,11 @@
-//! Draws the liars of a run, and keeps their plan in counterexamples. `docs/scenarios.md` explains what liars do.
+//! Draws from a seed which nodes of a run are Byzantine (the liars), and how they misbehave. The shrinker also gets simpler plans here.
 //!
-//! A liar is a Byzantine node, and a plan (`Liars`) says how each misbehaves. A twin is a second copy of a liar with the same identity.
-//! Each `Split` says, for a period, which nodes hear which copy; the nodes in `both` hear both. A `Mutation` is a rule that changes one
-//! in `one_in` of a liar's messages to some receivers, or composes new ones from earlier messages. `Lying` holds the user's settings.
+//! The user's `liars.*` settings (`Lying`) become a plan (`Liars`) with two kinds of misbehaviour:
+//!
+//! 1. Twins: a liar runs as two copies with one identity, and so equivocates. Each `Split` lists the nodes that hear the second copy for
+//!    a period.
+//! 2. Mutations: a rule changes one in `one_in` of a liar's messages to some receivers, or composes new ones from earlier messages.
+//!
 //! Lists from which a value is drawn repeat the values that should be more likely.
 use synod_protocol::{
     NodeId, Time,
@@ -32,6 +35,7 @@ pub(crate) struct ByzantineModel {
     kinds: &'static [&'static str],
     /// Whether the algorithm can build new messages from those that a liar has seen.
     pub(crate) composes: bool,
+    /// The function that applies a mutation to a message of this algorithm.
     pub(crate) mutator: Mutator,
 }
 
@@ -45,10 +49,11 @@ impl ByzantineModel {
         }
     }
 
-    /// Returns the nodes that may lie in a cluster of this size.
+    /// Returns the nodes that may lie in a cluster of this size: those that the algorithm neither trusts nor exempts from faults
+    /// (`spared`).
     pub(crate) fn candidates(&self, nodes: u32, tolerance: &Tolerance) -> Vec<NodeId> {
-        let never = (self.byzantine)(nodes).never_lie;
-        (1..=nodes).map(NodeId).filter(|id| !never.contains(id) && !tolerance.spared.contains(id)).collect()
+        let trusted = (self.byzantine)(nodes).never_lie;
+        (1..=nodes).map(NodeId).filter(|id| !trusted.contains(id) && !tolerance.spared.contains(id)).collect()
     }
 
     /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `by_default` lets the seed decide
@@ -59,6 +64,7 @@ impl ByzantineModel {
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut settings = config.liars.clone();
         if settings.twins.is_none() && settings.mutations.is_none() && by_default && tolerated > 0 {
+            // The seed turns twins and mutations on (1) or off (0).
             let (twins, mutations) =
                 [(0, 0), (1, 0), (1, 0), (0, 1), (0, 1), (1, 1)][draws.below(6) as usize];
             settings.twins = Some(twins * tolerated);
@@ -67,8 +73,8 @@ impl ByzantineModel {
         if !settings.is_asked_for() {
             return;
         }
-        let end = Time::ZERO.after(config.safety);
-        let Some(plan) = self.draw_plan(&settings, nodes, &config.tolerance, Some(end), draws) else {
+        let faults_end = Time::ZERO.after(config.safety);
+        let Some(plan) = self.draw_plan(&settings, nodes, &config.tolerance, Some(faults_end), draws) else {
             return;
         };
         let liars = plan.identities().len() as u32;
@@ -86,23 +92,23 @@ impl ByzantineModel {
         }
     }
 
-    /// Draws a plan from the settings; `None` if the cluster cannot have these liars. `end` is the end of the faults. The model checker has
-    /// no such time, and gets a plan that needs neither a clock nor a memory.
+    /// Draws a plan from the settings; `None` if the cluster cannot have these liars. The model checker passes no `faults_end`, and gets
+    /// a plan that needs neither a clock nor a memory.
     pub(crate) fn draw_plan(
         &self,
         settings: &Lying,
         nodes: u32,
         tolerance: &Tolerance,
-        end: Option<Time>,
+        faults_end: Option<Time>,
         draws: &mut Draws,
     ) -> Option<Liars> {
-        let is_timed = end.is_some();
+        let is_timed = faults_end.is_some();
         let twins = settings.twins.unwrap_or(0) as usize;
-        let mutating = settings.mutations.unwrap_or(0) as usize;
+        let mutating_liars = settings.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
         // The nodes that can never lie hear both copies of a twin.
         let both = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
-        let count = twins.max(mutating);
+        let count = twins.max(mutating_liars);
         if settings.twins.or(settings.mutations).is_none() || count > liars.len() || count >= nodes as usize {
             return None;
         }
@@ -110,6 +116,7 @@ impl ByzantineModel {
         if is_timed && draws.chance(0.5) {
             draws.shuffle(&mut liars);
         }
+        // The user may name the first liar.
         if let Some(first) = settings.first {
             let index = liars.iter().position(|id| id.0 == first)?;
             liars.rotate_left(index);
@@ -118,13 +125,14 @@ impl ByzantineModel {
             return Some(Liars::default());
         }
         let mut plan = Liars { both, mutator: self.mutator, ..Liars::with_twins(nodes, &liars[..twins]) };
-        match (&settings.side, end) {
+        match (&settings.side, faults_end) {
             _ if twins == 0 => {}
+            // The user has named the nodes that hear the second copies for the whole run.
             (Some(side), _) => plan = plan.split(&side.iter().copied().map(NodeId).collect::<Vec<_>>()),
-            (None, Some(end)) => plan.splits = draw_splits(&plan, end, draws),
+            (None, Some(faults_end)) => plan.splits = draw_splits(&plan, faults_end, draws),
             (None, None) => {}
         }
-        for &liar in &liars[..mutating] {
+        for &liar in &liars[..mutating_liars] {
             if self.composes && is_timed && draws.chance(0.5) {
                 let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
@@ -142,6 +150,7 @@ impl ByzantineModel {
     /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time and remembers no messages.
     fn draw_mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
+        // This change takes its data from the liar's earlier messages, of which it remembers this many.
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
         let changes =
             [Silence, Increment, Increment, Decrement, Decrement, Flip, Drop, Repeat, earlier, earlier];
@@ -158,10 +167,11 @@ impl ByzantineModel {
 }
 
 /// Draws up to six periods that end with the faults, or earlier.
-fn draw_splits(plan: &Liars, end: Time, draws: &mut Draws) -> Vec<Split> {
+fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> {
     let periods = [0, 1, 1, 2, 3, 6][draws.below(6) as usize];
-    let mut ends: Vec<Time> =
-        (0..periods).map(|nth| if nth == 0 { end } else { Time(draws.below(end.0.max(1))) }).collect();
+    let mut ends: Vec<Time> = (0..periods)
+        .map(|nth| if nth == 0 { faults_end } else { Time(draws.below(faults_end.0.max(1))) })
+        .collect();
     ends.sort_unstable();
     let others =
         || (1..=plan.nodes).map(NodeId).filter(|id| !plan.twins.contains(id) && !plan.both.contains(id));
@@ -172,21 +182,21 @@ fn draw_splits(plan: &Liars, end: Time, draws: &mut Draws) -> Vec<Split> {
 /// Lists the plans that have one lie less than this one, or a simpler one.
 pub(crate) fn simpler_plans(plan: &Liars) -> Vec<Liars> {
     let mut simpler = Vec::new();
-    let mut with = |edit: &dyn Fn(&mut Liars)| {
+    let mut add_edited = |edit: &dyn Fn(&mut Liars)| {
         let mut other = plan.clone();
         edit(&mut other);
         simpler.push(other);
     };
     for (nth, rule) in plan.mutations.iter().enumerate() {
-        with(&|plan| drop(plan.mutations.remove(nth)));
+        add_edited(&|plan| drop(plan.mutations.remove(nth)));
         for receiver in (0..rule.to.len()).filter(|_| rule.to.len() > 1) {
-            with(&|plan| _ = plan.mutations[nth].to.remove(receiver));
+            add_edited(&|plan| _ = plan.mutations[nth].to.remove(receiver));
         }
     }
-    (0..plan.splits.len()).for_each(|nth| with(&|plan| drop(plan.splits.remove(nth))));
-    // Removing another twin than the last would move the later ones to other places.
+    (0..plan.splits.len()).for_each(|nth| add_edited(&|plan| drop(plan.splits.remove(nth))));
+    // Removing another twin than the last would renumber the later ones.
     if !plan.twins.is_empty() {
-        with(&|plan| plan.twins.truncate(plan.twins.len() - 1));
+        add_edited(&|plan| plan.twins.truncate(plan.twins.len() - 1));
     }
     simpler
 }

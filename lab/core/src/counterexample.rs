@@ -1,6 +1,8 @@
-//! A violation, and the shortest path to it that was found.
+//! Describes a `Counterexample` for people: the headline of its report, its diagram, and a regression test. The submodules shrink, store
+//! and replay it.
 //!
-//! The path, or `Schedule`, is either a list of untimed actions or a timed simulation. A timed one lists its deviations: the faults,
+//! A counterexample has a violation, the settings of the nodes (`node`), and the `Schedule` that leads there (`course`). The schedule is
+//! a list of actions without times if that reproduces the violation. Otherwise it is a timed simulation with its deviations: the faults,
 //! calls and unusual delays that the violation needs. A timed run ends with a liveness phase, which heals only as many nodes as the
 //! algorithm needs and cuts off the others.
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
@@ -101,7 +103,8 @@ impl Counterexample {
         self.headline_parts(unshrunk_len).lines()
     }
 
-    /// Returns the [headline](Counterexample::headline) with the notes that need a replay: which messages have outlived a lost record.
+    /// Returns the [headline](Counterexample::headline) with the notes that need a replay. They name the messages that arrived although a
+    /// crash lost a disk write that they relied on.
     #[doc(hidden)]
     pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
         let replayed = (subject.replay)(self, replay::Until::default()).ok();
@@ -116,10 +119,11 @@ impl Counterexample {
         self.describe(unshrunk_len, None)
     }
 
+    /// Builds the headline. `unshrunk_len` is the length before shrinking, and `rows` is the diagram of a replay, if one was made.
     fn describe(&self, unshrunk_len: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story: message } = &self.violation;
-        // Only a run that violates nothing has an origin, which says how it was made.
+        // A run that violates nothing is stored in this type too. Only such a run has an origin, such as "directed by hand".
         let violation = match self.origin() {
             None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
             Some(origin) => format!("  {origin}; nothing was violated"),
@@ -143,14 +147,15 @@ impl Counterexample {
         let listed = deviations.iter().take(MAX_DEVIATIONS).map(|deviation| format!("    · {deviation}"));
         let left_out = deviations.len().saturating_sub(MAX_DEVIATIONS);
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
-        let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
+        let byzantine_faults =
+            self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
         // An old disk is one that was replaced, and then boots again beside its replacement.
         let causes = self
             .open_loop_cause()
             .into_iter()
             .chain(self.mixed_settings())
             .chain(self.old_disk_cause())
-            .chain(lies)
+            .chain(byzantine_faults)
             .chain(listed)
             .chain(rest);
         let notes = [
@@ -234,7 +239,8 @@ impl Counterexample {
         notes
     }
 
-    /// Names the load of an open loop. Its calls are not deviations, and the violation may need nothing else.
+    /// Names the rate of calls, if they arrive without waiting for answers (an open loop). This load alone may cause the violation, and
+    /// is not among the deviations.
     fn open_loop_cause(&self) -> Option<String> {
         let Schedule::Timed(config) = &self.course else { return None };
         let safety_phase_limit = config.safety;

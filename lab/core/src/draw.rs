@@ -47,6 +47,7 @@ impl Overrides {
     /// Fails if the resulting settings are invalid.
     pub fn node(&self, subject: &Subject, config: &Config) -> Result<Option<Json>, ConfigError> {
         let set = self.node_overrides();
+        // A long `network.delay` concerns the nodes too, because all drawn times are then multiplied by the slowdown.
         if set.is_empty() && self.slowdown() == 1 {
             return Ok(None);
         }
@@ -96,7 +97,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
         config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     }
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
-    // The nodes' settings may decide how many of them progress needs, as with a large write quorum.
+    // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
     if has_valid_size
         && config.tolerance.needed.is_none()
         && let Ok(node) = overrides.node(subject, &config)
@@ -123,6 +124,7 @@ pub fn try_draw(
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
+    // The user's `node.*` overrides apply on top of the drawn settings.
     let node = node_knobs::turned_from(
         subject,
         overrides.drawn_node(subject, &config),
@@ -162,7 +164,8 @@ pub(crate) fn make_time_for_liveness(config: &mut Config) {
     config.liveness.within = config.liveness.within.max(time_for_liveness(config));
 }
 
-/// Draws the settings of the simulator, without the algorithm's tolerance: the user may have asked for fewer nodes than it needs.
+/// Draws the settings of the simulator. The faults that the algorithm tolerates are left for `draw` to add, because it cannot be asked
+/// about a cluster below its minimum size, which the user may have set.
 pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Overrides) -> Config {
     let mut draws = Draws::new(seed, Site::Swarm, CLUSTER_KEY, 0);
     let base = Config::new(seed);
@@ -191,6 +194,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         },
         ..base
     }
+    // This enables a random subset of the fault classes, each with a random intensity.
     .swarm(&faults);
     // Packets that travel as long as an election takes may arrive when another node leads.
     if let Delay::Bimodal { far, far_probability, .. } = &mut config.network.delay {
@@ -213,6 +217,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     let mut priority_draws = Draws::new(seed, Site::Swarm, PRIORITIES_KEY, 0);
     // Priorities can delay a packet without a bound, so they are drawn only together with the fault of delays.
     let has_priorities = priority_draws.chance(0.1) && faults.contains(&Fault::Delay);
+    // The change points fall `among` the first so many deliveries, and `slot` is the time between two deliveries.
     config.network.priorities = has_priorities.then(|| Priorities {
         change_points: priority_draws.below(5) as u32,
         among: one_of(&mut priority_draws, &[100, 1_000, 10_000]),
@@ -236,8 +241,8 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         config.client.give_up_after =
             MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
-    // An algorithm may require of itself that it keeps up with a drawn load. That says nothing about a load that the user has changed.
-    // The settings with these prefixes leave the load as it is.
+    // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the user changes the load, the
+    // algorithm's usual check applies again. Only the settings with these prefixes leave the load unchanged.
     if overrides
         .settings()
         .any(|(name, _)| ![byzantine::PREFIX, SEARCH, MIXED, OLD_DISK].iter().any(|it| name.starts_with(it)))

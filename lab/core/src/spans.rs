@@ -1,16 +1,18 @@
-//! Parts for a [`Narrator`], which groups the steps of a run into traces.
+//! Helps an algorithm group the steps of a run into OpenTelemetry traces, which it does by implementing [`Narrator`].
 //!
-//! The traces are OpenTelemetry's. A `Trace` identifies one, such as that of an election. A `Milestone` marks an event in a trace,
-//! and may end it with an outcome. A `Note` is an algorithm's description of an event.
+//! `DefaultNarrator` serves algorithms without an implementation of their own. The others can use `Attempts` to give each election or
+//! ballot a trace: `begin` creates the trace, and `began`, `mark` and `end` handle its first, later and last events. These three return
+//! `Milestone`s, which put the event on the trace's root span, and may end the trace with an outcome.
 use std::{collections::BTreeMap, fmt::Display};
 
 use synod_protocol::{Node, NodeId, Note};
-use synod_telemetry::{Milestone, Narrator, Story as Trace};
+use synod_telemetry::{Milestone, Narrator, Story as TraceKey};
 
 /// The default narrator. It creates a trace for each call, each timer that fires, each incarnation of a node, and each change of leader
 /// that the events' notes show.
 pub(crate) struct DefaultNarrator<N: Node> {
     pub(crate) algorithm: &'static str,
+    /// Returns the algorithm's description of an event, which also says whether the leader changes.
     pub(crate) describe: fn(&N::Event) -> Note,
 }
 
@@ -28,15 +30,15 @@ impl<N: Node> Narrator<N> for DefaultNarrator<N> {
 #[derive(Debug, Default)]
 pub struct Attempts {
     /// The term or ballot of each node's attempt, and its trace.
-    current: BTreeMap<NodeId, (String, Trace)>,
+    current: BTreeMap<NodeId, (String, TraceKey)>,
     /// The attempt that each node's current one replaced, until [`began`](Attempts::began) ends its trace.
-    replaced: BTreeMap<NodeId, Trace>,
+    replaced: BTreeMap<NodeId, TraceKey>,
 }
 
 impl Attempts {
     /// Begins the trace of a node's attempt at this term or ballot.
-    pub fn begin(&mut self, node: NodeId, term: &dyn Display, title: String) -> Trace {
-        let trace = Trace::attempt(node, title);
+    pub fn begin(&mut self, node: NodeId, term: &dyn Display, title: String) -> TraceKey {
+        let trace = TraceKey::attempt(node, title);
         if let Some((_, before)) = self.current.insert(node, (term.to_string(), trace.clone())) {
             self.replaced.insert(node, before);
         }
@@ -44,13 +46,16 @@ impl Attempts {
     }
 
     /// Returns the trace of the node's attempt.
-    pub fn current(&self, node: NodeId) -> Option<Trace> {
+    pub fn current(&self, node: NodeId) -> Option<TraceKey> {
         self.current.get(&node).map(|(_, trace)| trace.clone())
     }
 
     /// Returns the trace of the node's attempt, if that is for this term or ballot.
-    pub fn of(&self, node: NodeId, term: &dyn Display) -> Option<Trace> {
-        self.current.get(&node).filter(|(its, _)| *its == term.to_string()).map(|(_, trace)| trace.clone())
+    pub fn of(&self, node: NodeId, term: &dyn Display) -> Option<TraceKey> {
+        self.current
+            .get(&node)
+            .filter(|(current_term, _)| *current_term == term.to_string())
+            .map(|(_, trace)| trace.clone())
     }
 
     /// Returns the milestones of the event that begins an attempt. The attempt before it has timed out.

@@ -1,19 +1,21 @@
 //! Tells apart two clusters that have the same name and the same first members.
 //!
 //! No node can draw an id for a new cluster, because its first members start independently. But each data folder has a random id. A
-//! node's *lineage* has the earliest folder of each node that it has met or heard of, and peers merge their lineages. Two clusters that
-//! have each had a majority of the same first members have used some id for different folders, and have no folder in common.
+//! node's *lineage* records the earliest folder of each node that it has met or heard of, and peers merge their lineages.
+//!
+//! Any two majorities of the first members share a node. So if two separate clusters have each had a majority, their lineages list
+//! different folders for that node, and agree on none.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// Maps the id of a node to the number of a disk, and to the id of the folder on it.
+/// Maps the id of a node to `(disk, folder)`: how often its disk had been replaced, and the random id of the data folder on that disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Lineage(BTreeMap<u32, (u64, u64)>);
 
 impl Lineage {
-    /// The earliest disk stays, so that all nodes of a cluster come to the same entry.
+    /// Records a folder, unless one on the same or an earlier disk is known. All nodes of a cluster thus converge on the same entry.
     pub(super) fn add(&mut self, node: u32, disk: u64, folder: u64) {
         if self.0.get(&node).is_none_or(|(known, _)| disk < *known) {
             self.0.insert(node, (disk, folder));
@@ -32,12 +34,13 @@ impl Lineage {
         self.0.get(&node).filter(|(known, _)| *known == disk).map(|(_, folder)| *folder)
     }
 
+    /// Returns whether the lineage lists no other node than this one.
     pub(super) fn has_only(&self, node: u32) -> bool {
         self.0.keys().all(|it| *it == node)
     }
 
-    /// Says whether the two differ in more folders than they share. One mistaken start can leave a wrong entry, which must neither split a
-    /// cluster nor unite two.
+    /// Returns whether the lineages belong to different clusters: they disagree on more folders than they agree on. A node that was once
+    /// started with the wrong folder can leave one wrong entry, which must neither split a cluster nor unite two.
     pub(super) fn is_foreign_to(&self, other: &Lineage) -> bool {
         let compared =
             self.0.iter().filter_map(|(node, (disk, ours))| Some(other.folder(*node, *disk)? == *ours));

@@ -1,12 +1,11 @@
-//! Remembers the peers of a node: the data folder of each, and its newest envelope.
+//! Remembers each peer's data folder, to refuse a peer that has lost data, and its newest message, to drop duplicates.
 //!
 //! A node that has lost its folder has forgotten its votes and promises, and cannot distinguish that from its first boot. Its peers can.
 //! They keep the numbers of its folder in their file `peers`, and refuse another folder unless the operator says that the disk was
 //! replaced. They also keep its latest boot and the length of its log, and refuse a copy of the folder that lacks either.
 //!
 //! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is the random id of its folder,
-//! and a *stamp* is a random number for each boot, in which two copies of a folder differ. A probe is checked like a connection, but is
-//! not recorded.
+//! and a *stamp* is a random number for each boot, in which two copies of a folder differ.
 //!
 //! These notes only catch mistakes early, because a node may never have met a peer. Raft's safety rests on its log, which names each
 //! admitted disk (`raft/src/fencing.rs`). The table gets those with the algorithm's report, and `rules.rs` decides by both.
@@ -55,24 +54,27 @@ struct TableState {
     first_members: FirstMembers,
     /// This node's own greeting. Its `to` means nothing.
     hello: Hello,
+    /// The stamps of this node's boots and the length of its log, which it sends with the greeting.
     origin: Origin,
     has_records: bool,
-    /// The algorithm's latest report, once it has booted.
+    /// The algorithm's latest status, which lists the disks that its log has admitted. `None` until it has booted.
     report: Option<Report>,
+    /// The last known folder of each peer, by node id.
     folders: BTreeMap<u32, Folder>,
     /// The lineage is the earliest known folder of each node, and tells two clusters of one name apart. This part is in its file.
     stored_lineage: Lineage,
     /// The lineage of the peers that have answered this node while it was empty.
     heard_lineage: Lineage,
-    /// The incarnation and the sequence number of the newest envelope that had a message in it, for each peer and folder.
+    /// Maps `(peer, folder id)` to the `(incarnation, sequence number)` of the newest message from there.
     newest: HashMap<(u32, u64), (u64, u64)>,
 }
 
 /// All that a peer says about itself in one call.
 pub(super) struct PeerHandshake {
     pub(super) hello: Hello,
-    /// The first release sends none.
+    /// The stamps of the peer's boots and the length of its log. A peer that runs Synod's first release sends none.
     pub(super) origin: Option<Origin>,
+    /// Further facts about the peer's disk, and what it knows of this node's, from the gRPC metadata.
     pub(super) profile: Option<Profile>,
     /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
@@ -81,6 +83,7 @@ pub(super) struct PeerHandshake {
 }
 
 impl PeerHandshake {
+    /// Returns whether the peer only asks if it would be admitted. Nothing is recorded then.
     pub(super) fn is_probe(&self) -> bool {
         self.origin.as_ref().is_some_and(|origin| origin.is_probe)
     }
@@ -109,7 +112,9 @@ struct Changes {
 /// A peer's data folder as this node last saw it: one entry of the file `peers`.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Folder {
+    /// How often the peer's disk has been replaced.
     disk: u64,
+    /// The random id of the folder.
     folder: u64,
     /// The latest boot that was heard, and its stamp. The first release stores and sends no stamps.
     #[serde(default)]
@@ -127,13 +132,13 @@ struct Folder {
 impl Folder {
     /// Says whether `new` is this folder, at the same boot or a later one.
     fn is_continued_by(&self, new: &Folder, origin: Option<&Origin>) -> bool {
-        let has_all = |origin: &Origin| {
+        let has_known_history = |origin: &Origin| {
             origin.records >= self.records
                 && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp)
         };
         (new.disk, new.folder) == (self.disk, self.folder)
             && ((new.boots, new.stamp) == (self.boots, self.stamp)
-                || new.boots > self.boots && origin.is_none_or(has_all))
+                || new.boots > self.boots && origin.is_none_or(has_known_history))
     }
 }
 
@@ -191,7 +196,7 @@ impl PeerTable {
         self.state.lock().expect("no thread panics with the lock")
     }
 
-    /// Says whether this envelope or a newer one has arrived from the sender's folder. `life` is the sender's incarnation.
+    /// Says whether this message or a newer one has arrived from the sender's folder. `life` is the sender's incarnation.
     pub(super) fn has_seen(&self, sender: &Hello, parcel: &Parcel) -> bool {
         let key = (sender.from, sender.folder);
         self.lock().newest.get(&key).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)

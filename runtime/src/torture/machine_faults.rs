@@ -1,7 +1,9 @@
-//! The torture test's faults of one node's machine: disk, clock, stderr and open files. A file in the data folder turns each fault of the
-//! disk or the clock on.
+//! Faults of one node's machine in the torture test, which runs real processes: a hung or full disk, a wrong clock, a blocked stderr, and
+//! too few file descriptors.
 //!
-//! `Operator` acts on the node `id`, one of the child processes in `local`. Each entry of `report.missing` fails the test.
+//! A node under test simulates a fault of its disk or clock while its data folder has a file named after the fault, such as `full-disk`.
+//! `Operator` injects the fault into its node `id`, one of the child processes in `local`, and checks the reaction. An expected reaction
+//! that does not come is added to `report.missing`, which fails the test.
 use std::{
     fs,
     io::{self, Write},
@@ -24,20 +26,21 @@ use crate::{Error, markers::DISK_HANGS};
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
 impl Operator<'_> {
-    /// Injects the fault into a cluster without other faults, and says what it was. The node may be down afterwards.
+    /// Injects the fault into a cluster without other faults, and describes it. Returns `None` if the cluster was not ready. The node may
+    /// be down afterwards.
     pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let member = &self.config.nodes[self.id.0 as usize - 1];
         let trigger_file = member.data.join(fault.name());
-        let failed = Error::file(&member.data);
+        let file_error = Error::file(&member.data);
         if !self.wait_until_peers_know_boot().await {
             return Ok(None);
         }
         if fault != Fault::HungDisk {
             self.kill();
         }
-        fs::write(&trigger_file, "").map_err(&failed)?;
-        let what = match fault {
+        fs::write(&trigger_file, "").map_err(&file_error)?;
+        let description = match fault {
             Fault::HungDisk => self.check_hung_disk().await,
             Fault::FullDisk => {
                 self.local.restart(id)?;
@@ -51,17 +54,19 @@ impl Operator<'_> {
                 "was started with a full disk"
             }
             Fault::FullStderr => {
-                let (_unread, mut pipe) = io::pipe().map_err(&failed)?;
-                let stderr = pipe.try_clone().map_err(&failed)?;
+                let (_unread, mut pipe) = io::pipe().map_err(&file_error)?;
+                let stderr = pipe.try_clone().map_err(&file_error)?;
                 thread::spawn(move || pipe.write_all(&vec![b'.'; 2 << 20]));
-                // The node keeps its disk and its limit on open files. Its stderr is the full pipe, which nobody reads.
-                self.local.restart_constrained(id, None, None, Some(stderr.into()))?;
+                // The node's stderr is the full pipe, which nobody reads.
+                let (replaced_disk, max_files) = (None, None);
+                self.local.restart_constrained(id, replaced_disk, max_files, Some(stderr.into()))?;
                 self.must_keep_answering("with a full stderr").await;
                 "was started with a full stderr"
             }
             Fault::FewFiles => {
                 let max_files = 200 + 4 * self.config.nodes.len();
-                self.local.restart_constrained(id, None, Some(max_files), None)?;
+                let (replaced_disk, stderr) = (None, None);
+                self.local.restart_constrained(id, replaced_disk, Some(max_files), stderr)?;
                 self.wait_until_peers_know_boot().await;
                 let address = member.address.clone();
                 let leak = move || {
@@ -78,12 +83,12 @@ impl Operator<'_> {
                 "was started with its clock a day ahead"
             }
         };
-        // The nemesis starts the node again, on a sound machine.
+        // The caller restarts the node, without the fault.
         if fault != Fault::HungDisk && self.local.pid(id).is_some() {
             self.kill();
         }
-        fs::remove_file(&trigger_file).map_err(failed)?;
-        Ok(Some(format!("{id} {what}")))
+        fs::remove_file(&trigger_file).map_err(file_error)?;
+        Ok(Some(format!("{id} {description}")))
     }
 
     /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
@@ -105,13 +110,15 @@ impl Operator<'_> {
     }
 
     /// The node must answer, and must still do so two seconds later.
-    async fn must_keep_answering(&mut self, how: &str) {
+    async fn must_keep_answering(&mut self, circumstances: &str) {
         let began = Instant::now();
         let mut answers = 0;
         while answers < 2 && began.elapsed() < TIMEOUT {
             answers += u32::from(self.status().await.is_some());
             sleep(if answers == 1 { Duration::from_secs(2) } else { POLL_INTERVAL }).await;
         }
-        self.report.missing.extend((answers < 2).then(|| format!("{} does not answer {how}", self.id)));
+        self.report
+            .missing
+            .extend((answers < 2).then(|| format!("{} does not answer {circumstances}", self.id)));
     }
 }

@@ -1,9 +1,13 @@
 //! A fault of the torture test: a machine that was replaced boots again, beside its replacement.
 //!
-//! In a cluster of Raft, some nodes never meet the replacement. They are then cut off with the old process, so that each side has a
-//! majority of the ids. Only the log can tell them that the old process must not count.
+//! The torture test injects faults into real processes, whose links run through proxies (`Links`). `Operator` does this to its node `id`:
 //!
-//! `Operator` acts on the node `id`, and `Links` controls the proxies between the nodes. Each entry of `report.missing` fails the test.
+//! 1. Kill the node, move its data folder aside, and start a replacement with an empty disk.
+//! 2. Start a second process on the old folder.
+//! 3. Expect that process to exit and say that it was replaced. Otherwise an entry in `report.missing` fails the test.
+//!
+//! With Raft, some followers (`old_side`) are kept from meeting the replacement, and are then partitioned off with the old process. Each
+//! side now has a majority of the ids, and only the replicated log can tell those followers that the old process must not count.
 use std::{
     fs,
     ops::Range,
@@ -23,15 +27,16 @@ use super::{
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 
 /// This is long enough for the side of the old process to elect a leader and to answer clients, if it could.
-const SPLIT_DURATION: Duration = Duration::from_secs(3);
+const PARTITION_DURATION: Duration = Duration::from_secs(3);
 
 impl Operator<'_> {
-    /// Injects the fault, and says what it was. `None`: the cluster was not ready for it.
+    /// Injects the fault and describes it, or returns `None` if the cluster was not ready. The old process listens on the first of
+    /// `ports`, or else on any free port.
     pub(super) async fn boot_old_disk(
         &mut self,
         links: &Links,
         ports: Option<Range<u16>>,
-        may_split: bool,
+        may_partition: bool,
     ) -> Result<Option<String>, Error> {
         let (id, config) = (self.id, self.config);
         let Some(port) = ports.map_or_else(|| free_ports(1), |mut ports| ports.next()) else {
@@ -41,14 +46,15 @@ impl Operator<'_> {
         if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
         }
-        let machine = self.launch.logs.join("old-machine");
-        fs::create_dir_all(&machine).map_err(Error::file(&machine))?;
+        let old_machine_dir = self.launch.logs.join("old-machine");
+        fs::create_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?;
         self.kill();
-        let old_side = if may_split { self.followers_for_a_majority().await } else { Vec::new() };
+        let old_side = if may_partition { self.followers_for_a_majority().await } else { Vec::new() };
         let crosses = |from, to| old_side.contains(&from) != old_side.contains(&to);
         links
             .change(|from, to| crosses(from, to) && [from, to].contains(&id), |state| state.is_closed = true);
-        if self.start_replacement(&config.require(id)?.data, &machine.join("data")).await?.is_none() {
+        if self.start_replacement(&config.require(id)?.data, &old_machine_dir.join("data")).await?.is_none() {
+            // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(Some(self.kept_disk_message()));
         }
         // One of those followers may have become the leader, and then it has to meet the replacement.
@@ -59,18 +65,18 @@ impl Operator<'_> {
         if old_side.is_empty() {
             self.wait_until_peers_know_boot().await;
         } else {
-            self.split(links, &old_side, port)?;
+            self.partition_with_old_process(links, &old_side, port)?;
         }
-        let mut old = self.start_old_machine(&machine, &old_side, port)?;
+        let mut old = self.start_old_machine(&old_machine_dir, &old_side, port)?;
         if !old_side.is_empty() {
-            sleep(SPLIT_DURATION).await;
+            sleep(PARTITION_DURATION).await;
         }
         links.heal();
-        match failure_message(&mut old).await {
+        match check_exits_as_replaced(&mut old).await {
             Some(what) => {
                 self.report.missing.push(format!("the old disk of {id} {what}; see {}", old.log.display()))
             }
-            None => fs::remove_dir_all(&machine).map_err(Error::file(&machine))?,
+            None => fs::remove_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?,
         }
         let names = String::from_iter(old_side.iter().map(|node| format!(" {node}")));
         let with = if old_side.is_empty() { "" } else { ", cut off with" };
@@ -84,6 +90,7 @@ impl Operator<'_> {
             let lists = self.connections.member_lists().await;
             let lists = Vec::from_iter(lists.into_iter().filter_map(|(_, list)| list.ok()));
             if let Some(leader) = lists.iter().filter(|list| list.leads).max_by_key(|list| list.term) {
+                // `present` is the current membership.
                 let voters = leader.present.as_ref().map_or(&[][..], |roles| &roles.voters);
                 let followers = voters.iter().filter(|voter| ![leader.id, self.id.0].contains(voter));
                 return followers.take(voters.len() / 2).copied().map(NodeId).collect();
@@ -96,7 +103,12 @@ impl Operator<'_> {
     }
 
     /// Cuts these nodes off, and leads their links for this node to the port of its old machine.
-    fn split(&mut self, links: &Links, old_side: &[NodeId], port: u16) -> Result<(), Error> {
+    fn partition_with_old_process(
+        &mut self,
+        links: &Links,
+        old_side: &[NodeId],
+        port: u16,
+    ) -> Result<(), Error> {
         links.change(
             |from, to| old_side.contains(&from) != old_side.contains(&to),
             |state| state.is_closed = true,
@@ -105,6 +117,7 @@ impl Operator<'_> {
             |from, to| old_side.contains(&from) && to == self.id,
             |state| {
                 state.is_closed = false;
+                // New connections go to the old process, and the reset closes the existing ones.
                 state.detour = Some(port);
                 state.resets += 1;
             },
@@ -119,8 +132,13 @@ impl Operator<'_> {
     }
 
     /// Starts a process with the node's old folder. It reaches only the nodes of its side, if it has one.
-    fn start_old_machine(&self, machine: &Path, old_side: &[NodeId], port: u16) -> Result<ExtraNode, Error> {
-        let failed = Error::file(machine);
+    fn start_old_machine(
+        &self,
+        old_machine_dir: &Path,
+        old_side: &[NodeId],
+        port: u16,
+    ) -> Result<ExtraNode, Error> {
+        let failed = Error::file(old_machine_dir);
         let certs = self.config.certs.as_ref().map(absolute).transpose().map_err(&failed)?;
         let mut config = Config { certs, ..self.config.clone() };
         let own = &mut config.nodes[self.id.0 as usize - 1];
@@ -130,14 +148,14 @@ impl Operator<'_> {
         own.routes.retain(|peer, _| !old_side.is_empty() && !old_side.contains(peer));
         // A node refuses a stream that is meant for another, so a route to itself leads nowhere.
         own.routes.values_mut().for_each(|route| route.clone_from(&own.listen));
-        let path = machine.join("cluster.toml");
+        let path = old_machine_dir.join("cluster.toml");
         fs::write(&path, config.to_toml()).map_err(&failed)?;
         ExtraNode::start(self.id, self.launch, &path).map_err(failed)
     }
 }
 
-/// The old process must end, and must say that it was replaced.
-async fn failure_message(old: &mut ExtraNode) -> Option<String> {
+/// Waits for the old process to exit and log that it was replaced. Returns what it did instead, or `None` if all is well.
+async fn check_exits_as_replaced(old: &mut ExtraNode) -> Option<String> {
     let began = Instant::now();
     while began.elapsed() < TIMEOUT {
         if let Ok(Some(status)) = old.child.try_wait() {

@@ -1,6 +1,7 @@
-//! Decodes the texts in [`Config::load`] into [`ExtraSettings`]. The public accessors are released ways to decode one setting.
+//! Parses the simulator's settings that are stored as text in [`Config::load`], such as `client.rate`, into the typed [`ExtraSettings`].
 //!
-//! The released `Config` cannot gain fields, so newer settings share `load`, a map from names to texts, with the workload's parameters.
+//! A new field in `Config` would break its users, so newer settings share `load`, a map from names to texts, with the workload's
+//! parameters. `extra` parses them all, and the other public methods parse one each.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Time, fault::FaultKind};
@@ -32,6 +33,7 @@ impl Config {
             schedules: self.schedules(),
             targets: self.action_targets(),
             thresholds: self.thresholds(),
+            // These settings let nodes restart with different configurations.
             mixed: self.mixed(),
             search_steps: self.search_steps(),
             search_memory_mib: self.search_memory(),
@@ -55,7 +57,7 @@ impl Config {
         self.load.get(RATE).map(String::as_str)
     }
 
-    /// Returns the calls of the settings `client.call.N`.
+    /// Returns the calls of the settings `client.call.N`. Each is made by a client of its own, at a given time and via a given node.
     pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| parse_call(text));
         let to_call = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
@@ -68,12 +70,16 @@ impl Config {
         calls.zip(1..).map(to_call).collect()
     }
 
+    /// Returns how often and for how long each kind of fault is injected. The schedule is in `nemesis.strikes` if the enum `Fault` has a
+    /// variant for the kind, and otherwise in `load`.
     fn schedules(&self) -> BTreeMap<FaultKind, Strikes> {
         let in_field = self.nemesis.strikes.iter().map(|(fault, schedule)| (fault.kind(), schedule.clone()));
         let in_text = |kind| Some((kind, Strikes::parse(self.load.get(&names::schedule(kind))?)?));
         in_field.chain(kinds_without_variant().filter_map(in_text)).collect()
     }
 
+    /// Returns the victims, such as `follower`, that settings give to the scenario's faults, by the numbers of the rule and of its
+    /// action.
     fn action_targets(&self) -> BTreeMap<(usize, usize), Target> {
         let mut targets = BTreeMap::new();
         for (rule, number) in self.scenario.iter().flat_map(|scenario| &scenario.rules).zip(1..) {
@@ -92,7 +98,7 @@ impl Config {
         self.load.get(&names::target(rule, action)).map(String::as_str)
     }
 
-    /// Returns the values of the settings `threshold.NAME`.
+    /// Returns the values of the settings `threshold.NAME`, which override an algorithm's size thresholds so that short runs reach them.
     pub fn thresholds(&self) -> Vec<(String, usize)> {
         self.settings_with_prefix(THRESHOLD)
             .filter_map(|(name, size)| Some((name.to_owned(), size.parse().ok()?)))

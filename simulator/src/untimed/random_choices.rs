@@ -1,7 +1,8 @@
-//! The random choices of the nodes in an untimed cluster. An [`Action::Choose`] pins the results of those in the next action.
+//! Records and replays the random choices that nodes make, such as the peer to gossip with, in a cluster that executes a list of actions
+//! without a clock.
 //!
-//! A choice that no action pins is drawn, by node and count. So replaying a list is deterministic, and a list with all its pins
-//! reproduces the run that it was recorded from.
+//! An [`Action::Choose`] in the list fixes (pins) the results of the choices in the next action. Any other choice comes from the node's
+//! own seeded random stream. So replaying a list is deterministic, and a list with all its pins reproduces the recorded run.
 use std::cell::RefCell;
 
 use synod_protocol::{Choice, Node, NodeId, Observer};
@@ -60,6 +61,7 @@ impl RandomChoices {
         self.pinned = self.first_boots.extract_if(.., |(id, _)| *id == node).last();
     }
 
+    /// Records the choices that the first boot has made.
     pub(super) fn after_first_boot(&mut self) {
         self.first_boots.extend(self.last_choices.take());
         self.pinned = None;
@@ -78,8 +80,8 @@ impl RandomChoices {
     /// Returns the seed and the pinned values for a step of this node.
     pub(super) fn of_step(&self, node: NodeId) -> (u64, &[u32]) {
         let key = if self.is_same_in_every_step { 0 } else { node.0.into() };
-        let first = || Draws::new(self.seed, Site::Choice, key, 0).bits();
-        let seed = self.seeds.iter().find(|(id, _)| *id == node).map_or_else(first, |(_, seed)| *seed);
+        let initial_seed = || Draws::new(self.seed, Site::Choice, key, 0).bits();
+        let seed = self.seeds.iter().find(|(id, _)| *id == node).map_or_else(initial_seed, |(_, seed)| *seed);
         (seed, self.pinned.as_ref().filter(|(id, _)| *id == node).map_or(&[], |(_, values)| values))
     }
 
@@ -100,20 +102,21 @@ pub(super) fn values(choices: &[Choice]) -> Vec<u32> {
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Executes an action, if it can happen, and adds it to a list behind the action that pins its choices.
     pub(super) fn act_and_record(&mut self, action: Action<N>, list: &mut Vec<Action<N>>) -> bool {
-        // A delivery on a connection may take several steps, and each step needs a pin of its own.
+        // On an ordered connection, a delivery first delivers all older messages. Each becomes an action of its own, so that it gets its
+        // own pin.
         while let Some(earlier) = self.delivered_before(&action) {
             let pinned = self.random_choices.pinned.clone();
             self.act_and_record(earlier, list);
             self.random_choices.pinned = pinned;
         }
-        let happens = self.act(&action);
-        if happens {
+        let was_executed = self.act(&action);
+        if was_executed {
             if let Some((node, values)) = self.random_choices.last_choices.take() {
                 list.push(Action::Choose { node, values });
             }
             list.push(action);
         }
-        happens
+        was_executed
     }
 
     /// Returns whether a node chose in the last action.
@@ -131,7 +134,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Returns the list with pins for exactly the choices that are made in it.
+/// Replays the list in a fresh cluster of `nodes` nodes, which `judge` creates. Returns it with pins for exactly the choices that were
+/// made.
 pub(super) fn with_choices_pinned<N: Node>(
     judge: &impl super::Judge<N>,
     nodes: u32,

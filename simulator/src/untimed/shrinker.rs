@@ -1,4 +1,8 @@
-//! The state that the passes of the shrinker share: the violation that a list of actions must end in, and the remaining budget.
+//! Runs the trials with which a failing list of actions (deliveries, timers, crashes, calls) is shrunk.
+//!
+//! Each pass of the shrinker proposes candidate lists. `Shrinker` replays one in a fresh cluster of `nodes` nodes, and keeps it if it
+//! still ends in the same violation. A replay skips actions that are no longer possible. In an `InternedAction`, numbers stand for the
+//! algorithm's own values, so that this code is not generic.
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
@@ -11,21 +15,23 @@ use super::runner::{Run, Runner};
 use crate::shrinking::{Progress, goes_on};
 
 pub(super) struct Shrinker<'a> {
+    /// Replays a list, and checks the invariants.
     pub(super) runner: &'a dyn Runner,
     /// The violation that a list must end in.
-    wanted: Failure,
+    target_failure: Failure,
     /// Whether the violation shows only in the final checks, such as that of the clients' history. Each trial then makes them.
     needs_final_checks: bool,
     /// The limit on the actions that all trials execute.
     budget: u64,
     /// The length of the last list that failed.
     length: Option<usize>,
+    /// The number of trials so far.
     pub(super) tries: u64,
     /// The number of actions that all trials have executed so far.
     pub(super) carried_out: u64,
 }
 
-/// A list that ended in the wanted violation.
+/// A list that ended in the target violation.
 pub(super) struct Failed {
     /// The indices of the actions that were executed before the violation.
     pub(super) executed: Vec<u32>,
@@ -33,15 +39,24 @@ pub(super) struct Failed {
 }
 
 impl<'a> Shrinker<'a> {
-    pub(super) fn new(runner: &'a dyn Runner, wanted: Failure, budget: u64) -> Self {
-        Shrinker { runner, wanted, needs_final_checks: false, budget, length: None, tries: 0, carried_out: 0 }
+    pub(super) fn new(runner: &'a dyn Runner, target_failure: Failure, budget: u64) -> Self {
+        Shrinker {
+            runner,
+            target_failure,
+            needs_final_checks: false,
+            budget,
+            length: None,
+            tries: 0,
+            carried_out: 0,
+        }
     }
 
     pub(super) fn is_budget_spent(&self) -> bool {
         self.carried_out >= self.budget
     }
 
-    /// Makes the first run, which finds out whether the steps of nodes show the violation, or only the history of the clients.
+    /// Replays the original list, and returns the actions that were executed, or `None` if it does not fail. The final checks are turned
+    /// on only if the violation does not show without them.
     pub(super) fn reproduce(
         &mut self,
         nodes: u32,
@@ -63,7 +78,7 @@ impl<'a> Shrinker<'a> {
         self.run(nodes, actions).map(|failed| failed.failure)
     }
 
-    /// Tries a list. If it fails, what was executed of it takes the place of `list`.
+    /// Replays `candidate`, and returns whether it still fails. If so, its executed actions replace `list`.
     pub(super) fn keep_if_failing(
         &mut self,
         nodes: u32,
@@ -75,7 +90,8 @@ impl<'a> Shrinker<'a> {
         true
     }
 
-    /// Tries a list, and takes it only if it fails with every action executed: one that is skipped would move others.
+    /// Works like `keep_if_failing`, but rejects a candidate with a skipped action, because that would shift the indices of the later
+    /// ones.
     pub(super) fn keep_if_failing_unskipped(
         &mut self,
         nodes: u32,
@@ -106,7 +122,7 @@ impl<'a> Shrinker<'a> {
         self.tries += 1;
         let Run { executed, failure } = self.runner.run(nodes, actions, indices, self.needs_final_checks);
         self.carried_out += executed.len() as u64;
-        let failure = failure.filter(|failure| failure.is_same(&self.wanted));
+        let failure = failure.filter(|failure| failure.is_same(&self.target_failure));
         self.length = failure.as_ref().map(|_| executed.len()).or(self.length);
         // The caller's progress monitor may stop the search.
         if self.length.is_some_and(|length| !goes_on(Progress { tries: self.tries, length })) {
@@ -127,7 +143,7 @@ impl<'a> Shrinker<'a> {
         *actions = actions_at(actions, &kept);
     }
 
-    /// Removes all that a node does, all calls of a client, or all firings of one timer: much is not needed at all.
+    /// Tries to remove whole groups of actions at once: those of several clients, of one node, of one timer, and of one kind.
     pub(super) fn remove_groups(&mut self, nodes: u32, actions: &mut Vec<InternedAction>) {
         let clients: BTreeSet<_> = actions.iter().filter_map(Action::client).collect();
         // There are too many clients to try one by one. Delta debugging removes the rest.
@@ -174,7 +190,7 @@ fn actions_at(actions: &[InternedAction], indices: &[u32]) -> Vec<InternedAction
     indices.iter().map(|&index| actions[index as usize].clone()).collect()
 }
 
-/// Tries some of these actions at a time.
+/// Lets a removal algorithm, such as delta debugging, replay subsets of `actions` by their indices.
 pub(super) struct Trial<'s, 'r> {
     shrinker: &'s mut Shrinker<'r>,
     nodes: u32,

@@ -1,6 +1,7 @@
-//! Violations that need their times, shrunk to a few deviations.
+//! Tests the shrinking of failures that depend on timing, on a toy lease algorithm with two planted bugs.
 //!
-//! A deviation is one difference from a fault-free run without calls: a fault, a call, or a random value such as one packet's delay.
+//! `record_deviations` lists how a seeded run differs from an idle, fault-free one: its faults, its calls, and random values such as one
+//! packet's delay. The result is a scripted `Config` that replays the run. `minimise` then removes deviations while the run still fails.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -50,8 +51,10 @@ enum LeaseMessage {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 #[serde(rename_all = "snake_case")]
 enum LeaseEvent {
+    /// n1 has granted the lease with this number.
     #[event(name = "lent")]
     Borrowed(u64),
+    /// A node has answered a client under this lease.
     Served(u64),
 }
 
@@ -169,7 +172,7 @@ fn run(config: &Config, bug: Option<Bug>) -> Outcome<Lease> {
         .run()
 }
 
-/// Returns the deviations of a run, and its outcome.
+/// Returns the scripted configuration that replays a run from its deviations, and the outcome of the run.
 fn run_and_record(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
     record_deviations(config, bug, workload, OneHolder::default(), |simulation| simulation)
         .expect("valid config")
@@ -184,7 +187,8 @@ fn shrink(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Mini
     };
     let smaller =
         |config: &Config| (config.nodes > 1).then(|| Config { nodes: config.nodes - 1, ..config.clone() });
-    minimise(scripted, 4_000_000, smaller, judge).expect("the recorded deviations fail too")
+    let step_budget = 4_000_000;
+    minimise(scripted, step_budget, smaller, judge).expect("the recorded deviations fail too")
 }
 
 fn descriptions(config: &Config) -> Vec<String> {
@@ -196,18 +200,19 @@ fn descriptions(config: &Config) -> Vec<String> {
 #[ignore = "slow"]
 fn deviations_describe_a_run() {
     for seed in 0..40 {
+        // The seed draws the faults, the size of the cluster and the load.
         let mut config = config(seed, 4).swarm_of_all(&Fault::DEFAULT);
         config.nodes = config.nodes.max(3);
         config.operations = 60;
         config.safety = Duration::from_secs(4);
-        let (scripted, drawn) = run_and_record(&config, None);
-        let again = run(&scripted, None);
+        let (scripted, original) = run_and_record(&config, None);
+        let replayed = run(&scripted, None);
         let calls = |outcome: &Outcome<Lease>| -> Vec<_> {
             outcome.calls.iter().map(|call| (call.client, call.called, call.returned)).collect()
         };
-        assert_eq!(calls(&again), calls(&drawn), "seed {seed}: {scripted}");
-        assert_eq!(again.counts.crashes, drawn.counts.crashes, "seed {seed}");
-        assert_eq!(again.counts.delivered, drawn.counts.delivered, "seed {seed}");
+        assert_eq!(calls(&replayed), calls(&original), "seed {seed}: {scripted}");
+        assert_eq!(replayed.counts.crashes, original.counts.crashes, "seed {seed}");
+        assert_eq!(replayed.counts.delivered, original.counts.delivered, "seed {seed}");
         // In a smaller cluster, faults hit those of their victims that are there.
         run(&Config { nodes: 2, ..scripted }, None);
     }
@@ -227,15 +232,15 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
-        let (scripted, drawn) = run_and_record(&config, None);
-        let again = run(&scripted, None);
+        let (scripted, original) = run_and_record(&config, None);
+        let replayed = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
-        assert_eq!(counts(&again), counts(&drawn), "seed {seed}");
-        crashes += drawn.counts.crashes;
-        pauses += drawn.counts.pauses;
+        assert_eq!(counts(&replayed), counts(&original), "seed {seed}");
+        crashes += original.counts.crashes;
+        pauses += original.counts.pauses;
     }
     assert!(crashes > 400 && pauses > 150, "{crashes} crashes and {pauses} pauses");
 }
@@ -274,11 +279,11 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
             let text = serde_json::to_string(&minimised.config).expect("it is written");
             assert_eq!(serde_json::from_str::<Config>(&text).expect("it is read"), minimised.config);
         }
-        let Minimised { config, before, is_cut_short, .. } = minimised;
+        let Minimised { config, before: unshrunk_len, is_cut_short, .. } = minimised;
         let descriptions = descriptions(&config);
         assert!(
-            before > 100 && descriptions.len() <= 8 && !is_cut_short,
-            "seed {seed}: {before} to {descriptions:#?}"
+            unshrunk_len > 100 && descriptions.len() <= 8 && !is_cut_short,
+            "seed {seed}: {unshrunk_len} to {descriptions:#?}"
         );
         assert!(
             descriptions.iter().any(|description| description.contains("clock of n")),
@@ -301,9 +306,12 @@ fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
     let fails = |outcome: &Outcome<Lease>| matches!(outcome.liveness, Liveness::Stuck { .. });
     let seed = (0..60).find(|&seed| fails(&run(&config(seed, 2), Some(Bug::AsksOnce))));
     let config = config(seed.expect("a seed that is stuck"), 2);
-    let Minimised { config, before, .. } = shrink(&config, Bug::AsksOnce, fails);
+    let Minimised { config, before: unshrunk_len, .. } = shrink(&config, Bug::AsksOnce, fails);
     let descriptions = descriptions(&config);
-    assert!(before > 100 && descriptions.len() == 1 && config.clients == 1, "{before} to {descriptions:#?}");
+    assert!(
+        unshrunk_len > 100 && descriptions.len() == 1 && config.clients == 1,
+        "{unshrunk_len} to {descriptions:#?}"
+    );
     assert_snapshot!(descriptions[0], @"the 1st message n1 → n2 is lost");
 }
 
@@ -311,6 +319,7 @@ fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
 fn in_a_smaller_cluster_clients_ask_nodes_that_are_there() {
     let call =
         |via| Deviation::Call(Call { client: ClientId(1), number: 1, at: Time::ZERO, via: NodeId(via) });
+    // When the cluster shrinks to four nodes, a call to n5 goes to n4, and a call to n2 stays.
     assert_eq!([5, 2].map(|via| call(via).within(4)), [4, 2].map(|via| Some(call(via))));
 }
 
@@ -321,6 +330,8 @@ fn deviations_are_described_in_words() {
     const ANSWER: u64 = 3 << 32;
     let (client, call) = (7, 4);
     let (node, peer, incarnation) = (1, 3, 2);
+    // `site` is the kind of random decision, `a` and `b` say whom it concerns, and `k` counts such decisions from 0. The value is in
+    // nanoseconds for a time, in parts per million for a clock, and 1 for a loss.
     for (draw, text) in [
         (
             Draw { site: Site::Delay, a: node, b: peer, k: 2, value: 412_000_000 },

@@ -1,7 +1,8 @@
-//! Nodes that lose their disks, in an algorithm whose nodes join again by themselves.
+//! Tests the fault `Wipe`, which restarts a node with an empty disk, on `Mirror`, a toy algorithm whose nodes rejoin by themselves.
 //!
-//! A wipe restarts a node with an empty disk. `Checker` verifies that the simulator keeps the rules of `Node` for disks, timers and
-//! links.
+//! `short_config` gives five nodes, and each call adds a new number (`unique_values`). `Checker` verifies that the simulator keeps the
+//! contract of `Node` for disks, timers and links. The last three tests use an `UntimedCluster`, which has no clock and executes one
+//! action at a time, such as a delivery or a wipe.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -34,6 +35,7 @@ struct Mirror {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct MirrorConfig {
     nodes: u32,
+    /// Whether a node with an empty disk fetches the values of the others before it serves clients.
     joins: bool,
 }
 
@@ -190,9 +192,9 @@ impl Observer<Mirror> for AckedValuesSurvive {
             StepKind::Wiped => {
                 let all = nodes.iter().next().map_or(0, |(_, node)| node.node_config.nodes) as usize;
                 for value in &self.0 {
-                    let known = nodes.iter().filter(|(_, node)| node.values.all.contains(value)).count();
-                    if known + 1 < majority(all) {
-                        return Err(Violation::new("Kept", format!("{known} of {all} know {value}")));
+                    let copies = nodes.iter().filter(|(_, node)| node.values.all.contains(value)).count();
+                    if copies + 1 < majority(all) {
+                        return Err(Violation::new("Kept", format!("{copies} of {all} know {value}")));
                     }
                 }
             }
@@ -201,6 +203,10 @@ impl Observer<Mirror> for AckedValuesSurvive {
         Ok(())
     }
 }
+
+/// The values of `MirrorConfig::joins`.
+const REJOINS: bool = true;
+const NEVER_REJOINS: bool = false;
 
 const FAULTS: [Fault; 4] = [Fault::Loss, Fault::Delay, Fault::Partition, Fault::Wipe];
 
@@ -233,7 +239,7 @@ fn a_node_that_lost_its_disk_is_a_new_one_and_joins() {
     let mut wiped = 0;
     for seed in 0..5 {
         let mut recording = Recording::default();
-        let outcome = run(config(seed), true, Mirror::has_joined, &mut recording);
+        let outcome = run(config(seed), REJOINS, Mirror::has_joined, &mut recording);
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert!(!outcome.liveness.is_stuck(), "seed {seed}: {:?}", outcome.liveness);
         let mut wiped_at = BTreeMap::<Place, Time>::new();
@@ -265,11 +271,11 @@ fn values_are_lost_if_nodes_do_not_join_or_are_not_waited_for() {
             |seed| run(config(seed), joins, has_rejoined, ()).violation.map(|found| found.property);
         (0..seeds).filter_map(property).filter(|property| property == "Kept").count()
     };
-    assert!(violated(10, false, Mirror::has_joined) > 4);
-    assert!(violated(60, true, |_| true) > 0);
+    assert!(violated(10, NEVER_REJOINS, Mirror::has_joined) > 4);
+    assert!(violated(60, REJOINS, |_| true) > 0);
 }
 
-/// The class is off if nodes do not join again, and it does not change the draws of other classes.
+/// Wipes are rejected unless `may_wipe` is set, and enabling them does not change which other faults a seed draws.
 #[test]
 fn disks_are_taken_only_where_nodes_may_join() {
     let error = Config::new(1).with_faults(&[Fault::Wipe]).check().expect_err("Raft's members are fixed");
@@ -288,7 +294,7 @@ fn disks_are_taken_only_where_nodes_may_join() {
     for seed in 0..4 {
         let mut by_rule = config(seed).without_faults(&[Fault::Wipe]).with_scenario(scenario.clone());
         by_rule.process.may_wipe = true;
-        let outcome = run(by_rule, true, Mirror::has_joined, ());
+        let outcome = run(by_rule, REJOINS, Mirror::has_joined, ());
         assert_eq!(outcome.violation, None, "seed {seed}");
         wipes += outcome.counts.wipes;
     }
@@ -299,6 +305,8 @@ fn wipes(actions: &[untimed::Action<Mirror>]) -> usize {
     actions.iter().filter(|action| matches!(action, untimed::Action::Wipe { .. })).count()
 }
 
+/// `with_late_replies` draws actions that hold replies back. No node is exempt from faults (`spared`) or targeted as the leader
+/// (`is_favourite`).
 #[test]
 fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
     let node_config = MirrorConfig { nodes: 5, joins: true };
@@ -309,16 +317,17 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
         is_favourite: &|_| false,
     };
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
-    let mut with_several = 0;
+    let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
         let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
         let actions = with_late_replies(&mut cluster, seed, &options, None, Some(&lost_disks));
         assert_eq!(cluster.violation(), None, "seed {seed}");
-        with_several += u32::from(wipes(&actions) > 1);
+        runs_with_several_wipes += u32::from(wipes(&actions) > 1);
     }
-    assert!(with_several > 5, "{with_several}");
+    assert!(runs_with_several_wipes > 5, "{runs_with_several_wipes}");
 }
 
+/// A `Walker` takes random actions, in a style that each segment of the walk sets.
 #[test]
 fn walks_keep_the_contract_and_lose_several_disks() {
     let node_config = MirrorConfig { nodes: 5, joins: true };
@@ -329,7 +338,7 @@ fn walks_keep_the_contract_and_lose_several_disks() {
         is_favourite: &|_| false,
     };
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
-    let mut with_several = 0;
+    let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
         let segments = WalkSegment::blind_walk(&mut Draws::new(seed, Site::Swarm, 0, 0));
         let walk = |mut walker: Walker| {
@@ -339,19 +348,20 @@ fn walks_keep_the_contract_and_lose_several_disks() {
             actions
         };
         let actions = walk(Walker::default());
-        // The guided search relies on this when it repeats a failing walk.
+        // Recording coverage must not change the walk, because the coverage-guided search repeats failing walks.
         assert_eq!(actions, walk(Walker::recording_features()), "seed {seed}");
-        with_several += u32::from(wipes(&actions) > 1);
+        runs_with_several_wipes += u32::from(wipes(&actions) > 1);
     }
-    assert!(with_several > 5, "{with_several}");
+    assert!(runs_with_several_wipes > 5, "{runs_with_several_wipes}");
 }
 
+/// `Extract` turns a timed run into a list of actions. Replaying that list must wipe as many disks as the run did.
 #[test]
 fn the_list_of_actions_of_a_run_has_its_lost_disks() {
     let config = config(0);
     let mut extract = Extract::default();
     let node_config = MirrorConfig { nodes: config.nodes, joins: true };
-    let lost = run(config, true, Mirror::has_joined, &mut extract).counts.wipes;
+    let lost = run(config, REJOINS, Mirror::has_joined, &mut extract).counts.wipes;
     let mut cluster = UntimedCluster::new(node_config.nodes, node_config, Checker::new(node_config));
     let mut actions = extract.into_actions();
     actions.retain(|action| cluster.act(action));

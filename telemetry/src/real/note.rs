@@ -1,9 +1,10 @@
-//! The notes on packets, by which real nodes build one trace of a change of leader.
+//! The packet header with which real nodes build one OpenTelemetry trace of an election together.
 //!
-//! An [`ElectionNote`] travels as text in a packet's headers. Its times are nanoseconds since 1970.
+//! Each node exports only its own spans. So it attaches an [`ElectionNote`] to its packets, as text such as `asks 7` or `answers 7 true
+//! granted`, to tell the receiver where the packet belongs in the trace. Times are nanoseconds since 1970.
 use std::fmt;
 
-use super::Context;
+use super::Context as SpanContext;
 use crate::narrator::Verdict;
 
 /// Election data that one node's span builder sends to another's.
@@ -13,10 +14,12 @@ pub(super) enum ElectionNote {
     Asks(u64),
     /// The packet answers the request with this id. The `Verdict` is the voter's yes or no, with its reason.
     Answers(u64, Option<Verdict>),
-    /// The sender has won. Its trace has this root, and begins at this time.
-    Leads(Context, u64),
-    /// The packet announces the sender's victory at this time. The receiver writes its verdict below this span.
-    Announces(Context, u64),
+    /// The sender has won an election, whose trace has this root span and start time. The receiver adds its own lost campaigns to that
+    /// trace.
+    Leads(SpanContext, u64),
+    /// The packet is part of the winner's broadcast, such as PBFT's new view, which has this span and time. The receiver records its
+    /// reaction in a child span.
+    Announces(SpanContext, u64),
 }
 
 impl fmt::Display for ElectionNote {
@@ -40,6 +43,7 @@ impl ElectionNote {
     pub(super) fn read(text: &str) -> Option<ElectionNote> {
         let mut words = text.splitn(4, ' ');
         let verb = words.next()?;
+        // The id is that of the request for `asks` and `answers`, and otherwise that of the span.
         let id = words.next()?.parse().ok()?;
         match (verb, words.next().zip(words.next())) {
             ("asks", _) => Some(ElectionNote::Asks(id)),
@@ -51,7 +55,7 @@ impl ElectionNote {
                 Some(ElectionNote::Answers(id, reply.map(verdict)))
             }
             ("leads" | "announces", Some((trace, start))) => {
-                let span = Context { trace: trace.parse().ok()?, span: id, is_sampled: true };
+                let span = SpanContext { trace: trace.parse().ok()?, span: id, is_sampled: true };
                 let note = if verb == "leads" { ElectionNote::Leads } else { ElectionNote::Announces };
                 Some(note(span, start.parse().ok()?))
             }

@@ -1,7 +1,7 @@
 //! [`OpenSpans`] holds the unfinished spans of a real node: the roots of its traces, and the packets that wait for an fsync.
 //!
-//! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Only calls and attempts, such as elections, end
-//! with an outcome. Finished spans are encoded into a [`Batch`]. Nothing here depends on the algorithm, so it is compiled once.
+//! Each activity, such as a client's call or an election (`TraceKind::Attempt`), has an OpenTelemetry trace. Its [`TraceKey`] gives its
+//! `TraceName` and the node that owns its root. Only calls and attempts end with an outcome. Finished spans go into a [`Batch`].
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -38,12 +38,12 @@ const MAX_OUTCOME_WAIT_NANOS: u64 = 15 * SECOND;
 /// A packet's span links to at most this many other calls that it serves.
 const MAX_LINKS: usize = 16;
 const MAX_EVENTS: usize = 100;
-/// The ids of attempts, such as elections, end with this byte. Only their spans have the fields of messages and events, which take longer
-/// to collect than all else.
-const WITH_FIELDS: u128 = 0xff;
+/// The trace id of an attempt ends with this byte. Only such traces record the fields of messages and events, which is slow.
+const ATTEMPT_ID_SUFFIX: u128 = 0xff;
 
 pub(super) struct OpenSpans {
     pub(super) settings: Settings,
+    /// Says whether a client's trace context is honoured, and how often a batch is sent.
     pub(super) rules: Rules,
     /// A hash of the cluster's name, from which all nodes derive the same trace id for a call.
     cluster_hash: u64,
@@ -55,7 +55,7 @@ pub(super) struct OpenSpans {
     /// When the batch was last handed to the exporter.
     sent_at: u64,
     open_roots: HashMap<TraceName, OpenRoot, FastHasher>,
-    /// The gRPC method of the next call.
+    /// The gRPC method of the next call: its name, and a function that gives the status code of an answer.
     pub(super) method: Option<Method>,
     /// The unsent outputs, by step number and effect index.
     outputs: BTreeMap<(u64, u32), PendingOutput>,
@@ -75,7 +75,7 @@ impl BuildHasher for FastHasher {
     }
 }
 
-/// A span, with what its children inherit.
+/// The ids of a span, with the root and the W3C headers (`tracestate`, `baggage`) that its children inherit.
 #[derive(Clone)]
 pub(super) struct SpanScope {
     pub(super) context: Context,
@@ -118,7 +118,7 @@ pub(super) struct PendingOutput {
 
 impl SpanScope {
     pub(super) fn of_packet(context: Context, headers: Option<Headers>) -> SpanScope {
-        SpanScope { context, root: root_of(context), headers: inherited(headers) }
+        SpanScope { context, root: root_of(context), headers: inheritable_headers(headers) }
     }
 
     pub(super) fn tracestate(&self) -> &str {
@@ -126,11 +126,11 @@ impl SpanScope {
     }
 
     pub(super) fn has_fields(&self) -> bool {
-        self.context.is_sampled && self.context.trace & 0xff == WITH_FIELDS
+        self.context.is_sampled && self.context.trace & 0xff == ATTEMPT_ID_SUFFIX
     }
 }
 
-fn inherited(headers: Option<Headers>) -> Option<Rc<Headers>> {
+fn inheritable_headers(headers: Option<Headers>) -> Option<Rc<Headers>> {
     let headers = headers.filter(|it| !it.tracestate.is_empty() || !it.baggage.is_empty())?;
     Some(Rc::new(Headers { note: Default::default(), ..headers }))
 }
@@ -190,7 +190,7 @@ impl OpenSpans {
     pub(super) fn new_trace(&mut self, trace_kind: TraceKind) -> SpanScope {
         let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random() << 8);
         match trace_kind {
-            TraceKind::Attempt => self.root(trace | WITH_FIELDS, self.settings.ratio > 0.0, None),
+            TraceKind::Attempt => self.root(trace | ATTEMPT_ID_SUFFIX, self.settings.ratio > 0.0, None),
             _ => {
                 self.root(trace, self.settings.detail == Detail::Everything && self.is_in_ratio(trace), None)
             }
@@ -252,12 +252,12 @@ impl OpenSpans {
         headers: Option<Headers>,
         name: &dyn Fn() -> String,
     ) -> Context {
-        let headers = inherited(headers.map(|headers| headers.sanitized(&self.rules)));
+        let headers = inheritable_headers(headers.map(|headers| headers.sanitized(&self.rules)));
         let parent = parent.filter(|_| self.rules.takes_trace_context);
         let high = mix(mix(self.cluster_hash ^ u64::from(caller.client.0)) ^ caller.number);
         let trace = parent.map_or(u128::from(high) << 64 | u128::from(mix(high) << 8), |parent| parent.trace);
-        let decided = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
-        let scope = self.root(trace, decided.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
+        let parent_is_sampled = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
+        let scope = self.root(trace, parent_is_sampled.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
         let name = if scope.context.is_sampled { name() } else { String::new() };
         let mut root = self.open_root(&scope, parent.map(|parent| parent.span), TraceKind::Call, name);
         root.method = self.method.take();
@@ -314,7 +314,7 @@ impl OpenSpans {
         let Some(mut root) = self.open_roots.remove(id).filter(|it| it.scope.context.is_sampled) else {
             return;
         };
-        root.status = root.method.and_then(|(_, status)| Some(status(&json()?)));
+        root.status = root.method.and_then(|(_, status_of)| Some(status_of(&json()?)));
         if root.trace_kind == TraceKind::Call {
             self.write_root(id, &root, Some(outcome));
         }
@@ -336,7 +336,7 @@ impl OpenSpans {
         let context = scope.context;
         let tracestate = scope.tracestate();
         // A call whose client has gone ends with its answer.
-        let answered_at = root.answered.filter(|_| outcome == Some(UNKNOWN)).map(|(_, at)| at);
+        let answered_at = root.answered.filter(|_| outcome == Some(NO_OUTCOME)).map(|(_, at)| at);
         let end = answered_at.unwrap_or(self.now);
         self.batch.add(
             &Head { service, context, tracestate, parent, name: &name, kind, start, end },
@@ -349,7 +349,7 @@ impl OpenSpans {
                 {
                     span.link(step);
                 }
-                let is_unanswered = root.trace_kind == TraceKind::Call && outcome == Some(UNKNOWN);
+                let is_unanswered = root.trace_kind == TraceKind::Call && outcome == Some(NO_OUTCOME);
                 if let Some((method, _)) = root.method {
                     span.text("rpc.system.name", "grpc");
                     span.text("rpc.method", method);
@@ -366,7 +366,7 @@ impl OpenSpans {
 }
 
 /// The outcome of a trace that has lasted too long.
-const UNKNOWN: &str = "unknown";
+const NO_OUTCOME: &str = "unknown";
 
 /// Packets.
 impl OpenSpans {
@@ -502,7 +502,7 @@ impl OpenSpans {
         };
         let over: Vec<TraceName> =
             self.open_roots.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
-        over.iter().for_each(|id| self.end(id, UNKNOWN));
+        over.iter().for_each(|id| self.end(id, NO_OUTCOME));
         let (elections, mut out) = self.elections();
         elections.write_finished(is_last, &mut out);
         self.sent_at = self.now;

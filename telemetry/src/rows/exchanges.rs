@@ -1,7 +1,14 @@
-//! Pairs each request in the [`MessageTraces`] with its reply, as an [`Exchange`].
+//! Condenses each request and its reply into one span, for the short summary traces of a simulated run.
 //!
-//! An exchange becomes one [`Row`], a span of a summary trace, under the receiver's service. The algorithm supplies the texts in
-//! `summary_input`: the kind of each request, such as `vote`, and the label of each reply, such as `no: voted for n2`.
+//! The input, [`MessageTraces`], has a span for every packet and for every step of a node. An [`Exchange`] follows four of them, and
+//! becomes one [`Row`] (a span of the summary) under the receiver's service:
+//!
+//! ```text
+//! request packet -> receiver's step -> reply packet -> sender's step
+//! ```
+//!
+//! The algorithm supplies the texts in `summary_input`: the kind of each request, such as `vote`, and the label of each reply, such as
+//! `no: voted for n2`.
 use synod_protocol::{Loss, Time};
 
 use super::{MessageTraces, Row, SpanIndex, text_attribute};
@@ -45,7 +52,8 @@ impl<'a> MessageTraces<'a> {
                 continue;
             }
             let exchange = self.exchange(index, request_kind, to);
-            let known = exchanges.iter_mut().find(|(whom, what, _)| (*whom, *what) == (to, *request_kind));
+            let known =
+                exchanges.iter_mut().find(|(receiver, kind, _)| (*receiver, *kind) == (to, *request_kind));
             match known {
                 Some((_, _, known)) if exchange.is_better_than(known) => *known = exchange,
                 Some(_) => {}
@@ -55,6 +63,7 @@ impl<'a> MessageTraces<'a> {
         exchanges.into_iter().map(|(_, _, exchange)| exchange).collect()
     }
 
+    /// Follows the request packet at `index` as far as it got, and names the row after the outcome.
     fn exchange(&self, index: SpanIndex, request_kind: &str, to: &str) -> Exchange<'a> {
         let message = self.span(index);
         let sender = self.service(message);
@@ -121,7 +130,8 @@ impl<'a> MessageTraces<'a> {
         exchange
     }
 
-    /// Makes the rows of the voting rounds, as in PBFT, that were noted under this key.
+    /// Makes a row for each voting round, such as PBFT's prepare, in the trace with this key, with a child row for each vote. Each row
+    /// comes with the kind of its round (`round.what`).
     pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
         self.summary_input.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
             let row = |node, name: &str, end| Row {
@@ -142,8 +152,10 @@ impl<'a> MessageTraces<'a> {
             // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces.
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
-                let elsewhere = self.linked_messages.get(&self.span(*step).id).into_iter().flatten().copied();
-                let sent = self.exchanges(self.children_of(*step).chain(elsewhere), None).into_iter();
+                let sent_in_other_traces =
+                    self.linked_messages.get(&self.span(*step).id).into_iter().flatten().copied();
+                let sent =
+                    self.exchanges(self.children_of(*step).chain(sent_in_other_traces), None).into_iter();
                 round_row.children.extend(sent.map(|it| {
                     it.row.truncated_at(it.request_step.map_or(self.end, |index| self.span(index).end))
                 }));
@@ -212,7 +224,7 @@ impl Exchange<'_> {
         self.progress() > other.progress() || is_earlier_yes
     }
 
-    /// Returns how far the request got.
+    /// Returns whether the reply arrived, and whether the request did. A greater pair means that the exchange got further.
     fn progress(&self) -> (bool, bool) {
         (self.answered.is_some(), self.request_step.is_some())
     }

@@ -1,8 +1,10 @@
 //! The part of [`SpanBuilder`] that handles the steps of nodes: boots, inputs, outputs and crashes.
 //!
-//! The algorithm's [`Narrator`] assigns timers and messages to traces, and picks milestones: events that also go on a trace's root. What
-//! it says about requests, replies and changes of role ([`Turn`]) goes into `summary_input`, from which the summary traces are built when
-//! the run ends.
+//! The builder turns a simulated run into OpenTelemetry spans, one step at a time; `self.number` is the number of the current step. A
+//! step gets its span at once. Its messages may wait for an fsync, so each is kept as an `Output` until it is sent.
+//!
+//! The algorithm's [`Narrator`] says to which trace a timer or a message belongs. It also labels requests, replies and changes of role.
+//! Those labels go into `summary_input`, from which shorter summary traces are built when the run ends.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId};
@@ -17,6 +19,7 @@ use crate::{
 /// A message or response that a node has produced, but that is not sent yet.
 #[derive(Debug)]
 pub(super) struct Output {
+    /// The index of the trace that will get the output's span.
     pub(super) trace: usize,
     pub(super) parent: SpanId,
     /// The step that produced it.
@@ -91,23 +94,30 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         }
     }
 
-    /// Records the leadership change and the tasks that an event reports.
+    /// Records the change of role, and the progress of tasks such as MapReduce's, that an event reports.
     pub(super) fn record_roles_and_tasks(&mut self, node: NodeId, step: Option<SpanIndex>, event: &N::Event) {
         for task in self.narrator.tasks(node, event) {
             self.summary_input.record_task(self.now, task);
         }
-        if let Some(turn) = self.narrator.turn(node, event) {
-            self.summary_input.record_role_change(self.now, node, step.map(|at| (at.trace, at.span)), turn);
+        if let Some(role_change) = self.narrator.turn(node, event) {
+            self.summary_input.record_role_change(
+                self.now,
+                node,
+                step.map(|at| (at.trace, at.span)),
+                role_change,
+            );
         }
     }
 
     fn record_event(&mut self, node: NodeId, step: SpanIndex, event: &N::Event) {
         self.record_roles_and_tasks(node, Some(step), event);
+        // An event may explain the reply of its step, as in "no: voted for n2".
         if let Some(reply_label) = self.narrator.verdict(node, event) {
             self.summary_input.reply_labels.insert(self.traces.id(step), reply_label);
         }
         let span_event =
             Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
+        // A milestone repeats the event on the root span of a trace. With an outcome, such as a won election, it also ends that trace.
         for Milestone { story: trace_key, outcome } in self.narrator.milestones(node, event) {
             match outcome {
                 None => {
@@ -212,6 +222,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         ];
         let event = Event { at: self.now, name: "sent_elsewhere".into(), attributes };
         self.traces.span_mut(cause).events.push(event);
+        // The span is lengthened to cover its new event.
         self.traces.extend(cause, self.now);
     }
 
@@ -230,9 +241,9 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             self.traces.fail(trace, how, how.to_owned());
         }
         // A step may have several unsent outputs, and is marked only once.
-        let mut waiting = BTreeSet::new();
+        let mut marked_steps = BTreeSet::new();
         for ((step, _), output) in self.outputs.remove(&node).unwrap_or_default() {
-            if waiting.insert(step) {
+            if marked_steps.insert(step) {
                 self.traces.extend(output.cause, self.now);
                 let span = self.traces.span_mut(output.cause);
                 span.events.push(event.clone());

@@ -1,7 +1,9 @@
 //! Finds the name of the action that produced a step, for counterexamples, and lists the actions that never fired.
 //!
-//! An `Action` is a definition or disjunct in the next-state relation, and an `ActionSite` one use of it. While the evaluator generates a
-//! step, `Machine::entered` lists the sites that it has passed through, the outermost first.
+//! In `Next == \E n \in Nodes : Send(n) \/ Retry(n)`, `Send` is an `Action`, and this mention of it is an `ActionSite`. If `Retry` uses
+//! `Send` too, that is a second site, whose parent is the site of `Retry`. A step that `Send(2)` produces is reported as a `Call`.
+//!
+//! The `Machine` holds the evaluator's state. While it generates a step, `entered` lists the sites on its way, the outermost first.
 use super::{
     Machine,
     compile::{Code, run_all},
@@ -16,11 +18,14 @@ pub(crate) struct ActionSite {
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
     pub(super) is_top: bool,
-    /// Whether it is a choice of its own, and neither a conjunct nor a mere list of named actions.
+    /// Whether the site can be reported as never fired. A conjunct cannot, nor can a definition like `Next` that only lists named
+    /// actions.
     pub(super) is_alternative: bool,
     /// Whether it gives a variable its next value.
     pub(super) assigns: bool,
+    /// Whether the site calls a definition. Otherwise it is an unnamed disjunct.
     pub(super) is_named: bool,
+    /// The compiled arguments of the call, or `None` if one of them is not a value.
     pub(super) arguments: Option<Vec<Code>>,
 }
 
@@ -36,10 +41,10 @@ pub(crate) struct Call {
 }
 
 /// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
-pub(super) fn calls(sites: &[ActionSite], m: &mut Machine) -> Vec<Call> {
-    let named = m.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
+pub(super) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
+    let named = machine.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
     let call = |site: &ActionSite| {
-        let arguments = site.arguments.as_ref().and_then(|all| run_all(all, m).ok());
+        let arguments = site.arguments.as_ref().and_then(|all| run_all(all, machine).ok());
         Call { action: site.action, arguments, is_top: site.is_top }
     };
     named.map(call).collect()
@@ -53,7 +58,7 @@ pub(super) fn innermost(entered: &[usize], sites: &[ActionSite]) -> Option<usize
 
 /// Returns the names of the alternatives that produced no step at any of their sites.
 pub(crate) fn never_fired(sites: &[ActionSite], has_fired: &[bool], actions: &[Action]) -> Vec<String> {
-    let is_dead = |site: &ActionSite| {
+    let never_fires = |site: &ActionSite| {
         !sites.iter().zip(has_fired).any(|(it, fired)| it.action == site.action && *fired)
     };
     let name_of = |site: &ActionSite| actions[site.action].qualified_name();
@@ -61,13 +66,15 @@ pub(crate) fn never_fired(sites: &[ActionSite], has_fired: &[bool], actions: &[A
     for (number, site) in sites.iter().enumerate() {
         let mut ancestors = std::iter::successors(site.parent, |it| sites[*it].parent).map(|it| &sites[it]);
         // An unnamed disjunct is not reported if an enclosing action never fires either.
-        let is_covered = name_of(site).is_none() && ancestors.clone().any(is_dead);
-        if !site.is_alternative || !site.assigns || !is_dead(site) || is_covered {
+        let is_inside_unfired_action = name_of(site).is_none() && ancestors.clone().any(never_fires);
+        if !site.is_alternative || !site.assigns || !never_fires(site) || is_inside_unfired_action {
             continue;
         }
+        // An unnamed disjunct that wraps a single action, such as `Ready /\ Send`, is reported under the name of that action.
         let mut children = sites.iter().filter(|it| it.parent == Some(number) && it.assigns);
-        let only_child =
-            children.next().filter(|first| is_dead(first) && children.all(|it| it.action == first.action));
+        let only_child = children
+            .next()
+            .filter(|first| never_fires(first) && children.all(|it| it.action == first.action));
         let name = name_of(site).or_else(|| only_child.and_then(name_of)).unwrap_or_else(|| {
             let owner = ancestors.find_map(name_of).map_or(String::new(), |name| format!(" of {name}"));
             format!("a disjunct{owner} in line {}", actions[site.action].at.line)

@@ -3,7 +3,12 @@
 //! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
 //! is a branch until all variables have a value.
 //!
-//! A formula is compiled to a `Relation`, which backtracks over the slots of the `Machine`, and calls a `Continuation` for each solution.
+//! A formula is compiled to a `Relation`, which finds its solutions by backtracking, and calls a `Continuation` for each. For `x' \in {1,
+//! 2} /\ y' = x'`, it assigns 1 to `x'` and `y'`, calls the continuation, undoes both, and does the same with 2.
+//!
+//! The evaluator's state is the `Machine`, `m`. Its `slots` hold the values of variables, primed variables and bound names, `assigned` is
+//! the trail of slots to undo, and `entered` is the stack of enclosing actions. `Code` is a compiled expression, and `Test` a Boolean
+//! one.
 use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{
@@ -67,6 +72,7 @@ impl Position {
 }
 
 impl Compiler {
+    /// Compiles a formula that may assign variables.
     pub(crate) fn relation(&mut self, expr: &Expr, position: Position) -> Relation {
         if position == Position::Init && !self.mode.is_initial {
             let mut mode = self.mode;
@@ -94,6 +100,7 @@ impl Compiler {
                 Relation::Or(parts.into_iter().flatten().collect())
             }
             Expr::Exists(name, set, body) => {
+                // Elements that fail a leading test of the body, such as `msg.type = "1a"`, may be filtered out in advance.
                 let set = self.candidates(name, set, body);
                 let (slot, body) = self.binding(name, |it| it.relation(body, position));
                 Relation::Exists(slot, set, body.into())
@@ -149,6 +156,7 @@ impl Compiler {
         }
     }
 
+    /// Compiles a labelled action, and registers this use of it, so that reports can name its steps.
     fn action(&mut self, label: &Label, body: &Expr, position: Position) -> Relation {
         let number = self.sites.len();
         let parent = self.site;
@@ -172,20 +180,24 @@ impl Compiler {
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
     pub(super) fn enabled(&mut self, action: &Expr) -> Test {
         self.definitions.enabled_formulas += 1;
+        // The compiler tracks the inputs that each expression reads, for caching. The result of `ENABLED` depends only on the unprimed
+        // ones.
         let (action, inputs) = self.with_inputs(|it| it.relation(action, Position::Enabled));
-        let free: Vec<Input> = inputs.into_iter().filter(|it| !self.is_primed(*it)).collect();
-        self.inputs.extend(free);
+        let unprimed_inputs: Vec<Input> = inputs.into_iter().filter(|it| !self.is_primed(*it)).collect();
+        self.inputs.extend(unprimed_inputs);
         let primed: Vec<usize> = self.primed.values().copied().collect();
         Box::new(move |m| {
-            let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
+            let saved_next_values: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
+            // Without a target state, `has_assigned_all` stays false, as TLC never treats the state of an `ENABLED` as complete.
             let target = m.target.take();
             let assigned = m.assigned.len();
+            // The version must change whenever the assignments do.
             m.version += 1;
             // One step is enough, so the first one ends the enumeration with a pseudo-error.
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
             m.undo(assigned);
             m.target = target;
-            primed.iter().zip(outer).for_each(|(slot, value)| m.slots[*slot] = value);
+            primed.iter().zip(saved_next_values).for_each(|(slot, value)| m.slots[*slot] = value);
             match result {
                 Err(stop) if matches!(*stop, Stop::Enabled) => Ok(true),
                 other => other.map(|()| false),
@@ -236,6 +248,7 @@ impl Relation {
     /// Runs a relation that may have several solutions.
     #[inline(never)]
     fn branch(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
+        // Each branch counts towards the limits of the check.
         m.meter.spend(1)?;
         match self {
             Relation::AssignFromSet(slot, set, _) => {
@@ -250,7 +263,10 @@ impl Relation {
                 Ok(())
             }
             Relation::Or(parts) if m.has_assigned_all() => {
-                test_branches(self, parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
+                let is_ordered = true;
+                branch_once_assigned(self, parts.len(), is_ordered, m, then, &|index, m, then| {
+                    parts[index].run(m, then)
+                })
             }
             Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
             Relation::Exists(slot, set, body) => {
@@ -259,7 +275,7 @@ impl Relation {
                     m.with_binding(*slot, set.get(index), |m| body.run(m, then))
                 };
                 if m.has_assigned_all() {
-                    return test_branches(self, set.len(), m.order.is_sorted(&set), m, then, &run);
+                    return branch_once_assigned(self, set.len(), m.order.is_sorted(&set), m, then, &run);
                 }
                 (0..set.len()).try_for_each(|index| run(index, m, then))
             }
@@ -324,7 +340,7 @@ type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Continuation<'_>) -> EvalResul
 
 /// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
 /// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
-fn test_branches(
+fn branch_once_assigned(
     whole: &Relation,
     count: usize,
     is_ordered: bool,
@@ -382,7 +398,7 @@ fn for_all(
         return then(m);
     }
     if m.has_assigned_all() {
-        return test_all(slot, set, first, body, m, then);
+        return for_all_once_assigned(slot, set, first, body, m, then);
     }
     if m.open_elements >= MAX_OPEN_ELEMENTS {
         return undefined(format!(r"an action within a `\A` over more than {MAX_OPEN_ELEMENTS} elements"));
@@ -397,7 +413,7 @@ fn for_all(
 
 /// Continues [`for_all`] once all variables have a value. All true branches then have the same step, so their sites are collected, and
 /// their exponentially many combinations are not tried. The last element stays bound, for the arguments of actions.
-fn test_all(
+fn for_all_once_assigned(
     slot: usize,
     set: &Elements,
     first: usize,
@@ -410,12 +426,12 @@ fn test_all(
     let mut sites = BTreeSet::<usize>::new();
     for index in first..last {
         let mut holds = false;
-        let mut note = |m: &mut Machine| {
+        let mut collect_sites = |m: &mut Machine| {
             holds = true;
             sites.extend(&m.entered[depth..]);
             Ok(())
         };
-        m.with_binding(slot, set.get(index), |m| body.run(m, &mut note))?;
+        m.with_binding(slot, set.get(index), |m| body.run(m, &mut collect_sites))?;
         if !holds {
             return Ok(());
         }

@@ -1,6 +1,7 @@
-//! The evaluator's operations on computed values: sets, functions, sequences and division.
+//! The TLA+ evaluator's operations on computed values: sets, functions, sequences and division.
 //!
-//! An `undefined` or a type `mismatch` leaves the verdict to TLC.
+//! A `Value` is reference-counted, and a set keeps its `items` sorted. An operation fails with `invalid` if the spec is wrong and TLC
+//! would reject it too. It fails with `undefined` or a type `mismatch` if this engine has no result but TLC may have one.
 use super::machine::{EvalResult, invalid, mismatch, undefined};
 use crate::{
     translate::did_you_mean,
@@ -28,7 +29,7 @@ pub(super) fn sequence(value: &Value) -> EvalResult<&[Value]> {
     if let View::Tuple(items) = value.view() { Ok(items) } else { mismatch("a sequence", value) }
 }
 
-/// A set that gains nothing stays the same node, which makes it cheap to compare and to store.
+/// Computes `one \cup other`. If the larger set gains nothing, the result shares its allocation, and is cheap to compare and to store.
 pub(super) fn union(one: &Value, other: &Value) -> Value {
     let (large, small) = if one.items().len() < other.items().len() { (other, one) } else { (one, other) };
     let mut all = Vec::new();
@@ -54,6 +55,7 @@ pub(super) fn filter_by_membership(one: &Value, other: &Value, keeps_members: bo
     if kept.len() == one.items().len() { one.clone() } else { Value::sorted_set(kept) }
 }
 
+/// Computes `SUBSET base`.
 pub(super) fn subsets(base: &[Value]) -> Value {
     fn add(chosen: &mut Vec<Value>, rest: &[Value], all: &mut Vec<Value>) {
         all.push(Value::sorted_set(chosen.clone()));
@@ -83,6 +85,7 @@ pub(super) fn has_domain(function: &Value, keys: &[Value]) -> bool {
     }
 }
 
+/// Computes `function[key]`.
 #[inline]
 pub(super) fn apply<'a>(function: &'a Value, key: &Value) -> EvalResult<&'a Value> {
     match function.get(key) {
@@ -105,6 +108,7 @@ fn outside_domain_error<T>(function: &Value, key: &Value) -> EvalResult<T> {
     }
 }
 
+/// Reports a key outside the domain of a function. `is_index_0` selects the hint for a sequence that was indexed from 0.
 pub(super) fn missing_key_error<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
     let remedy =
         if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };

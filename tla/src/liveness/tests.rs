@@ -1,7 +1,11 @@
 //! Tests the liveness checker against an oracle that lists all short lassos and evaluates formulas by their definition.
 //!
-//! `State(i)`, `Step(i)` and the numbers in a `Fairness` index the truth tables. The successors of state `s` in a `Graph` are
-//! `targets[starts[s]..starts[s + 1]]`.
+//! The checker, `counterexample`, searches a state graph for a fair lasso (a path that ends in a cycle) that violates a temporal formula.
+//! Predicates are truth tables: `State(i)` holds in state `s` if `tables[i][s]`, and `Step(i)` on edge `e` if `tables[i][e]`. The numbers
+//! in a `Fairness` select tables too.
+//!
+//! The initial states of a `Graph` are `0..initial`. The successors of state `s` are `targets[starts[s]..starts[s + 1]]`, and include
+//! `s`.
 
 use super::Formula::{And, Or, State, Step};
 use super::*;
@@ -12,6 +16,7 @@ const SEEDS: u64 = 800;
 fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
     // The graph is 0 <-> 1 <-> 2, and the action leads from 0 to the dead end 3.
     let graph = Graph { initial: 1, starts: vec![0, 3, 6, 8, 9], targets: vec![0, 1, 3, 0, 1, 2, 1, 2, 3] };
+    // Table 0 holds in state 0, table 1 in state 1, and table 2 on edge 2, which is the step of the action.
     let tables: Vec<Vec<_>> = (0..3).map(|i| (0..9).map(|at| at == i).collect()).collect();
     let fairness = [Fairness { is_weak: false, enabled: 0, taken: 2 }];
     let settles = not(And(vec![infinitely_often(State(1)), infinitely_often(not(State(1)))]));
@@ -21,21 +26,24 @@ fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
 
 #[test]
 fn random_models_agree_with_the_oracle() {
+    // This counts the models without a counterexample, with a proper cycle, and with one that ends in stuttering. All three must be
+    // common.
     let mut outcomes = [0; 3];
     for seed in 0..SEEDS {
-        let model = Random(seed).model();
+        let model = ModelGenerator(seed).model();
         let found = model.check().unwrap();
-        let mut all = Vec::new();
-        (0..model.graph.initial).for_each(|state| model.enumerate(&[state], &mut all));
+        let mut oracle_lassos = Vec::new();
+        (0..model.graph.initial)
+            .for_each(|state| model.collect_counterexamples(&[state], &mut oracle_lassos));
         if let Some(lasso) = &found {
             assert!(lasso.states[0] < model.graph.initial, "seed {seed}");
             assert!(lasso.states.windows(2).all(|pair| pair[0] != pair[1]), "seed {seed}");
             assert!(model.is_counterexample(lasso), "seed {seed}: {lasso:?}");
-            for other in all.iter().filter(|other| other.stutters()) {
+            for other in oracle_lassos.iter().filter(|other| other.stutters()) {
                 assert!(lasso.stutters() && lasso.states.len() <= other.states.len(), "seed {seed}");
             }
         } else {
-            assert_eq!(all, [], "seed {seed}");
+            assert_eq!(oracle_lassos, [], "seed {seed}");
         }
         outcomes[found.map_or(0, |lasso| 1 + usize::from(lasso.stutters()))] += 1;
     }
@@ -61,6 +69,7 @@ fn a_long_cycle_is_listed_once() {
     assert_eq!(lasso, Ok(Some(Lasso { states: (0..2000).collect(), repeats_from: 0 })));
 }
 
+/// A budget that limits only the memory of the checker.
 struct MaxBytes(usize);
 
 impl Budget for MaxBytes {
@@ -105,13 +114,14 @@ impl Model {
             .find(|&edge| self.graph.targets[edge] as usize == to)
     }
 
-    fn enumerate(&self, path: &[usize], found: &mut Vec<Lasso>) {
+    /// The oracle: adds every counterexample of up to five states that begins with `path`.
+    fn collect_counterexamples(&self, path: &[usize], found: &mut Vec<Lasso>) {
         let lassos = (0..path.len()).map(|repeats_from| Lasso { states: path.to_vec(), repeats_from });
         found.extend(lassos.filter(|lasso| self.is_counterexample(lasso)));
         let last = path[path.len() - 1];
         for next in 0..self.graph.starts.len() - 1 {
             if path.len() < 5 && next != last && self.edge(last, next).is_some() {
-                self.enumerate(&[path, &[next]].concat(), found);
+                self.collect_counterexamples(&[path, &[next]].concat(), found);
             }
         }
     }
@@ -144,9 +154,10 @@ impl Model {
     }
 }
 
-struct Random(u64);
+/// Draws small models with a linear congruential generator, whose state is the field.
+struct ModelGenerator(u64);
 
-impl Random {
+impl ModelGenerator {
     fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % bound

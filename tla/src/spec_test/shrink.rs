@@ -1,6 +1,8 @@
 //! Shrinks the failing path of a model-based test to a shortest one, and describes it as a `Mismatch`.
 //!
-//! A path is a list of planned edges of the model's state graph, and a node is the set of states that the code may be in.
+//! The test (`Walk`) drives the user's code along edges of a TLA+ model's state graph. An action may have several outcomes, so each
+//! `Move` records both the edge that was planned and the one that the code has `taken`. The test cannot always tell the outcomes apart,
+//! so its position (`at`) is a node: the set of states that the code may be in.
 //!
 //! The code may have state that the spec lacks, so another route to the same state of the model need not fail. Therefore each candidate
 //! runs on a fresh object. There are three phases, each with a limit of steps:
@@ -43,7 +45,7 @@ impl Walk<'_, '_> {
         let mut best = Failure { path: self.path.clone(), deviation };
         // An error on another path, such as the memory limit, must not hide the failure.
         let mut is_shortest = self.test.replay.is_none() && self.shrink(&mut best).unwrap_or(false);
-        let reproduces = self.attempt(&best.planned_edges())?.is_some();
+        let reproduces = self.replay_edges(&best.planned_edges())?.is_some();
         let (mut path, mut changes, mut before) = (Vec::new(), Vec::new(), Vec::new());
         for step in best.path.iter().map(|it| self.graph.step(it.taken)) {
             let state = step.state_text();
@@ -56,9 +58,11 @@ impl Walk<'_, '_> {
             path.push(step.to_string());
             before = state;
         }
+        // `results` is the number of outcomes that the spec allows for the failing step.
         let Deviation { differences, results, error } = best.deviation;
         is_shortest &= reproduces;
         Ok(Mismatch {
+            // The first move only creates the initial state.
             path: path.split_off(1),
             differences,
             error,
@@ -66,6 +70,7 @@ impl Walk<'_, '_> {
             reproduces,
             changes,
             results,
+            // The report points to any `CHOOSE` with several candidates, because the code may have picked another one than the model.
             open_choice: self.graph.open_choice(best.path.iter().rev().skip(1).map(|it| it.taken)),
         })
     }
@@ -73,25 +78,26 @@ impl Walk<'_, '_> {
     /// Returns whether the path has proved to be a shortest one.
     fn shrink(&mut self, best: &mut Failure) -> Result<bool, TestError> {
         let steps = self.test.max_steps;
-        self.cut(best, steps)?;
-        self.search(best, steps, Routes::OnePerNode)?;
-        self.search(best, steps.min(STEPS_FOR_ALL_PATHS), Routes::All)
+        self.remove_chunks(best, steps)?;
+        self.search_shorter_paths(best, steps, Routes::OnePerNode)?;
+        self.search_shorter_paths(best, steps.min(STEPS_FOR_ALL_PATHS), Routes::All)
     }
 
     /// Applies the actions of these edges to a fresh object, for as long as the spec enables them.
-    fn attempt(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
+    fn replay_edges(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
-                // After a cut, the planned edge may not leave the current node.
-                let Some(results) = walk.edges_with_same_label(planned_edge)? else { break };
+                // After a removal, the planned edge may start elsewhere. An edge with the same action and arguments then replaces it,
+                // preferably one with the same target.
+                let Some(allowed_edges) = walk.edges_with_same_label(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
-                let similar = || {
-                    let inside =
-                        results.iter().cloned().flatten().filter(|it| edges[*it].is_within_constraints);
-                    inside.min_by_key(|it| edges[*it].target != edges[planned_edge].target)
+                let closest_edge = || {
+                    let within_constraints =
+                        allowed_edges.iter().cloned().flatten().filter(|it| edges[*it].is_within_constraints);
+                    within_constraints.min_by_key(|it| edges[*it].target != edges[planned_edge].target)
                 };
-                let same = results.iter().any(|it| it.contains(&planned_edge)).then_some(planned_edge);
-                let Some(planned_edge) = same.or_else(similar) else { break };
+                let same = allowed_edges.iter().any(|it| it.contains(&planned_edge)).then_some(planned_edge);
+                let Some(planned_edge) = same.or_else(closest_edge) else { break };
                 walk.take(planned_edge)?;
             }
             Ok(())
@@ -103,26 +109,32 @@ impl Walk<'_, '_> {
         }
     }
 
-    fn cut(&mut self, best: &mut Failure, steps: usize) -> Result<(), TestError> {
+    /// Removes ever smaller chunks of the path while it still fails, within a budget of `steps`.
+    fn remove_chunks(&mut self, best: &mut Failure, steps: usize) -> Result<(), TestError> {
         let limit = self.coverage.steps.saturating_add(steps);
-        let mut size = best.path.len() / 2;
-        while size > 0 {
+        let mut chunk_len = best.path.len() / 2;
+        while chunk_len > 0 {
             let (mut start, length) = (1, best.path.len());
-            while start + size < best.path.len() && self.coverage.steps < limit {
+            while start + chunk_len < best.path.len() && self.coverage.steps < limit {
                 let mut planned_edges = best.planned_edges();
-                planned_edges.drain(start..start + size);
-                match self.attempt(&planned_edges)? {
+                planned_edges.drain(start..start + chunk_len);
+                match self.replay_edges(&planned_edges)? {
                     Some(shorter) => *best = shorter,
-                    None => start += size.div_ceil(2),
+                    None => start += chunk_len.div_ceil(2),
                 }
             }
-            size = if best.path.len() < length { best.path.len() / 2 } else { size * 3 / 4 };
+            chunk_len = if best.path.len() < length { best.path.len() / 2 } else { chunk_len * 3 / 4 };
         }
         Ok(())
     }
 
     /// Tries shorter paths in the order of their length, until one fails. Returns whether the steps sufficed.
-    fn search(&mut self, best: &mut Failure, steps: usize, routes: Routes) -> Result<bool, TestError> {
+    fn search_shorter_paths(
+        &mut self,
+        best: &mut Failure,
+        steps: usize,
+        routes: Routes,
+    ) -> Result<bool, TestError> {
         let limit = self.coverage.steps.saturating_add(steps);
         let mut level = vec![(ROOT, Vec::new())];
         let mut seen = BTreeSet::new();
@@ -133,7 +145,7 @@ impl Walk<'_, '_> {
                         return Ok(false);
                     }
                     let path: Vec<_> = route.iter().copied().chain(iter::once(planned_edge)).collect();
-                    if let Some(shorter) = self.attempt(&path)? {
+                    if let Some(shorter) = self.replay_edges(&path)? {
                         *best = shorter;
                         return Ok(true);
                     }

@@ -1,7 +1,8 @@
 //! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function constructors, and `EXCEPT`.
 //! Records are lowered here too.
 //!
-//! Most methods return `Lowered`: an expression with its `Kind`, which is its inferred type.
+//! Most methods return `Lowered`: an expression with its inferred type (`Kind`). `kinds.unknown()` makes a type variable, which `unify`
+//! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
 use std::sync::Arc;
 
 use super::{
@@ -26,6 +27,7 @@ impl<'a> Lowering<'a> {
         Ok((self.lower_value(node, kind, cx)?, element))
     }
 
+    /// Builds a set whose members can be tested without enumerating it, such as `[a : S]`.
     pub(super) fn implicit(&self, set: ImplicitSet) -> Expr {
         Expr::Implicit(self.at.clone(), set.into())
     }
@@ -57,7 +59,7 @@ impl<'a> Lowering<'a> {
         self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.kind))
     }
 
-    /// Translates a key, and returns the kind of what a function of this kind has for it.
+    /// Translates the `k` of `f[k]`, given the type of `f`. Returns it with the type of `f[k]`.
     pub(super) fn lower_key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
         let (key, kind) = self.lower_any(node, cx)?;
         let value = self.kinds.unknown();
@@ -77,11 +79,11 @@ impl<'a> Lowering<'a> {
         updates: &'a [(Vec<Node>, Node)],
         cx: Context,
     ) -> Lowered {
-        let (function, whole) = self.lower_any(function, cx)?;
+        let (function, function_kind) = self.lower_any(function, cx)?;
         let mut all = Vec::new();
         for (path, value) in updates {
             let mut keys = Vec::new();
-            let mut kind = whole;
+            let mut kind = function_kind;
             for node in path {
                 let (key, inner) = self.lower_key(kind, node, cx)?;
                 keys.push(key);
@@ -93,25 +95,25 @@ impl<'a> Lowering<'a> {
             let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
             all.push(Update { path: keys, old, new: self.lower_value(value, kind, cx.within(scope))? });
         }
-        Ok((Expr::Except(function.into(), all), whole))
+        Ok((Expr::Except(function.into(), all), function_kind))
     }
 
-    /// Translates a form that binds names. `sign` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
+    /// Translates a form that binds names. `form` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
     pub(super) fn lower_binding(
         &mut self,
-        sign: &str,
+        form: &str,
         binders: &'a [Binder],
         body: &'a Node,
         cx: Context,
     ) -> Lowered {
-        if sign == "function" {
+        if form == "function" {
             let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
             let (body, value) = self.lower_any(body, cx.within(scope))?;
             return Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)));
         }
         let (mut bound, scope) = self.bind(binders, cx)?;
         let cx = cx.within(scope);
-        if sign == "map" {
+        if form == "map" {
             let (body, kind) = self.lower_any(body, cx)?;
             // `{e : x \in S, y \in T}` becomes `UNION {{e : y \in T} : x \in S}`.
             let map = |body: Expr, (name, set, _): BoundName| Expr::SetMap(name, set.into(), body.into());
@@ -120,7 +122,7 @@ impl<'a> Lowering<'a> {
                 bound.into_iter().rfold(innermost, |inner, it| unary_op(Expr::BigUnion, map(inner, it)));
             return Ok((all, self.kinds.set(kind)));
         }
-        if sign == r"\A" || sign == r"\E" {
+        if form == r"\A" || form == r"\E" {
             // `self.level` is the highest TLA+ level among the parts that are translated so far.
             let level_of_sets = self.level;
             let body = self.formula(body, cx)?;
@@ -129,21 +131,22 @@ impl<'a> Lowering<'a> {
                     .at
                     .unsupported("a temporal formula within a quantifier over a set that is not constant"));
             }
-            let is_guard = self.evaluates_all_disjuncts(cx);
-            let is_exists = sign == r"\E";
+            let is_enabling_condition = self.evaluates_all_disjuncts(cx);
+            let is_exists = form == r"\E";
             let is_value =
                 cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model_check();
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
             // deciding one. A bundled line is from a spec of this crate, which TLC is known to evaluate without an error.
-            let is_unordered = (is_guard || is_value)
+            let order_may_differ = (is_enabling_condition || is_value)
                 && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
                 && !self.is_bundled_line();
+            // A strict quantifier may go on after its result is known, to find the errors that TLC would meet.
             let quantify = |body: Expr, (name, set, _): BoundName| {
                 let make = if is_exists { Expr::Exists } else { Expr::Forall };
                 let quantifier = make(name, set.into(), body.into());
-                if is_guard && is_exists {
+                if is_enabling_condition && is_exists {
                     Expr::StrictQuantifier(Visits::AllBranches, quantifier.into())
-                } else if is_unordered {
+                } else if order_may_differ {
                     Expr::StrictQuantifier(Visits::InTlcOrder, quantifier.into())
                 } else {
                     quantifier
@@ -155,10 +158,11 @@ impl<'a> Lowering<'a> {
             return Err(self.at.unsupported("several bound names where one is needed"));
         };
         let condition = self.lower_value(body, Kind::BOOLEAN, cx)?;
-        if sign == "filter" {
+        if form == "filter" {
             return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.kinds.set(kind)));
         }
-        // The strings of a trace have no place in TLC's order, and the bundled trace specs do not depend on one.
+        // `CHOOSE` must normally pick the same candidate as TLC. Synod's own specs for trace validation are free to pick any: they do not
+        // depend on the choice, and TLC's order of a trace's strings is unknown.
         let is_free = !self.purpose.is_model_check() && self.is_bundled_line();
         Ok((Expr::Choose(Choice { at: self.at.clone(), name, set, condition, is_free }.into()), kind))
     }
@@ -171,8 +175,8 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<(Arc<str>, Expr, Kind, Scope), SpecError> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
-        let whole = self.fresh("key");
-        let part = |index: usize| binary_op(Expr::FnApp, Expr::Var(whole.clone()), int(index as i64 + 1));
+        let key_tuple = self.fresh("key");
+        let part = |index: usize| binary_op(Expr::FnApp, Expr::Var(key_tuple.clone()), int(index as i64 + 1));
         let (mut bound, scope) =
             self.bind_to(binders, cx, &|index, name| if count == 1 { name } else { part(index) })?;
         if count == 1 {
@@ -180,7 +184,7 @@ impl<'a> Lowering<'a> {
             return Ok((name, set, kind, scope));
         }
         let (sets, kinds): (Vec<_>, Vec<_>) = bound.into_iter().map(|(_, set, kind)| (set, kind)).unzip();
-        Ok((whole.clone(), self.implicit(ImplicitSet::Tuples(sets)), self.kinds.tuple(&kinds), scope))
+        Ok((key_tuple.clone(), self.implicit(ImplicitSet::Tuples(sets)), self.kinds.tuple(&kinds), scope))
     }
 
     fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<BoundName>, Scope), SpecError> {
@@ -203,19 +207,20 @@ impl<'a> Lowering<'a> {
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
                 let (mut set, kind) = self.bounding_set(&name, set, cx)?;
-                let whole = value(bound.len(), Expr::Var(name.clone()));
-                let mut parts = vec![(whole.clone(), kind)];
+                let member = value(bound.len(), Expr::Var(name.clone()));
+                let mut parts = vec![(member.clone(), kind)];
                 if *is_tuple {
-                    let fits =
+                    let has_right_length =
                         |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
-                    let refusal = self.at.unsupported("a tuple of names for a tuple of another length");
-                    // TLC also fails if the body uses none of the names.
+                    let length_error = self.at.unsupported("a tuple of names for a tuple of another length");
+                    // For `<<a, b>> \in S`, TLC rejects a member of another length even if the body uses neither name. A symbolic set may
+                    // be too large to check in advance.
                     if self.purpose.is_model_check() && !is_symbolic(&set) {
-                        let each = fits(Expr::Var(name.clone()));
+                        let each = has_right_length(Expr::Var(name.clone()));
                         let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
-                        set = guarded(all_fit, set, &refusal);
+                        set = guarded(all_fit, set, &length_error);
                     }
-                    let tuple = guarded(fits(whole.clone()), whole, &refusal);
+                    let tuple = guarded(has_right_length(member.clone()), member, &length_error);
                     let part = |index: usize| {
                         (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
                     };

@@ -1,4 +1,6 @@
-//! Builds expressions of the engine, and the guards that make it fail where TLC fails.
+//! Shorthand constructors for `Expr`, the tree into which TLA+ syntax is translated for the built-in model checker.
+//!
+//! Some of them add run-time checks, so that an evaluation fails wherever TLC's would.
 use super::SpecError;
 use crate::expr::{Expr, Literal};
 
@@ -26,7 +28,8 @@ pub(super) fn if_else(condition: Expr, then: Expr, otherwise: Expr) -> Expr {
     Expr::If(condition.into(), then.into(), otherwise.into())
 }
 
-/// Keeps an expression from being taken for an assignment, or being taken apart.
+/// Wraps an expression so that it is only evaluated: within it, `x' = e` compares instead of assigning, and a disjunction does not
+/// branch.
 pub(super) fn non_assigning(expr: Expr) -> Expr {
     unary_op(Expr::ValueOnly, expr)
 }
@@ -36,17 +39,19 @@ pub(super) fn after_evaluating(operands: Vec<Expr>, test: Expr) -> Expr {
     if operands.is_empty() { test } else { and([Expr::Defined(operands), test]) }
 }
 
-/// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this refusal.
-pub(super) fn guarded(condition: Expr, then: Expr, refusal: &SpecError) -> Expr {
-    if_else(condition, then, Expr::Fail(refusal.clone().into()))
+/// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this error.
+pub(super) fn guarded(condition: Expr, then: Expr, error: &SpecError) -> Expr {
+    if_else(condition, then, Expr::Fail(error.clone().into()))
 }
 
 /// Builds `function[key]`. As in TLC, a function constructor is computed only for that key, also behind an argument or a `LET`.
 pub(super) fn applied(function: Expr, key: Expr) -> Expr {
+    // `Shared` and `Scope` cache the value of an argument or a `LET` definition. The application moves inside them, next to the
+    // constructor, because caching would compute the whole function.
     match function {
         _ if !matches!(function.unshared(), Expr::FnDef(..)) => binary_op(Expr::FnApp, function, key),
         Expr::Shared(_, inner) => applied((*inner).clone(), key),
-        Expr::Scope(numbers, inner) => Expr::Scope(numbers, applied(*inner, key).into()),
+        Expr::Scope(shared_ids, inner) => Expr::Scope(shared_ids, applied(*inner, key).into()),
         _ => binary_op(Expr::FnApp, function, key),
     }
 }

@@ -3,7 +3,13 @@
 //! Each call is replaced by the body of its definition, each bound name gets a unique number, and primes are pushed down to the variables.
 //! Only recursive definitions remain calls.
 //!
-//! A `Kind` is an inferred type.
+//! ```text
+//! Inc(v) == v' = v + 1
+//! Next == Inc(x)          becomes   Eq(Prime(x), Add(Var(x), 1)), with a label for each action
+//! ```
+//!
+//! A name resolves to a symbol: an index into `names.symbols`, whose `Meaning` says what to put in its place. An argument gets a symbol
+//! too, and is lowered where it is used. Types (`Kind`) are inferred by unification.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -91,6 +97,7 @@ pub(super) struct Lowering<'a> {
     /// The place of the node that is being translated, and the highest level among its parts so far.
     pub(super) at: &'a Location,
     pub(super) level: Level,
+    /// The definitions and disjuncts of the next-state relation, to which labels refer by index.
     pub(super) actions: Vec<Action>,
     /// For the validation of a log, the `x \in S` of each name that an `\E` binds.
     pub(super) bounds: BTreeMap<Name, Bound>,
@@ -101,14 +108,16 @@ pub(super) struct Lowering<'a> {
     pub(super) primed_bodies: BTreeSet<*const Node>,
     /// The number of symbols that the modules have. Later ones are arguments, bound names and `LET` definitions.
     pub(super) module_symbols: usize,
+    /// The scope of the root module, in which the names of the cfg are resolved.
     root: Scope,
     /// The symbols that the cfg gives a value (`=`) or another definition (`<-`).
     replacements: Vec<(usize, &'a Replacement)>,
     variable_kinds: BTreeMap<&'a str, Kind>,
+    /// The recursive definitions whose bodies are being lowered.
     pub(super) recursions: Vec<Recursion>,
-    /// The translations so far of each argument and `LET` definition whose call or `LET` is being translated.
+    /// Caches the lowered form of each argument and `LET` definition in scope, by symbol. A primed and an unprimed `Usage` differ.
     pub(super) shared: BTreeMap<usize, Vec<(Usage, Term)>>,
-    /// For each line of each file, whether a bundled spec has it too.
+    /// The cache of `is_bundled_line`, by file and line.
     bundled_lines: BTreeMap<&'a str, Vec<bool>>,
     /// The number of nodes and fresh names so far. It also makes those names unique.
     size: usize,
@@ -163,18 +172,19 @@ impl<'a> Lowering<'a> {
             Form::Text(text) => (Expr::Lit(Literal::Str(Name::from(&**text))), Kind::TEXT),
             Form::Call(path, arguments) => {
                 let symbol = self.names.resolve(&node.at, cx.scope, path)?;
-                let first = self.names.symbols.len();
+                let first_new_symbol = self.names.symbols.len();
                 let mut argument =
                     |node| self.names.add_symbol(Meaning::Argument(node, cx.scope), Vec::new());
                 let arguments: Vec<_> = arguments.iter().map(&mut argument).collect();
-                // A standard or recursive operator uses each argument once anyway.
+                // An argument is shared, so that it is evaluated at most once. A standard or recursive operator ensures that by itself.
                 match self.names.symbols[symbol].meaning {
                     Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
                         self.call(symbol, &arguments, cx)?
                     }
-                    _ => self.with_shared_symbols(first..first + arguments.len(), |it| {
-                        it.call(symbol, &arguments, cx)
-                    })?,
+                    _ => self
+                        .with_shared_symbols(first_new_symbol..first_new_symbol + arguments.len(), |it| {
+                            it.call(symbol, &arguments, cx)
+                        })?,
                 }
             }
             Form::Builtin(sign, operands) => self.lower_builtin(sign, operands, cx)?,
@@ -220,6 +230,7 @@ impl<'a> Lowering<'a> {
         }
         let cx = self.context_for_symbol(symbol, cx);
         match self.names.symbols[symbol].meaning.clone() {
+            // This is a variable of an instantiated module, which `INSTANCE … WITH` replaces.
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
                 self.check_primed_root_variable(cx)?;
@@ -230,7 +241,7 @@ impl<'a> Lowering<'a> {
                     kind,
                 ))
             }
-            // The caller of a trace spec gives the values of those constants that the cfg leaves open.
+            // A constant without a value in the cfg gets one at run time, when a recorded trace is validated.
             Meaning::Constant(name) => Ok((Expr::Var(Name::from(name)), self.kinds.unknown())),
             Meaning::Standard(name) => self.lower_standard(name, arguments, cx),
             // This name holds a value that was computed in one state, so a prime cannot be pushed into it.
@@ -276,7 +287,7 @@ impl<'a> Lowering<'a> {
                         .map(|(expr, kind)| (non_assigning(expr), kind)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || self.purpose.is_log() => {
-                        let arguments = self.shown_arguments(definition, arguments, cx);
+                        let arguments = self.lower_label_arguments(definition, arguments, cx);
                         Ok((
                             self.label(Some(&definition.name), arguments, &definition.body, scope, expr),
                             kind,
@@ -291,6 +302,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
+    /// Lowers a body in a scope in which each parameter names the symbol of its argument.
     fn inline(
         &mut self,
         parameters: &'a [Parameter],
@@ -324,7 +336,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates the arguments of an action for its label. The action may never use them as values, so an error here does not count.
-    fn shown_arguments(
+    fn lower_label_arguments(
         &mut self,
         action: &Definition,
         arguments: &[usize],
@@ -344,9 +356,9 @@ impl<'a> Lowering<'a> {
 
     /// Translates a `LET`.
     fn lower_let(&mut self, units: &'a [Unit], body: &'a Node, cx: Context) -> Lowered {
-        let first = self.names.symbols.len();
+        let first_new_symbol = self.names.symbols.len();
         let scope = units.iter().try_fold(cx.scope, |scope, unit| self.names.define(unit, scope))?;
-        self.with_shared_symbols(first..self.names.symbols.len(), |it| {
+        self.with_shared_symbols(first_new_symbol..self.names.symbols.len(), |it| {
             it.inline(&[], &[], body, cx.within(scope))
         })
     }
@@ -377,8 +389,8 @@ impl<'a> Lowering<'a> {
         Ok((self.lower_value(node, kind, Context { is_primed: true, ..cx })?, kind))
     }
 
-    /// Returns whether the current line is an unchanged one of a spec of this crate, also in an edited copy. TLC evaluates those lines
-    /// without an error, so the cautious refusals do not apply there.
+    /// Returns whether the current line is from a spec that ships with Synod, or is unchanged in a copy of one. TLC is known to evaluate
+    /// those lines without an error, so they need none of the checks that reject a construct on which TLC might fail.
     pub(super) fn is_bundled_line(&mut self) -> bool {
         let Location { file, line } = self.at;
         let lines = self.bundled_lines.entry(file).or_insert_with(|| bundled_line_flags(Path::new(&**file)));

@@ -1,6 +1,8 @@
-//! Translates the model checker's path into untimed actions, which can be shrunk, replayed and drawn like any counterexample.
+//! Translates a path of the model checker (`Action`) into a list of the simulator's `untimed::Action`s, which run without a clock. Such a
+//! list can be shrunk, replayed and drawn like any counterexample.
 //!
-//! An action names a message by its age: the number of newer messages of its kind on the link.
+//! The model checker's action holds the packet itself. The simulator's has an `Address`: the link, the kind of message, and its age,
+//! which is the number of newer messages of that kind on the link. A `Scope` describes the checked cluster, with each client's requests.
 use std::cell::RefCell;
 
 use synod_model_check::{Action, Content, Packet, Scope, WHOLE_DISK};
@@ -17,15 +19,15 @@ use crate::{
 /// Shrinking may execute this many actions. The list is already short, so the limit is low.
 const MAX_ACTIONS: u64 = 2_000_000;
 
-/// Returns the counterexample, and whether a replay without the checker reproduces its violation.
+/// Returns the counterexample, and whether a replay in the simulator reproduces its violation.
 pub(crate) fn counterexample_of<A: Simulated>(
     scope: &Scope<A::Node>,
     found: &synod_model_check::Counterexample<A::Node>,
 ) -> (Counterexample, bool) {
     let nodes = scope.nodes;
     let actions = translate_path::<A>(scope, &found.actions);
-    // The invariants of runs may find the violation a step earlier than those of the model checker, or under another name.
-    let replayed_violation = play(&checker::<A>(scope), nodes, &actions, ()).0;
+    // The simulator's invariants may find the violation a step earlier than those of the model checker, or under another name.
+    let (replayed_violation, ()) = play(&replay_checker::<A>(scope), nodes, &actions, ());
     let can_be_replayed = replayed_violation.is_some();
     let violation = replayed_violation.unwrap_or_else(|| found.violation.clone());
     let list = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
@@ -57,8 +59,8 @@ fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: V
     Counterexample { seed: None, nodes: scope.nodes, node, violation, course: schedule }
 }
 
-/// Builds a judge that checks safety only: with `has_liveness_phase: false`, the run does not continue for a liveness check.
-fn checker<A: Simulated>(scope: &Scope<A::Node>) -> UntimedChecker<A> {
+/// Builds the checker for a replay in the simulator, which checks only safety.
+fn replay_checker<A: Simulated>(scope: &Scope<A::Node>) -> UntimedChecker<A> {
     UntimedChecker {
         nodes: scope.nodes,
         config: scope.config.clone(),
@@ -76,7 +78,8 @@ fn translate_path<A: Simulated>(
     let mut list = Vec::new();
     path.iter().for_each(|action| translator.add(scope, action, &mut list));
     let random_choices = untimed::RandomChoices::of(&list);
-    checker::<A>(scope).world(scope.nodes, &RefCell::new(()), random_choices).name_by_age(&mut list);
+    // A message has an age only during a run, so the list is replayed in a fresh cluster, without an observer.
+    replay_checker::<A>(scope).world(scope.nodes, &RefCell::new(()), random_choices).name_by_age(&mut list);
     list
 }
 
@@ -116,6 +119,7 @@ impl Translator {
                 return opening.iter().for_each(|action| self.add(scope, action, list));
             }
             Action::Deliver { packet, again } => {
+                // With `again`, a duplicate of the packet stays in flight.
                 untimed::Action::Deliver(Address { again: *again, ..address(packet) })
             }
             Action::Drop { packet } => untimed::Action::Drop(address(packet)),
@@ -133,8 +137,9 @@ impl Translator {
                     self.clients.push((*script, 0));
                     self.clients.len() - 1
                 });
-                let call = self.clients[index].1;
-                self.clients[index].1 += 1;
+                let (_, calls_made) = &mut self.clients[index];
+                let call = *calls_made;
+                *calls_made += 1;
                 let request = scope.scripts[usize::from(*script)][call].clone();
                 untimed::Action::Request { client: client(index), via: *via, request, arrives }
             }

@@ -1,13 +1,16 @@
-//! Recovers the emphasis and the clauses of a caption from its text, because the released `Captions::event` returns only a string.
+//! Text helpers with which the HTML timeline joins the captions of events, such as "DECIDES that c2.1 is committed", into sentences.
+//!
+//! An algorithm supplies each caption as a plain string, and that public interface cannot change. So its emphasis and its clauses are
+//! recovered from the text.
 
 /// Removes the capitals with which a caption stands out in a terminal.
 pub(super) fn without_emphasis(caption: &str) -> String {
-    let word = |word: &str| {
+    let unstressed = |word: &str| {
         let letters = word.trim_end_matches([',', ':', ';']);
         let is_stressed = letters.len() > 1 && letters.chars().all(|it| it.is_ascii_uppercase());
         if is_stressed { word.to_lowercase() } else { word.to_owned() }
     };
-    caption.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    caption.split(' ').map(unstressed).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns whether `first, and second` is easy to read: the first phrase is a single clause, and neither has an "and" of its own.

@@ -1,4 +1,7 @@
-//! Decides which seeds of a sweep add a mixed run, in which nodes differ in the settings that may change at a restart.
+//! Decides which seeds of a sweep also test a rolling change of the configuration.
+//!
+//! Each seed has one ordinary simulation, its timed run. A share of the seeds add a mixed run, in which nodes restart with new values of
+//! some settings while the others keep the old ones. Only settings that the algorithm declares free to change are varied.
 use std::collections::BTreeSet;
 
 use synod_simulator::Config;
@@ -11,11 +14,13 @@ use crate::{
     subject::Subject,
 };
 
-/// The default of `mixed.share`.
+/// The share of the seeds that add a mixed run, unless the user sets `mixed.share`.
 const DEFAULT_SHARE: f64 = 0.25;
+/// This share gives every seed a mixed run.
+const EVERY_SEED: f64 = 1.0;
 
-/// The note on settings that never differ looks at this many seeds.
-const SAMPLES: u64 = 100;
+/// `mixed_note` looks at this many seeds.
+const SAMPLED_SEEDS: u64 = 100;
 
 impl Options {
     /// Returns the configuration of a seed's mixed run, given that of its timed run. Returns `None` if the seed has none.
@@ -24,35 +29,44 @@ impl Options {
         // A user who chooses the faults does not expect this further one.
         let has_all_faults =
             self.overrides.scenario.is_none() && subject.faults.iter().all(|it| self.faults.contains(it));
-        let default = if has_all_faults || asks_for_mixing(timed) { DEFAULT_SHARE } else { 0.0 };
-        mixed_run(subject, timed, &self.faults, &self.overrides, timed.extra().mixed.share.unwrap_or(default))
+        let default_share = if has_all_faults || asks_for_mixing(timed) { DEFAULT_SHARE } else { 0.0 };
+        mixed_run(
+            subject,
+            timed,
+            &self.faults,
+            &self.overrides,
+            timed.extra().mixed.share.unwrap_or(default_share),
+        )
     }
 
     /// Tells a user who has set `mixed.share` which free settings the mixed runs leave alone.
     pub(super) fn mixed_note(&self, subject: &Subject) -> Option<String> {
         self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED))?;
-        let declared = (subject.table().mixing.declared)();
+        let change_rules = (subject.table().mixing.declared)();
         let mut unchanged = BTreeSet::new();
         let mut changed = BTreeSet::new();
-        for seed in 0..SAMPLES {
+        for seed in 0..SAMPLED_SEEDS {
             let (timed, node_settings) = try_draw(subject, seed, &self.faults, &self.overrides).ok()?;
             // No note is needed if mixed runs are off, or if the settings already give the new values.
             timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;
+            // The settings form a JSON tree. Every leaf counts as unchanged, until the changed ones are removed below.
             unchanged.extend(leaves(&node_settings).into_iter().map(|(setting, _)| setting));
-            if let Some(mixed) = mixed_run(subject, &timed, &self.faults, &self.overrides, 1.0) {
+            if let Some(mixed) = mixed_run(subject, &timed, &self.faults, &self.overrides, EVERY_SEED) {
                 changed.extend(mixed.new_values().map(|(setting, _)| setting.to_owned()));
             }
         }
-        if declared.free().next().is_none() {
+        if change_rules.free().next().is_none() {
             return Some(
                 "there are no mixed runs, because `Simulated::deployment` declares no free setting"
                     .to_owned(),
             );
         }
+        // A leaf also changes if a setting that contains it does.
         unchanged.retain(|it| {
-            declared.may_change(it) == Some(true) && !changed.iter().any(|other| is_within(it, other))
+            change_rules.may_change(it) == Some(true) && !changed.iter().any(|other| is_within(it, other))
         });
         let names = Vec::from_iter(unchanged).join(", ");
-        (!names.is_empty()).then(|| format!("in a sample of {SAMPLES} seeds, no mixed run changes {names}"))
+        (!names.is_empty())
+            .then(|| format!("in a sample of {SAMPLED_SEEDS} seeds, no mixed run changes {names}"))
     }
 }

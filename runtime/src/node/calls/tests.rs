@@ -1,7 +1,8 @@
 //! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
 //!
-//! `Calls` is under test: it refuses a call that would probably miss its deadline. `TestNode::run` applies a `Load`,
-//! and `in_time` and `late` count the writes answered before and after their deadlines.
+//! `Calls` is under test. It refuses a call if `MAX_CALLS` are open, or if its `Backlog` expects the wait to exceed the call's deadline.
+//! Once the node is full, the `Shedder` repeats a cached refusal, so that further calls do not reach the event loop. The event loop calls
+//! `expire` periodically, which ends old calls and clears that cache.
 use std::collections::{HashSet, VecDeque};
 
 use super::*;
@@ -26,17 +27,21 @@ struct TestNode {
     is_stalled: bool,
     /// The algorithm answers this many writes at once.
     batch: u32,
-    log: VecDeque<(Caller, Instant)>,
+    /// The admitted writes that the algorithm has yet to answer, with their deadlines.
+    queued_writes: VecDeque<(Caller, Instant)>,
     /// The clients that still wait, with their deadlines.
     clients: Vec<(ReplyReceiver, Instant)>,
+    /// The numbers of writes that were answered before and after their deadlines.
     in_time: u32,
     late: u32,
 }
 
 impl TestNode {
     fn new() -> TestNode {
-        let calls = Calls::new(NodeId(1), 0, 1..1_000);
-        let log = VecDeque::new();
+        let disk_replacements = 0;
+        let call_numbers = 1..1_000;
+        let calls = Calls::new(NodeId(1), disk_replacements, call_numbers);
+        let queued_writes = VecDeque::new();
         let clients = Vec::new();
         TestNode {
             calls,
@@ -44,7 +49,7 @@ impl TestNode {
             millis: 0,
             is_stalled: false,
             batch: 1,
-            log,
+            queued_writes,
             clients,
             in_time: 0,
             late: 0,
@@ -66,7 +71,7 @@ impl TestNode {
 
     fn write(&mut self, timeout: Duration) {
         match self.offer(None, timeout) {
-            Ok(caller) => self.log.push_back((caller, self.now + timeout)),
+            Ok(caller) => self.queued_writes.push_back((caller, self.now + timeout)),
             Err(reason) => assert_eq!(reason, Some(Reason::Overloaded)),
         }
     }
@@ -81,7 +86,7 @@ impl TestNode {
             self.millis += 1;
             let is_due = self.millis.is_multiple_of(MILLIS_PER_WRITE * self.batch) && !self.is_stalled;
             for _ in 0..self.batch * u32::from(is_due) {
-                let Some((caller, deadline)) = self.log.pop_front() else { break };
+                let Some((caller, deadline)) = self.queued_writes.pop_front() else { break };
                 self.answer(caller);
                 *if self.now < deadline { &mut self.in_time } else { &mut self.late } += 1;
             }
@@ -144,7 +149,7 @@ fn calls_that_can_be_answered_in_time_are_not_refused() {
 }
 
 #[test]
-fn a_stall_is_no_overload_until_all_places_are_taken() {
+fn a_stall_is_no_overload_until_the_limit_of_open_calls() {
     let mut node = TestNode::new();
     node.run(Load { millis: 1_000, rate: 100, reads: 0, timeout: 1_000 * MS });
     node.is_stalled = true;
@@ -160,7 +165,7 @@ fn calls_that_the_algorithm_has_dropped_do_not_shut_out_new_ones() {
     let mut node = TestNode::new();
     node.is_stalled = true;
     node.run(Load { millis: 3_000, rate: 900, reads: 0, timeout: 1_000 * MS });
-    node.log.clear();
+    node.queued_writes.clear();
     node.is_stalled = false;
     node.run(Load { millis: 1_100, rate: 0, reads: 0, timeout: MS });
     node.run(Load { millis: 12_000, rate: 190, reads: 0, timeout: 1_000 * MS });
@@ -177,7 +182,7 @@ fn a_dropped_call_does_not_hide_an_overload() {
 }
 
 #[test]
-fn calls_that_a_later_write_has_passed_are_no_queue() {
+fn calls_that_a_later_write_overtook_do_not_count_as_waiting() {
     let start = Instant::now();
     let caller = |number| Caller { client: ClientId(7), number, via: NodeId(1) };
     let expected_wait = |is_write| {
@@ -196,7 +201,7 @@ fn calls_that_a_later_write_has_passed_are_no_queue() {
 fn a_further_try_of_an_open_call_is_admitted() {
     let mut node = TestNode::new();
     node.run(Load { millis: 3_000, rate: 600, reads: 0, timeout: 1_000 * MS });
-    let (open, _) = *node.log.back().expect("calls are open");
+    let (open, _) = *node.queued_writes.back().expect("calls are open");
     assert_eq!(node.offer(Some(Session { client: 7, number: 1 }), 100 * MS), Err(Some(Reason::Overloaded)));
     assert_eq!(node.offer(Some(session_of(open)), 100 * MS), Ok(open));
 }
@@ -214,7 +219,8 @@ fn a_call_past_its_deadline_does_not_reach_the_algorithm() {
 fn count_reaching_loop(node: &mut TestNode, writes: usize) -> usize {
     let mut reached = 0;
     for _ in 0..writes {
-        if node.calls.shedder.refuse(0).is_none() {
+        let queued_for_loop = 0;
+        if node.calls.shedder.refuse(queued_for_loop).is_none() {
             node.write(CALL_TIMEOUT);
             reached += 1;
         }
@@ -222,6 +228,7 @@ fn count_reaching_loop(node: &mut TestNode, writes: usize) -> usize {
     reached
 }
 
+/// Between two periodic calls of `expire`, the event loop refuses one call, and the shedder all later ones.
 #[test]
 fn the_loop_of_a_full_node_refuses_one_call_in_each_pulse() {
     let mut node = TestNode::new();
@@ -236,13 +243,14 @@ fn each_answer_of_a_full_node_makes_room_for_one_call() {
     let mut node = TestNode::new();
     count_reaching_loop(&mut node, MAX_CALLS + 1);
     for at in 0..10 {
-        node.answer(node.log[at].0);
+        node.answer(node.queued_writes[at].0);
     }
     let is_refused_behind = |queued| node.calls.shedder.refuse(queued).is_some();
     assert_eq!([9, 10].map(is_refused_behind), [false, true]);
     assert_eq!(count_reaching_loop(&mut node, 100), 10);
 }
 
+/// The pushback header tells a gRPC client when to retry. Its value must vary, so that refused clients do not all return together.
 #[test]
 fn a_repeated_refusal_has_the_same_facts_and_its_own_pushback() {
     let wait = Some(600 * MS);

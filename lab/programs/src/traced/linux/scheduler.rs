@@ -1,7 +1,10 @@
 //! Runs one thread at a time, in the order in which the threads became ready.
 //!
-//! The threads are those of a program under ptrace, which stop at intercepted system calls. A thread that would block is parked instead.
-//! Times are virtual nanoseconds. Each process has a copy of the clock. The `Pin` keeps tracer and thread on one core for speed.
+//! The threads are those of a program under ptrace, and this order makes its run deterministic. A thread stops at each intercepted system
+//! call, and `dispatch` decides what happens. If the call would block, the thread is parked: it stays stopped until its `Wait` is over.
+//!
+//! Times are virtual nanoseconds. A process reads and advances a copy of the clock in its own memory, so the scheduler writes that copy
+//! before a thread runs, and reads it back when the thread stops.
 use std::mem;
 
 use nix::{
@@ -19,7 +22,8 @@ use super::{
 
 /// After this many calls a thread lets the other ready threads go first, because it may be waiting for one of them in a loop.
 const CALLS_IN_A_TURN: u32 = 100;
-/// After this many polls in a row, each further poll takes virtual time. Otherwise no timer could fire while a thread polls.
+/// A thread may busy-wait with this many non-blocking calls (polls) in a row. Each further one takes virtual time, so that timers can
+/// fire.
 const FREE_POLLS: u64 = 100;
 const MAX_POLL_BACKOFF_NS: u64 = 1_000_000;
 
@@ -52,8 +56,9 @@ pub(super) enum Wait {
 impl TracedProgram {
     pub(super) fn run_until_idle(&mut self) -> TraceResult<()> {
         let now = self.now;
-        // All threads whose deadlines have passed wake up, marked as timed out.
-        self.wake(usize::MAX, true, &|parked| parked.call.progress.deadline.is_some_and(|at| at <= now));
+        // All threads whose deadlines have passed wake up.
+        let timed_out = true;
+        self.wake(usize::MAX, timed_out, &|parked| parked.call.progress.deadline.is_some_and(|at| at <= now));
         self.fire_timers()?;
         while self.exit_reason.is_none() {
             // A line that is larger than the pipe goes in piece by piece, while the program reads.
@@ -81,7 +86,7 @@ impl TracedProgram {
         let state = self.thread(thread)?;
         let process = state.process;
         let is_at_call = mem::take(&mut state.is_at_call);
-        // Other threads may have run, so a postponed call can no longer assume that its file is ready.
+        // `attempts` has the calls that the thread will retry. Other threads may have run since, so their files may no longer be ready.
         state.attempts.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.write_clock(&memory);
@@ -127,15 +132,17 @@ impl TracedProgram {
         }
     }
 
+    /// Continues a thread until its next stop. The thread and the tracer are pinned to one core, which makes switching between them
+    /// faster.
     fn resume(&mut self, thread: Pid, signal: Option<Signal>) -> TraceResult<Option<WaitStatus>> {
         if let (Some(pin), Some(state)) = (&self.pin, self.threads.get_mut(&thread)) {
             pin.move_thread_here(thread, &mut state.core);
         }
         // Now and then the tracer waits unpinned, so that the kernel can move it to an idle core.
-        let moves = pin::is_time_to_move() && self.pin.take().is_some();
+        let may_change_core = pin::is_time_to_move() && self.pin.take().is_some();
         ptrace::cont(thread, signal)?;
         let stop = self.next_stop(thread);
-        if moves {
+        if may_change_core {
             self.pin = Pin::to_current_cpu();
         }
         stop
@@ -148,11 +155,12 @@ impl TracedProgram {
         if call.number == libc::SYS_exit {
             return self.exit_thread(&call).map(|()| false);
         }
-        let next = match self.dispatch(&mut call) {
+        let decision = match self.dispatch(&mut call) {
             Err(TraceError::Os(errno @ (Errno::EFAULT | Errno::EINVAL))) => Decision::Answer(error(errno)),
-            next => next?,
+            result => result?,
         };
-        match next {
+        match decision {
+            // The kernel executes the call.
             Decision::Pass => {}
             // This poll was already delayed once, so it now goes to the kernel.
             Decision::Poll if call.progress.has_backed_off => {}
@@ -169,6 +177,7 @@ impl TracedProgram {
                 }
             }
             Decision::Answer(result) => call.answer(result)?,
+            // The thread retries the call at once.
             Decision::Again => self.repeat(&call)?,
             Decision::Park(wait) => {
                 self.thread(thread)?.polls = 0;
@@ -180,11 +189,16 @@ impl TracedProgram {
     }
 
     /// Makes at most `max` parked threads ready, the oldest first, and returns their number.
-    pub(super) fn wake(&mut self, max: usize, timed_out: bool, which: &dyn Fn(&Parked) -> bool) -> usize {
+    pub(super) fn wake(
+        &mut self,
+        max: usize,
+        timed_out: bool,
+        should_wake: &dyn Fn(&Parked) -> bool,
+    ) -> usize {
         let mut woken = 0;
         let mut index = 0;
         while woken < max && index < self.parked.len() {
-            if !which(&self.parked[index]) {
+            if !should_wake(&self.parked[index]) {
                 index += 1;
                 continue;
             }
@@ -203,11 +217,13 @@ impl TracedProgram {
         woken
     }
 
-    pub(super) fn wake_all(&mut self, which: &dyn Fn(&Parked) -> bool) {
-        self.wake(usize::MAX, false, which);
+    pub(super) fn wake_all(&mut self, should_wake: &dyn Fn(&Parked) -> bool) {
+        let timed_out = false;
+        self.wake(usize::MAX, timed_out, should_wake);
     }
 
-    /// The woken threads run after the current one, so this may be called just before the change.
+    /// Wakes the threads that wait for a pipe, socket or timer. They run after the current thread, so the file may still be about to
+    /// change.
     pub(super) fn wake_file_waiters(&mut self) {
         self.wake_all(&|parked| parked.wait == Wait::Files);
     }
