@@ -1,4 +1,7 @@
-//! Links: whether a packet is lost, how long it takes, and which links are cut.
+//! The simulated network's links: whether a packet is lost or duplicated, how long it takes, and which links are cut.
+//!
+//! Each direction of a link has its own random streams (`DrawKey`), of which `bits(n)` returns the nth number. The draws for a packet thus
+//! depend only on the seed, its link and its position on that link, and not on the traffic elsewhere.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -8,7 +11,7 @@ use synod_protocol::distribution::{exponential, logarithm};
 use crate::config::{Config, Delay};
 use crate::draw::{DrawKey, DrawRange, Probability, Site, nanos};
 
-/// One direction between two ends, with the keys of the draws for its packets.
+/// One direction of a link, with its count of packets and its random streams.
 #[derive(Clone, Debug)]
 pub(crate) struct Lane {
     sent: u64,
@@ -25,7 +28,7 @@ pub(crate) enum Delivery {
 }
 
 /// This bit is set in the number of an end that is a client, so that it is never the number of a node.
-const CLIENT: u64 = 1 << 32;
+const CLIENT_BIT: u64 = 1 << 32;
 
 /// A sender or a receiver of packets.
 #[derive(Clone, Copy, Debug)]
@@ -41,7 +44,7 @@ impl Lane {
         let number = |end| match end {
             End::AnyNode => 0,
             End::Node(id) => u64::from(id.0),
-            End::Client(id) => CLIENT | u64::from(id),
+            End::Client(id) => CLIENT_BIT | u64::from(id),
         };
         let key = |site| DrawKey::new(seed, site, number(from), number(to));
         Lane { sent: 0, delay: key(Site::Delay), loss: key(Site::Loss), duplication: key(Site::Duplication) }
@@ -123,36 +126,40 @@ impl LinkModel {
     /// Draws what happens to the next packet of this lane.
     #[inline(always)]
     pub(crate) fn delivery(&self, lane: &mut Lane) -> Delivery {
-        let k = lane.sent;
+        let packet = lane.sent;
         lane.sent += 1;
-        if self.loss.is_possible() && self.loss.hits(lane.loss.bits(k)) {
+        if self.loss.is_possible() && self.loss.hits(lane.loss.bits(packet)) {
             return Delivery::Lost;
         }
-        let is_duplicated = self.duplication.is_possible() && self.duplication.hits(lane.duplication.bits(k));
-        let duplicate_after = is_duplicated.then(|| self.duplicate_after(lane, k));
-        Delivery::Carried { after: self.delay.at(lane.delay, k, 0), duplicate_after }
+        let is_duplicated =
+            self.duplication.is_possible() && self.duplication.hits(lane.duplication.bits(packet));
+        let duplicate_after = is_duplicated.then(|| self.duplicate_after(lane, packet));
+        Delivery::Carried { after: self.delay.sample(lane.delay, packet, ORIGINAL_OFFSET), duplicate_after }
     }
 
     #[cold]
-    fn duplicate_after(&self, lane: &Lane, k: u64) -> u64 {
-        self.delay.at(lane.delay, k, 2)
+    fn duplicate_after(&self, lane: &Lane, packet: u64) -> u64 {
+        self.delay.sample(lane.delay, packet, DUPLICATE_OFFSET)
     }
 }
 
+/// Each packet owns four numbers of its lane's delay stream: two for itself, and two for its duplicate.
+const ORIGINAL_OFFSET: u64 = 0;
+const DUPLICATE_OFFSET: u64 = 2;
+
 impl DelaySampler {
-    /// Draws a packet's delay. `copy` is the offset of its draws: 0 for the original, and 2 for its duplicate.
+    /// Draws a packet's delay in nanoseconds. `offset` selects the original or its duplicate.
     #[inline(always)]
-    fn at(&self, key: DrawKey, packet: u64, copy: u64) -> u64 {
-        // Each packet has four draws: two for itself and two for its copy.
-        let k = packet << 2 | copy;
+    fn sample(&self, key: DrawKey, packet: u64, offset: u64) -> u64 {
+        let draw = packet << 2 | offset;
         match self {
-            DelaySampler::Uniform(span) => span.at(key.bits(k)),
+            DelaySampler::Uniform(range) => range.at(key.bits(draw)),
             DelaySampler::Exponential { min, mean, max } => {
-                min.saturating_add(exponential_nanos(key.bits(k), *mean as f64)).min(*max)
+                min.saturating_add(exponential_nanos(key.bits(draw), *mean as f64)).min(*max)
             }
             DelaySampler::Bimodal { near, far, far_chance } => {
-                let span = if far_chance.hits(key.bits(k | 1)) { far } else { near };
-                span.at(key.bits(k))
+                let range = if far_chance.hits(key.bits(draw | 1)) { far } else { near };
+                range.at(key.bits(draw))
             }
         }
     }
@@ -189,18 +196,21 @@ fn exponential_nanos(bits: u64, mean: f64) -> u64 {
 /// exact function's series, 2 z^25 / 25 with z up to 1/3.
 const MAX_RELATIVE_ERROR: f64 = 1e-12;
 
-/// Equals [`exponential`] except for the last few bits. With m = c · (1 + r) for one of 64 values c whose logarithms are known, the series
-/// of ln (1 + r) needs few terms.
+/// Equals [`exponential`] except for the last few bits. Both compute −ln u for the uniform u = bits / 2^64.
+///
+/// Write u = mantissa / 2^exponent, and mantissa = c · (1 + r) for the nearest of 64 values c whose logarithms are known. Then r is small,
+/// and the series of ln (1 + r) needs few terms.
 #[inline]
 fn approximate_exponential(bits: u64) -> f64 {
     let bits = bits | 1;
-    let e = bits.leading_zeros() + 1;
-    let m = (bits << (e - 1)) as f64 / (1u64 << 63) as f64;
-    let (one_by_c, ln_c) = LOGARITHMS[(((m - 1.0) * 64.0) as usize).min(63)];
-    let r = m * one_by_c - 1.0;
-    let s = r * r;
-    let series = (r - s * 0.5) + s * r * ((1.0 / 3.0 - r * 0.25) + s * (0.2 - r * (1.0 / 6.0)));
-    f64::from(e) * std::f64::consts::LN_2 - ln_c - series
+    let exponent = bits.leading_zeros() + 1;
+    let mantissa = (bits << (exponent - 1)) as f64 / (1u64 << 63) as f64;
+    let (one_by_c, ln_c) = LOGARITHMS[(((mantissa - 1.0) * 64.0) as usize).min(63)];
+    let r = mantissa * one_by_c - 1.0;
+    let r_squared = r * r;
+    let series = (r - r_squared * 0.5)
+        + r_squared * r * ((1.0 / 3.0 - r * 0.25) + r_squared * (0.2 - r * (1.0 / 6.0)));
+    f64::from(exponent) * std::f64::consts::LN_2 - ln_c - series
 }
 
 /// 1 / c and ln c for the middles c of 64 parts of 1..2.

@@ -1,10 +1,11 @@
-//! Each constant of each spec is at least two in a model that must hold and that CI checks.
+//! Tests that the models of this repository's TLA+ specs are not too small to find bugs.
 //!
-//! A model with one key, one call or one restart holds of a spec that forgets the first when a second comes. This test reads the values
-//! of the constants and explores no state. The planted bugs and the pinned counts show that a model uses its second element.
+//! A model with only one key cannot reveal that a spec confuses two keys. So each constant must be a number of at least two, or have at
+//! least two elements, in some model that is expected to hold and that CI checks. A Boolean constant needs both values, and a string all
+//! those that its comment lists.
 //!
-//! A model is a TLA+ module with a cfg. One with `breaks` is expected to fail, and one with `When::Asked` is too slow for CI. A Boolean
-//! constant needs both values, and a string all those that its comment lists.
+//! The test only reads the constants, and explores no state. The planted bugs and the pinned state counts show that a model uses its
+//! second element.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -35,9 +36,9 @@ struct Exceptions {
 #[ignore = "slow"]
 fn every_constant_is_at_least_two_in_some_model() {
     let specs = checkout_specs();
-    let lacking: Vec<_> =
+    let undersized: Vec<_> =
         specs.algorithms().into_iter().flat_map(|folder| undersized_constants(&specs, folder)).collect();
-    assert!(lacking.is_empty(), "add a model that holds for each of these:\n{}", lacking.join("\n"));
+    assert!(undersized.is_empty(), "add a model that holds for each of these:\n{}", undersized.join("\n"));
 }
 
 #[test]
@@ -66,9 +67,11 @@ Rich == [k \in {"x", "y"} |-> 2]
     copy.write("toy/exceptions.toml", "node_names = ['Source']").expect("a temporary folder");
     let reported_constants = |expected: &str| {
         copy.write("toy/expected.toml", expected).expect("a temporary folder");
-        let lacking = undersized_constants(&SpecDir::open(copy.folder()).expect("the toy's models"), "toy");
-        lacking.iter().filter_map(|line| line.split(['!', ':']).nth(1)).collect::<Vec<_>>().join(" ")
+        let undersized =
+            undersized_constants(&SpecDir::open(copy.folder()).expect("the toy's models"), "toy");
+        undersized.iter().filter_map(|line| line.split(['!', ':']).nth(1)).collect::<Vec<_>>().join(" ")
     };
+    // At first only `small` counts. Once CI checks `large` too, `Boss` is still a single node, and `Mode` is never "c".
     assert_eq!(reported_constants(&expected), "Boss Fast Key Mode Most Start");
     assert_eq!(reported_constants(&expected.replace("'asked'", "'ci'")), "Boss Mode");
 }
@@ -84,13 +87,19 @@ fn undersized_constants(specs: &SpecDir, folder: &str) -> Vec<String> {
     // constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
     let mut uncovered = BTreeMap::new();
     for (name, module) in &modules {
-        let owners = if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
-        for owner in owners {
+        // A module named `MC…` only wraps a spec for model checking, so it answers for its own constants alone.
+        let declaring_modules =
+            if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };
+        for declaring in declaring_modules {
             uncovered.extend(
-                owner.constants.iter().map(|it| ((name, it), (owner.allowed_strings(it), BTreeSet::new()))),
+                declaring
+                    .constants
+                    .iter()
+                    .map(|it| ((name, it), (declaring.allowed_strings(it), BTreeSet::new()))),
             );
         }
     }
+    // `breaks` names the property that a model is expected to violate, and `When::Asked` marks a model that is too slow for CI.
     let must_hold_in_ci =
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
     for model in specs.models().iter().filter(must_hold_in_ci) {
@@ -131,6 +140,8 @@ fn is_enough(
     })
 }
 
+/// Evaluates the `wanted` constants of a model.
+///
 /// A cfg may give a constant as a definition (`Start <- TwoEach`), so the whole model is translated.
 fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<String, Value> {
     if wanted.is_empty() {
@@ -169,6 +180,7 @@ impl ModuleDeclarations {
         modules
     }
 
+    /// Returns this module and all modules of the folder that it extends, directly or indirectly.
     fn with_extended<'a>(
         &'a self,
         modules: &'a BTreeMap<String, ModuleDeclarations>,

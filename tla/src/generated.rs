@@ -1,4 +1,6 @@
-//! Generates small specs with `INSTANCE`, fairness and `ENABLED` from a seed, and compares the verdicts of the two engines on them.
+//! A differential test of the built-in TLA+ engine against TLC, on small random specs with `INSTANCE`, fairness and `ENABLED`.
+//!
+//! `scripts/tlc --generated N` runs both engines on N seeds. The unit test needs no Java, because it uses TLC's recorded verdicts.
 use std::fs;
 
 use synod_tla::{Engine, Module, TlaError, Verdict};
@@ -32,6 +34,7 @@ impl Rng {
         )
     }
 
+    /// Generates the `WITH` clause of an `INSTANCE`, which replaces the inner module's variables by expressions over the outer one's.
     fn substitution(&mut self, inner: [&str; 2], outer: [&str; 2]) -> String {
         let choices = ["#a", "#a", "#b", "0", "1", "#a % 2", "(#a + #b) % 3", "IF #b = 0 THEN 0 ELSE #a"];
         let (first, second) =
@@ -63,6 +66,7 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
     let inner = [["a", "b"], ["x", "y"], ["y", "x"]][rng.below(3)];
     let fair = rng.pick(&["WF_", "SF_"]);
     let subscript = rng.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]);
+    // The placeholder `FAIR` is replaced below by a fairness operator with its subscript, such as `WF_<<a, b>>`.
     let formula = rng.pick(&[
         "FAIR(One)",
         "FAIR(One)",
@@ -82,35 +86,36 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
     let body = format!("One == {one}\nTwo == {two}\nFair(A) == FAIR(A)\nFormula == {formula}");
     let inner_text =
         module("Inner", inner, &with_variables(&body.replace("FAIR", &format!("{fair}{subscript}")), inner));
-    let with = rng.substitution(inner, middle);
-    let middle_text = module("Middle", middle, &format!("J == INSTANCE Inner {with}\nFormula == J!Formula"));
-    let with = rng.substitution(inner, root);
-    let (instance, used) = match rng.below(12) {
-        0..4 => (format!("I == INSTANCE Inner {with}"), "I!Formula"),
-        4..7 => (format!("INSTANCE Inner {with}"), "Formula"),
+    let with_clause = rng.substitution(inner, middle);
+    let middle_text =
+        module("Middle", middle, &format!("J == INSTANCE Inner {with_clause}\nFormula == J!Formula"));
+    let with_clause = rng.substitution(inner, root);
+    let (instance, instance_formula) = match rng.below(12) {
+        0..4 => (format!("I == INSTANCE Inner {with_clause}"), "I!Formula"),
+        4..7 => (format!("INSTANCE Inner {with_clause}"), "Formula"),
         7..10 => (
             format!("I == INSTANCE Middle {}", rng.substitution(middle, root)),
             rng.pick(&["I!Formula", "I!J!Formula"]),
         ),
-        10 => (format!("I(p) == INSTANCE Inner {with}"), "I(0)!Formula"),
+        10 => (format!("I(p) == INSTANCE Inner {with_clause}"), "I(0)!Formula"),
         _ => (format!("I == INSTANCE Inner WITH {} <- y, {} <- x", inner[0], inner[1]), "WF_vars(I!One)"),
     };
-    let own = rng.pick(&[
+    let root_fairness = rng.pick(&[
         "TRUE",
         "WF_vars(Next)",
         r"WF_vars(Left) /\ WF_vars(Right)",
         r"SF_vars(Left) /\ SF_vars(Right)",
     ]);
     // Sometimes the instance's fairness formula becomes a conjunct of `Spec`, instead of the property to check.
-    let (assumed, property) = match formula.starts_with("FAIR") && rng.below(4) == 0 {
-        true => (used, rng.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
-        false => (own, used),
+    let (spec_fairness, property) = match formula.starts_with("FAIR") && rng.below(4) == 0 {
+        true => (instance_formula, rng.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
+        false => (root_fairness, instance_formula),
     };
     let left = rng.action(root);
     let right = rng.action(root);
     let body = format!(
         "vars == <<x, y>>\nLeft == {left}\nRight == {right}\nNext == Left \\/ Right\n{instance}\n\
-         Spec == x = 0 /\\ y = 0 /\\ [][Next]_vars /\\ {assumed}\nProperty == {property}"
+         Spec == x = 0 /\\ y = 0 /\\ [][Next]_vars /\\ {spec_fairness}\nProperty == {property}"
     );
     let cfg = "SPECIFICATION Spec PROPERTY Property CHECK_DEADLOCK FALSE".into();
     [
@@ -123,10 +128,10 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
 
 /// Returns the verdict as a letter of [`RECORDED`], and the number of states if it holds.
 fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
-    let unwritten = |source| TlaError::Files { path: std::env::temp_dir(), source };
-    let folder = tempfile::tempdir().map_err(unwritten)?;
+    let file_error = |source| TlaError::Files { path: std::env::temp_dir(), source };
+    let folder = tempfile::tempdir().map_err(file_error)?;
     for (name, text) in files(seed) {
-        fs::write(folder.path().join(name), text).map_err(unwritten)?;
+        fs::write(folder.path().join(name), text).map_err(file_error)?;
     }
     match Module::find(&folder.path().join("Root.tla"), None)?.check(Some(engine)) {
         Ok(report) if report.outcome.verdict == Verdict::Holds => Ok(('h', report.outcome.distinct)),
@@ -136,22 +141,23 @@ fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
     }
 }
 
-/// Returns whether the built-in engine has TLC's verdict or none for each seed below `seeds`, and TLC the recorded one.
+/// Runs both engines on each seed below `seeds`, and returns whether all seeds pass. A seed passes if TLC gives its recorded verdict, and
+/// the built-in engine either agrees with TLC or gives no verdict.
 pub(crate) fn compare(seeds: u64) -> Result<bool, TlaError> {
     let mut verdicts = String::new();
     let mut compared = 0;
     let mut wrong = 0;
     for seed in 0..seeds {
-        let built_in = verdict(seed, Engine::TlaChecker)?;
-        let tlc = verdict(seed, Engine::Tlc)?;
-        let recorded = RECORDED.chars().nth(seed as usize).unwrap_or(tlc.0);
-        verdicts.push(tlc.0);
-        compared += u64::from(built_in.0 != '-');
-        if built_in.0 != '-' && built_in != tlc || recorded != tlc.0 {
+        let (built_in, built_in_states) = verdict(seed, Engine::TlaChecker)?;
+        let (tlc, tlc_states) = verdict(seed, Engine::Tlc)?;
+        let recorded = RECORDED.chars().nth(seed as usize).unwrap_or(tlc);
+        verdicts.push(tlc);
+        compared += u64::from(built_in != '-');
+        if built_in != '-' && (built_in, built_in_states) != (tlc, tlc_states) || recorded != tlc {
             wrong += 1;
             println!(
-                "seed {seed}: NOT AS EXPECTED: built-in engine {} with {} states, TLC {} with {}, recorded {recorded}",
-                built_in.0, built_in.1, tlc.0, tlc.1
+                "seed {seed}: NOT AS EXPECTED: built-in engine {built_in} with {built_in_states} states, \
+                 TLC {tlc} with {tlc_states}, recorded {recorded}"
             );
             files(seed).iter().for_each(|(_, text)| println!("{text}"));
         }

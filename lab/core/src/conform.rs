@@ -20,8 +20,10 @@ mod synchrony;
 
 /// An algorithm whose runs are validated against a TLA+ spec.
 ///
-/// Of the methods, `actions` and `post` are required. The trace spec has a constant `Trace` and a variable `l`, and takes the record
-/// `Trace[l]` in each step. Two optional definitions keep its state small:
+/// Two methods are required: `actions` translates a step into the spec's actions, and `post` gives the node's state after that step.
+///
+/// The trace spec has the list of actions in its constant `Trace`, and its position in the variable `l`. Each of its steps takes the
+/// record `Trace[l]`. Two optional definitions keep its state small:
 ///
 /// - `OnlyReceived == TRUE` says that actions read `msgs` only for the field `m` of their record, so other messages may be dropped.
 /// - `Tidy` is an action that drops what no later record depends on.
@@ -50,12 +52,16 @@ pub trait Conforms: Simulated {
     /// 3. After the first omitted action, an action stays only if its index is that of an early send that left the node. It then has
     ///    `after_lost_record` and no `post`, and the `Restart` before it stays too.
     ///
+    /// For example, a follower grants a vote, writes it, and crashes before the sync. The vote never left the node, so rule 1 omits its
+    /// action, and the spec sees only a `Restart`.
+    ///
     /// The spec judges an early send without the omitted actions. So a heartbeat passes, and an acknowledgement fails if the spec requires
     /// its record. A correct early send is rejected too if the spec needs an omitted action to allow it; set this constant then.
     const TELLS_SYNCS: bool = false;
 
     /// The constant of the trace spec that holds the set of Byzantine nodes, if it has one. The spec follows only correct
-    /// nodes, and [`actions`](Self::actions) gets their senders as identities.
+    /// nodes, and [`actions`](Self::actions) gets each sender as the node that it claims to be, even if it is a second copy of
+    /// that node.
     const LIARS: Option<&'static str> = None;
 
     /// Returns the module that defines this action, for a spec that has several.
@@ -164,7 +170,8 @@ impl<'a, N: Node> Done<'a, N> {
     }
 }
 
-/// Adds to an action the ids of the reads that it answers, if there are any. The trace spec requires that it may answer each.
+/// Lists the ids of the reads that an action answers in its field `answered`, if there are any. The trace spec then checks that the node
+/// is allowed to answer each of them.
 pub fn tell_reads(action: &mut Json, ids: impl Iterator<Item = Json>) {
     let ids: Vec<Json> = ids.collect();
     if !ids.is_empty() {
@@ -188,9 +195,9 @@ pub fn read_id(Caller { client, number, via }: Caller) -> String {
     format!("{client}#{number}@{via}")
 }
 
-/// Returns whether `some` lists all nodes in order.
-pub fn are_all(some: &[NodeId], nodes: u32) -> bool {
-    some.iter().copied().eq((1..=nodes).map(NodeId))
+/// Returns whether `ids` is exactly n1, n2, … for a cluster of this size.
+pub fn are_all(ids: &[NodeId], nodes: u32) -> bool {
+    ids.iter().copied().eq((1..=nodes).map(NodeId))
 }
 
 /// Returns the names that traces and specs use for the nodes of a cluster.

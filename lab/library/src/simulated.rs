@@ -30,9 +30,13 @@ use crate::{
 pub(crate) struct AnyLibrary;
 
 /// An untimed run has only a dozen calls, so a stale read shows only if they share their key. Timed runs draw their workload.
-static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| Workload::new(1, Skew::Uniform, 50, Values::Unique));
+static ONE_KEY: LazyLock<Workload> = LazyLock::new(|| {
+    let keys = 1;
+    let reads_percent = 50;
+    Workload::new(keys, Skew::Uniform, reads_percent, Values::Unique)
+});
 
-/// Returns the settings for a cluster of this size, with the value that `pick` takes from each list.
+/// Returns the settings for a cluster of this size, with the value that `pick` chooses among each setting's candidates.
 fn settings(nodes: u32, seed: u64, mut pick: impl FnMut(&[u64]) -> u64) -> Settings {
     let cluster = cluster_under_test();
     let picked = cluster.settings.iter().map(|(name, values)| (*name, pick(values)));
@@ -46,7 +50,8 @@ impl Algorithm for AnyLibrary {
     const LEAST_NODES: u32 = 3;
 
     fn config(nodes: u32) -> Settings {
-        settings(nodes, 0, |values| values[0])
+        let seed = 0;
+        settings(nodes, seed, |values| values[0])
     }
 
     fn resized(settings: &Settings, nodes: u32) -> Settings {
@@ -72,13 +77,16 @@ impl Algorithm for AnyLibrary {
 
 impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
+    /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers as often as it needs.
     const TICK_AND_FLUSH: Option<[Timer; 2]> = Some([Timer::Tick, Timer::Flush]);
     const CAN_BE_CLONED: bool = false;
 
+    /// Chooses random node settings for one seed of a sweep.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
         settings(nodes, draws.below(1_000_000), |values| values[draws.below(values.len() as u64) as usize])
     }
 
+    /// Chooses random workload parameters for one seed, and one of the cluster sizes that the test lists, if it lists any.
     fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
         let cluster = cluster_under_test();
         let mut params =
@@ -87,6 +95,7 @@ impl Simulated for AnyLibrary {
         params
     }
 
+    /// Builds the clients' workload. Only the key–value workload of a replicated log takes parameters.
     fn load(params: &WorkloadParams) -> Result<Load<Hosted>, KnobError> {
         let mut load = match (cluster_under_test().kind, params.keys().next()) {
             (LibraryKind::Log, _) => key_value::load(key_value::read(params)?),
@@ -105,6 +114,7 @@ impl Simulated for AnyLibrary {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         let cluster = cluster_under_test();
         match cluster.kind {
+            // A service has its own request type, which travels as JSON.
             LibraryKind::Service => Request::Own(cluster.clients().request(draws.bits())),
             LibraryKind::Log => Request::Store(ONE_KEY.command(client, nth, || draws.bits())),
             LibraryKind::Membership => Request::Members,
@@ -116,6 +126,7 @@ impl Simulated for AnyLibrary {
         cluster_under_test().liveness
     }
 
+    /// An edit that changes nothing does not count as progress in the liveness check.
     fn takes_effect(response: &Response) -> bool {
         *response != Response::Unchanged
     }
@@ -125,9 +136,12 @@ impl Simulated for AnyLibrary {
         match cluster_under_test().kind {
             LibraryKind::Log => {}
             LibraryKind::Service => {
+                let name_in_verdicts = "linearizability";
+                let violated_property = "Linearizability";
+                // The first closure checks the history, and the second formats a call for the history's file.
                 return Promise::own(
-                    "linearizability",
-                    "Linearizability",
+                    name_in_verdicts,
+                    violated_property,
                     |calls| cluster_under_test().clients().judge(calls).unwrap_or_else(Judged::Broken),
                     |call| serde_json::json!({ "client": call.client, "call": call.called, "request": call.request, "returned": call.returned }),
                 );
@@ -209,6 +223,7 @@ impl Simulated for AnyLibrary {
         }
     }
 
+    /// Labels the arrows of the HTML timeline.
     fn captions() -> Option<Box<dyn Captions<Hosted>>> {
         Some(Box::new(Described::<Hosted> {
             request: |request| Some(format!("{request:?}")),

@@ -34,8 +34,14 @@ use toys::{
     SendThenRecord, Voter,
 };
 
+const ONE_THREAD: usize = 1;
+
+/// `check_ways` can also return the path to a named coverage goal, which these tests do not need.
+const NO_GOAL: &str = "";
+
+/// Searches without limits.
 fn check_all<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Checked<N> {
-    cluster.check(engine, 1, &Limits::default(), &|_| true).expect("the node can be checked")
+    cluster.check(engine, ONE_THREAD, &Limits::default(), &|_| true).expect("the node can be checked")
 }
 
 fn budget(text: &str) -> Budget {
@@ -43,7 +49,20 @@ fn budget(text: &str) -> Budget {
 }
 
 fn voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
-    Cluster::new(Scope::new("votes", "", 3, 3, budget(text)), None)
+    let nodes = 3;
+    // A voter's only setting is the size of its cluster.
+    let config = nodes;
+    let history_check = None;
+    Cluster::new(Scope::new("votes", "", nodes, config, budget(text)), history_check)
+}
+
+fn correct_voters(budget_text: &str) -> Cluster<Voter<true>, LeaderWatch> {
+    voters::<true>(budget_text)
+}
+
+/// These voters do not persist their votes, so one that crashes can vote twice in a term.
+fn forgetful_voters(budget_text: &str) -> Cluster<Voter<false>, LeaderWatch> {
+    voters::<false>(budget_text)
 }
 
 fn violated_property<N: Node>(checked: &Checked<N>) -> &str {
@@ -52,7 +71,7 @@ fn violated_property<N: Node>(checked: &Checked<N>) -> &str {
 
 #[test]
 fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
-    let found = check_all(voters::<false>("crashes=1,timers=2"), Engine::Bfs);
+    let found = check_all(forgetful_voters("crashes=1,timers=2"), Engine::Bfs);
     assert_eq!(violated_property(&found), ONE_LEADER);
     let counterexample = found.counterexample.expect("it is violated");
     // Two nodes become candidates. The third votes, forgets its vote and votes again, and both votes arrive.
@@ -79,7 +98,7 @@ fn a_vote_that_is_written_is_kept_in_every_state() {
     for (text, unique, generated) in
         [("crashes=1,timers=2", 7_536, 19_879), ("drops=1,duplicates=1,timers=2", 11_131, 42_118)]
     {
-        let checked = check_all(voters::<true>(text), Engine::Bfs);
+        let checked = check_all(correct_voters(text), Engine::Bfs);
         assert_eq!(violated_property(&checked), "none", "{text}");
         assert!(checked.is_exhausted);
         assert_eq!((checked.counts.unique, checked.counts.generated), (unique, generated), "{text}");
@@ -91,14 +110,14 @@ fn a_vote_that_is_written_is_kept_in_every_state() {
 #[cfg(feature = "stateright")]
 fn the_engines_agree_on_what_there_is() {
     let text = "crashes=1,drops=1,timers=1";
-    let ours = check_all(voters::<true>(text), Engine::Bfs);
-    let theirs = check_all(voters::<true>(text), Engine::Dfs { symmetry: false });
+    let ours = check_all(correct_voters(text), Engine::Bfs);
+    let theirs = check_all(correct_voters(text), Engine::Dfs { symmetry: false });
     assert_eq!(ours.counts.unique, theirs.counts.unique);
     assert_eq!(ours.counts.generated, theirs.counts.generated);
     assert!(ours.is_exhausted && theirs.is_exhausted);
     let stateright = {
         use stateright::{Checker, Model};
-        voters::<true>(text).checker().spawn_bfs().join().unique_state_count() as u64
+        correct_voters(text).checker().spawn_bfs().join().unique_state_count() as u64
     };
     assert_eq!(ours.counts.unique, stateright);
 }
@@ -111,8 +130,8 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
     for symmetry in [false, true] {
         for depth in 7..=12 {
             let limits = Limits { depth: Some(depth), ..Limits::default() };
-            let cluster = voters::<false>("crashes=1,timers=2").with_symmetry(Some(Symmetry::new()));
-            let checked = cluster.check(Engine::Dfs { symmetry }, 1, &limits, &|_| true);
+            let cluster = forgetful_voters("crashes=1,timers=2").with_symmetry(Some(Symmetry::new()));
+            let checked = cluster.check(Engine::Dfs { symmetry }, ONE_THREAD, &limits, &|_| true);
             let checked = checked.expect("the node can be checked");
             assert_eq!(violated_property(&checked), if depth < 8 { "none" } else { ONE_LEADER }, "{depth}");
             assert!(!checked.is_exhausted && checked.counts.depth <= depth, "{depth}: {:?}", checked.counts);
@@ -121,7 +140,8 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
         }
     }
     let limits = Limits { depth: Some(1_000), ..Limits::default() };
-    let all = voters::<true>("timers=1").check(Engine::Dfs { symmetry: false }, 1, &limits, &|_| true);
+    let all =
+        correct_voters("timers=1").check(Engine::Dfs { symmetry: false }, ONE_THREAD, &limits, &|_| true);
     assert!(all.expect("the node can be checked").is_exhausted, "nothing lies beyond the limit");
 }
 
@@ -129,7 +149,7 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
 #[test]
 #[cfg(feature = "stateright")]
 fn a_depth_first_search_can_be_stopped() {
-    let large = || voters::<true>("crashes=9,drops=9,duplicates=9,timers=9");
+    let large = || correct_voters("crashes=9,drops=9,duplicates=9,timers=9");
     let dfs = Engine::Dfs { symmetry: false };
     for threads in [1, 2] {
         let stopped = large().check(dfs, threads, &Limits::default(), &|counts| counts.unique < 1_000);
@@ -149,19 +169,27 @@ fn a_depth_first_search_can_be_stopped() {
 #[cfg(not(feature = "stateright"))]
 fn a_search_that_is_not_built_in_is_refused() {
     for symmetry in [false, true] {
-        let refused =
-            voters::<true>("timers=1").check(Engine::Dfs { symmetry }, 1, &Limits::default(), &|_| true);
+        let refused = correct_voters("timers=1").check(
+            Engine::Dfs { symmetry },
+            ONE_THREAD,
+            &Limits::default(),
+            &|_| true,
+        );
         assert!(matches!(refused, Err(CheckError::WithoutStateright)), "{refused:?}");
     }
 }
 
 #[test]
 fn random_walks_find_a_violation_and_exhaust_nothing() {
-    let wrong = check_all(voters::<false>("crashes=1,timers=2"), Engine::Simulation { seed: 1 });
+    let wrong = check_all(forgetful_voters("crashes=1,timers=2"), Engine::Simulation { seed: 1 });
     assert_eq!(violated_property(&wrong), ONE_LEADER);
     let limits = Limits { states: Some(5_000), ..Limits::default() };
-    let right =
-        voters::<true>("crashes=1,timers=2").check(Engine::Simulation { seed: 1 }, 1, &limits, &|_| true);
+    let right = correct_voters("crashes=1,timers=2").check(
+        Engine::Simulation { seed: 1 },
+        ONE_THREAD,
+        &limits,
+        &|_| true,
+    );
     let right = right.expect("the node can be checked");
     assert_eq!((violated_property(&right), right.is_exhausted), ("none", false));
 }
@@ -172,7 +200,7 @@ fn a_random_walk_can_be_walked_again() {
     let found = |threads| {
         let limits = Limits { states: Some(1_000_000), ..Limits::default() };
         let engine = Engine::Simulation { seed: 7 };
-        let wrong = voters::<false>("crashes=1,drops=2,duplicates=1,timers=3");
+        let wrong = forgetful_voters("crashes=1,drops=2,duplicates=1,timers=3");
         let checked = wrong.check(engine, threads, &limits, &|_| true).expect("the node can be checked");
         checked.counterexample.expect("it is violated")
     };
@@ -188,13 +216,20 @@ fn a_path_checker_sees_every_state_once() {
     // The count begins with the initial state. `shared_prefix` is the length of the prefix that a path shares with the previous one.
     let mut states = 1;
     let mut before = Vec::new();
-    let (checked, _) = voters::<true>("crashes=1,timers=1")
-        .check_ways("", Engine::Bfs, 1, &Limits::default(), &|_| true, &mut |shared_prefix, actions| {
-            assert!(actions.starts_with(&before[..shared_prefix]) && actions.len() > shared_prefix);
-            states += (actions.len() - shared_prefix) as u64;
-            before = actions.to_vec();
-            None
-        })
+    let (checked, _) = correct_voters("crashes=1,timers=1")
+        .check_ways(
+            NO_GOAL,
+            Engine::Bfs,
+            ONE_THREAD,
+            &Limits::default(),
+            &|_| true,
+            &mut |shared_prefix, actions| {
+                assert!(actions.starts_with(&before[..shared_prefix]) && actions.len() > shared_prefix);
+                states += (actions.len() - shared_prefix) as u64;
+                before = actions.to_vec();
+                None
+            },
+        )
         .expect("the node can be checked");
     assert!(checked.is_exhausted && checked.counterexample.is_none());
     assert_eq!(states, checked.counts.unique);
@@ -212,8 +247,14 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
                 .position(|action| matches!(action, Action::Crash { .. }))?;
             Some((shared_prefix + crash + 1, objection()))
         };
-        let checked =
-            voters::<true>("crashes=1,timers=1").check_ways("", engine, 1, &limits, &|_| true, judge);
+        let checked = correct_voters("crashes=1,timers=1").check_ways(
+            NO_GOAL,
+            engine,
+            ONE_THREAD,
+            &limits,
+            &|_| true,
+            judge,
+        );
         let (checked, _) = checked.expect("the node can be checked");
         assert!(!checked.is_exhausted, "{engine:?}");
         let found = checked.counterexample.expect("somebody objects");
@@ -226,19 +267,22 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
 fn any_number_of_threads_comes_to_the_same() {
     let with = |threads| {
         let checked =
-            voters::<false>("crashes=1,timers=2").check(Engine::Bfs, threads, &Limits::default(), &|_| true);
+            forgetful_voters("crashes=1,timers=2").check(Engine::Bfs, threads, &Limits::default(), &|_| true);
         let checked = checked.expect("the node can be checked");
         let path = checked.counterexample.map(|found| (found.violation, found.actions));
         (checked.counts.unique, checked.counts.generated, path)
     };
     let one = with(1);
-    assert!(one.2.is_some());
+    let (_, _, counterexample) = &one;
+    assert!(counterexample.is_some());
     assert_eq!(one, with(3));
 }
 
+/// With `Cursors::One`, a crash cuts a step's effects at a single point. With `Cursors::Both`, it cuts the records and the messages
+/// independently.
 #[test]
 fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
-    let cursors = |cursors| {
+    let check_with = |cursors| {
         let scope = Scope::<SendThenRecord> {
             scripts: vec![vec![()]],
             cursors,
@@ -246,9 +290,9 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
         };
         check_all(Cluster::<_, ArrivalWatch>::new(scope, None), Engine::Bfs)
     };
-    let one = cursors(Cursors::One);
+    let one = check_with(Cursors::One);
     assert_eq!((violated_property(&one), one.is_exhausted), ("none", true));
-    let both = cursors(Cursors::Both);
+    let both = check_with(Cursors::Both);
     assert_eq!(violated_property(&both), ARRIVED);
     let actions = both.counterexample.expect("it is violated").actions;
     assert!(
@@ -277,7 +321,7 @@ impl Watch<SendThenRecord> for NeverDone {
     }
 }
 
-/// Each property of stateright is a function of its own, and there are 16 of those.
+/// Stateright needs a separate function for each property, and the checker has only 16 such functions. This test violates a 17th property.
 #[cfg(feature = "stateright")]
 #[test]
 fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
@@ -306,6 +350,7 @@ fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
 fn a_quiet_state_of_the_opening_is_judged() {
     let scope = Scope::<SendThenRecord> {
         scripts: vec![vec![()]],
+        // Before the search begins, the first client calls n1, and all resulting messages are delivered.
         opening: vec![Opening::Call(0, NodeId(1)), Opening::Settle],
         ..Scope::new("handover", "", 2, (), budget("requests=0"))
     };
@@ -315,6 +360,7 @@ fn a_quiet_state_of_the_opening_is_judged() {
     );
 }
 
+/// The scope asks that a Byzantine n1 alters its messages, but the cluster is given no function that could alter them.
 #[test]
 fn mutations_that_nothing_carries_out_are_refused() {
     let rule = Mutation {
@@ -327,8 +373,12 @@ fn mutations_that_nothing_carries_out_are_refused() {
     };
     let liars = Liars { nodes: 2, mutations: vec![rule], ..Liars::default() };
     let scope = Scope::<SendThenRecord> { liars, ..Scope::new("handover", "", 2, (), budget("requests=0")) };
-    let refused =
-        Cluster::<_, ArrivalWatch>::new(scope, None).check(Engine::Bfs, 1, &Limits::default(), &|_| true);
+    let refused = Cluster::<_, ArrivalWatch>::new(scope, None).check(
+        Engine::Bfs,
+        ONE_THREAD,
+        &Limits::default(),
+        &|_| true,
+    );
     assert!(matches!(refused, Err(CheckError::Liars(_))), "{refused:?}");
 }
 
@@ -390,7 +440,7 @@ fn an_assertion_of_the_node_is_a_violation() {
 #[test]
 fn a_node_that_reads_the_clock_is_refused() {
     let cluster = Cluster::<_, ()>::new(counter(&[Command::ReadTheClock], "requests=1"), None);
-    let refused = cluster.check(Engine::Bfs, 1, &Limits::default(), &|_| true);
+    let refused = cluster.check(Engine::Bfs, ONE_THREAD, &Limits::default(), &|_| true);
     assert!(matches!(refused, Err(CheckError::ReadsTheClock(_))), "{refused:?}");
 }
 
@@ -399,12 +449,13 @@ fn what_a_limit_cut_short_is_not_exhausted() {
     for limits in
         [Limits { states: Some(500), ..Limits::default() }, Limits { depth: Some(5), ..Limits::default() }]
     {
-        let checked = voters::<true>("crashes=1,timers=2").check(Engine::Bfs, 1, &limits, &|_| true);
+        let checked = correct_voters("crashes=1,timers=2").check(Engine::Bfs, ONE_THREAD, &limits, &|_| true);
         let checked = checked.expect("the node can be checked");
         assert!(!checked.is_exhausted && checked.counterexample.is_none(), "{limits:?}");
         assert!(checked.counts.unique < 7_000, "{:?}", checked.counts);
     }
-    let stopped = voters::<true>("crashes=1,timers=2").check(Engine::Bfs, 1, &Limits::default(), &|_| false);
+    let stopped =
+        correct_voters("crashes=1,timers=2").check(Engine::Bfs, ONE_THREAD, &Limits::default(), &|_| false);
     assert!(!stopped.expect("the node can be checked").is_exhausted);
 }
 

@@ -92,10 +92,12 @@ impl Wire for Outputs {
         self.calls.answer(caller, answer, Instant::now())
     }
 
+    /// Returns whether the peer can decode messages that are encoded with field names. A node of an earlier release cannot.
     fn reads_names(&self, peer: NodeId) -> bool {
         self.peers.reads_names(peer)
     }
 
+    /// Returns whether the caller decodes its answer to the algorithm's own Rust type, and so does not need plain JSON.
     fn is_typed(&self, caller: Caller) -> bool {
         self.calls.is_typed(caller)
     }
@@ -119,7 +121,7 @@ pub(super) struct EventLoop {
     pub(super) queued_calls: usize,
     /// During a shutdown, the deadline for the open calls.
     shutdown_deadline: Option<Instant>,
-    /// The algorithm's report at the last periodic check.
+    /// The algorithm's account of its leader, voters and store size, as of the last periodic check.
     last_report: Report,
     /// For how many periodic checks the log and the peer table's file have each waited for the disk.
     log_stalled_checks: u32,
@@ -161,6 +163,7 @@ impl EventLoop {
         }
     }
 
+    /// Runs the node until an error, or until a shutdown has transferred the leadership and drained the open calls.
     pub(super) async fn run(mut self, mut inputs: Inputs, server: ServerHandle) -> Result<(), Error> {
         let mut periodic_check = time::interval(CHECK_INTERVAL);
         let mut was_leader = false;
@@ -171,18 +174,20 @@ impl EventLoop {
             || self.shutdown_deadline.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
         {
             let now = self.now();
-            let due =
+            // `tick` fires the algorithm's timers that are due, and returns when it must be called again.
+            let next_tick =
                 if self.pause_reason.is_none() { self.machine.tick(now, &mut self.outputs) } else { None };
             self.flush()?;
-            let is_due_now = due.is_some_and(|due| due <= now);
-            if let Some(due) = due.filter(|_| !is_due_now) {
-                let deadline = time::Instant::from_std(self.info.clock.booted) + Duration::from_nanos(due.0);
+            let is_due_now = next_tick.is_some_and(|next_tick| next_tick <= now);
+            if let Some(next_tick) = next_tick.filter(|_| !is_due_now) {
+                let deadline =
+                    time::Instant::from_std(self.info.clock.booted) + Duration::from_nanos(next_tick.0);
                 // Most steps move a timer to a later time. An occasional early wake-up is cheaper than resetting tokio's timer each time.
                 if timer.is_elapsed() || deadline < timer.deadline() {
                     timer.as_mut().reset(deadline);
                 }
             }
-            let has_room = self.has_room();
+            let accepts_input = self.accepts_input();
             tokio::select! {
                 Some(control) = inputs.controls.recv() => {
                     let was_stopping = self.shutdown_deadline.is_some();
@@ -194,9 +199,9 @@ impl EventLoop {
                         self.flush()?;
                     }
                 }
-                Some(message) = inputs.peers.recv(), if has_room => self.deliver_message(message),
-                Some(call) = inputs.clients.recv(), if has_room => self.deliver_call(call),
-                () = &mut timer, if due.is_some() && !is_due_now => {}
+                Some(message) = inputs.peers.recv(), if accepts_input => self.deliver_message(message),
+                Some(call) = inputs.clients.recv(), if accepts_input => self.deliver_call(call),
+                () = &mut timer, if next_tick.is_some() && !is_due_now => {}
                 () = tokio::task::yield_now(), if is_due_now => {}
                 _ = periodic_check.tick() => {
                     self.outputs.calls.expire(Instant::now());
@@ -213,7 +218,7 @@ impl EventLoop {
             }
             self.queued_messages = inputs.peers.len();
             self.queued_calls = inputs.clients.len();
-            if has_room {
+            if accepts_input {
                 std::iter::from_fn(|| inputs.peers.try_recv().ok())
                     .take(MAX_BATCH)
                     .for_each(|it| self.deliver_message(it));
@@ -271,7 +276,8 @@ impl EventLoop {
         }
     }
 
-    /// Only its config file tells a node without data which peers to ask before it begins a cluster.
+    /// Warns if the config file lacks a current voter. A node that has lost its data asks only the peers in that file whether a cluster
+    /// exists, and could otherwise start a second one.
     fn warn_of_outdated_file(&self, voters: &[NodeId]) {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
         let current = live_config.get();
@@ -319,7 +325,8 @@ impl EventLoop {
         Time::ZERO.after(self.info.clock.booted.elapsed())
     }
 
-    fn has_room(&self) -> bool {
+    /// Applies backpressure: the loop leaves inputs in their queues while too much waits for an fsync.
+    fn accepts_input(&self) -> bool {
         // A paused node drops its inputs.
         self.pause_reason.is_some()
             || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
@@ -371,6 +378,7 @@ impl EventLoop {
 
     /// Delivers a peer's message, unless it is a duplicate, its sender was replaced, or the node is paused.
     fn deliver_message(&mut self, InboundMessage { stream, parcel, permit: _permit }: InboundMessage) {
+        // `hello` is the handshake of the peer's stream, which names the peer and its data folder.
         let from = NodeId(stream.hello.from);
         if self.pause_reason.is_some() {
             return;
@@ -383,6 +391,7 @@ impl EventLoop {
             self.refused += 1;
             return warn(&format!("{from} repeats old envelopes, which are dropped"));
         }
+        // The algorithm learns which disk the sender runs on, so that it can fence off one that was replaced.
         let sender = (from, disk_id(stream.hello.disk, stream.hello.folder));
         match self.machine.deliver_from_disk(self.now(), sender, &parcel, &mut self.outputs) {
             Ok(()) => {

@@ -1,4 +1,7 @@
-//! Describes each deviation of a shrunk run in a clause, such as `the 3rd message n1 → n2 takes 412ms`.
+//! Prints the deviations of a shrunk timed run, such as `the 3rd message n1 → n2 takes 412ms`.
+//!
+//! Such a run is stored as its differences from an idle run without faults: random decisions with an unusual result (`Draw`), the clients'
+//! calls (`Call`), and injected faults (`Strike`).
 use std::fmt;
 use std::time::Duration;
 
@@ -22,48 +25,58 @@ impl fmt::Display for Deviation {
 
 impl fmt::Display for Draw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // `site` is the kind of draw. Except for packets, `a` is the node or client, and `b` its incarnation or call. `k` tells the
-        // remaining draws apart.
-        let Draw { site, a, b, k, value } = *self;
+        // `site` is the kind of decision. `id` is a node or a client, and `index` tells its draws of that kind apart. `Packet` reads the
+        // same fields as a route instead.
+        let Draw { site, a: id, b: boot_or_call, k: index, value } = *self;
         let time = Duration::from_nanos(value.unsigned_abs());
-        let incarnation = |f: &mut fmt::Formatter<'_>| match b {
+        let write_incarnation = |f: &mut fmt::Formatter<'_>| match boot_or_call {
             1 => Ok(()),
             incarnation => write!(f, ", in its {} incarnation", Nth(incarnation)),
         };
-        let counts_records = k == CrashDraw::Records as u64;
+        // A crash draws both how many unsynced records survive, and how many outputs still leave the node.
+        let counts_records = index == CrashDraw::Records as u64;
         match site {
             Site::Delay => write!(f, "{} takes {time:?}", Packet(self)),
             Site::Loss => write!(f, "{} is lost", Packet(self)),
             Site::Duplication => write!(f, "{} is duplicated, and the copy takes {time:?}", Packet(self)),
             Site::Timer => {
-                write!(f, "the {} timer that n{a} sets fires after {time:?}", Nth(k + 1))?;
-                incarnation(f)
+                write!(f, "the {} timer that n{id} sets fires after {time:?}", Nth(index + 1))?;
+                write_incarnation(f)
             }
             Site::Sync => {
-                write!(f, "the {} sync of n{a} takes {time:?}", Nth(k + 1))?;
-                incarnation(f)
+                write!(f, "the {} sync of n{id} takes {time:?}", Nth(index + 1))?;
+                write_incarnation(f)
             }
             Site::Crash if counts_records && value == 1 => {
-                write!(f, "1 unsynced record survives the {} crash of n{a}", Nth(b))
+                write!(f, "1 unsynced record survives the {} crash of n{id}", Nth(boot_or_call))
             }
             Site::Crash if counts_records => {
-                write!(f, "{value} unsynced records survive the {} crash of n{a}", Nth(b))
+                write!(f, "{value} unsynced records survive the {} crash of n{id}", Nth(boot_or_call))
             }
-            Site::Crash if value == 1 => write!(f, "1 output leaves n{a} before its {} crash", Nth(b)),
-            Site::Crash => write!(f, "{value} outputs leave n{a} before its {} crash", Nth(b)),
+            Site::Crash if value == 1 => {
+                write!(f, "1 output leaves n{id} before its {} crash", Nth(boot_or_call))
+            }
+            Site::Crash => write!(f, "{value} outputs leave n{id} before its {} crash", Nth(boot_or_call)),
             Site::Clock if self.is_drift() => {
                 let how = if value < 0 { "slow" } else { "fast" };
-                write!(f, "the clock of n{a} is {} % too {how}", value.unsigned_abs() as f64 / 10_000.0)
+                write!(f, "the clock of n{id} is {} % too {how}", value.unsigned_abs() as f64 / 10_000.0)
             }
             Site::Clock => {
-                write!(f, "the clock of n{a} starts {time:?} ahead")?;
-                incarnation(f)
+                write!(f, "the clock of n{id} starts {time:?} ahead")?;
+                write_incarnation(f)
             }
-            Site::Client if k == 0 => write!(f, "c{a} waits {time:?} before its {} call", Nth(b)),
+            Site::Client if index == 0 => {
+                write!(f, "c{id} waits {time:?} before its {} call", Nth(boot_or_call))
+            }
             Site::Client => {
-                write!(f, "c{a} backs off for {time:?} in its {} call, the {} time", Nth(b), Nth(k))
+                write!(
+                    f,
+                    "c{id} backs off for {time:?} in its {} call, the {} time",
+                    Nth(boot_or_call),
+                    Nth(index)
+                )
             }
-            _ => write!(f, "{site:?} {a} {b} {k} is {value}"),
+            _ => write!(f, "{site:?} {id} {boot_or_call} {index} is {value}"),
         }
     }
 }
@@ -105,8 +118,10 @@ struct Packet<'a>(&'a Draw);
 
 impl fmt::Display for Packet<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nth = Nth(self.0.k + 1);
-        match self.0.route() {
+        let Packet(draw) = self;
+        let earlier_packets = draw.k;
+        let nth = Nth(earlier_packets + 1);
+        match draw.route() {
             Route::Request { client, call } => write!(f, "the {nth} request of call {call} of c{client}"),
             Route::Answer { client, call } => write!(f, "the {nth} answer to call {call} of c{client}"),
             Route::Message { from, to } => write!(f, "the {nth} message n{from} → n{to}"),

@@ -1,6 +1,9 @@
 //! Shrinks the actions of a failing run to the shortest list that ends in the same violation.
 //!
-//! Timers and requests are replaced by numbers, passes remove and simplify actions until nothing changes, and the result is translated back.
+//! 1. `minimise` interns the timers and requests as numbers, so that the passes need no type of the algorithm.
+//! 2. `run_passes` removes and simplifies actions until nothing changes. Each candidate list runs in a fresh cluster (`Judge::world`)
+//!    under a fresh invariant checker (`Judge::watch`), and is kept if it still fails.
+//! 3. `minimise` translates the result back, and spells out the actions that the list only implies.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::{Node, failure::Failure};
@@ -51,9 +54,10 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // A step that panics is never recorded, so its action has to be found and appended.
     let completed = with_last_action(judge, failing.nodes, &failing.actions, &wanted);
     let actions = completed.unwrap_or(failing.actions);
+    // The nodes' random choices become actions of their own, so that removing other actions does not change them.
     let actions = &with_choices_pinned(judge, failing.nodes, RandomChoices::of(&actions), actions);
-    let repeated = reused_responses(judge, failing.nodes, actions);
-    let (interner, actions) = Interner::intern(actions, judge.repeats(), &repeated);
+    let reused = reused_responses(judge, failing.nodes, actions);
+    let (interner, actions) = Interner::intern(actions, judge.repeats(), &reused);
     let runner =
         TypedRunner { judge, interner, original_requests: OnceCell::new(), reused_call: OnceCell::new() };
     let mut shrinker = Shrinker::new(&runner, wanted, budget);
@@ -72,26 +76,28 @@ pub fn minimise<N: Node, J: Judge<N>>(
     Some(Minimised { tale: Counterexample { nodes, actions, violation }, tries, carried_out, is_cut_short })
 }
 
-/// Returns, for each action, the index of the earlier response that its request reuses, if any.
+/// Returns, for each action, the index of the earlier response that its request reuses, if any. Shrinking changes the
+/// responses, and such a request must change with them.
 fn reused_responses<N: Node, J: Judge<N>>(
     judge: &J,
     nodes: u32,
     actions: &[Action<N>],
 ) -> Vec<Option<usize>> {
-    let Some(repeat) = judge.repeats() else { return Vec::new() };
+    let Some(insert_response) = judge.repeats() else { return Vec::new() };
     let observer = RefCell::new(judge.watch());
     let mut cluster = judge.world(nodes, &observer, RandomChoices::of(actions));
-    let mut repeated = Vec::new();
+    let mut reused = Vec::new();
     for action in actions {
-        repeated.push(match action {
+        reused.push(match action {
             Action::Request { request, .. } => {
-                with_each_response(repeat, request, cluster.calls()).iter().position(|form| form == request)
+                let variants = with_each_response(insert_response, request, cluster.calls());
+                variants.iter().position(|variant| variant == request)
             }
             _ => None,
         });
         cluster.act(action);
     }
-    repeated
+    reused
 }
 
 /// Rewrites the list to say exactly what happens. A timer may contain a call number that shrinking has changed, so it is replaced by the
@@ -126,6 +132,8 @@ fn run_passes(
 ) -> Option<(u32, Vec<InternedAction>)> {
     // Check that the list fails at all, and keep only the actions that were executed.
     let mut actions = shrinker.reproduce(nodes, actions)?;
+    // A violation of the clients' history is only found after the last action, so the list may have a needless end. Any other violation
+    // stops the run, so only the beginning can be needless.
     shrinker.shorten(nodes, &mut actions, &|list, trial| match trial.needs_final_checks() {
         true => shortest_prefix(list, trial),
         false => shortest_suffix(list, trial),
@@ -133,6 +141,7 @@ fn run_passes(
     simplify::merge_all_request_deliveries(shrinker, nodes, &mut actions);
     // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk list does not.
     simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
+    // This pass removes all actions of one node, client or timer at once.
     shrinker.remove_groups(nodes, &mut actions);
     loop {
         let before = (nodes, actions.len());
@@ -145,12 +154,14 @@ fn run_passes(
         shrinker.shorten(nodes, &mut actions, &|list, trial| remove_chunks(list, trial));
         shrinker.shorten(nodes, &mut actions, &|list, trial| {
             let actions = trial.actions;
+            // A call can only be removed together with the message round trips that replicate it.
             remove_rounds(list, &|index| role_of(&actions[index as usize]), trial)
         });
         remove_with_consequences(shrinker, nodes, &mut actions);
         if actions.len() <= PAIRS_UP_TO {
             shrinker.shorten(nodes, &mut actions, &|list, trial| remove_pairs(list, trial));
         }
+        // For nodes that count ticks, this pass treats all ticks of a timeout as one action.
         shrink_as_timeouts(shrinker, nodes, &mut actions);
         simplify::replace_crashes(shrinker, nodes, &mut actions);
         simplify::simplify_actions(shrinker, nodes, &mut actions);

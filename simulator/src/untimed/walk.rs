@@ -1,4 +1,4 @@
-//! Random walks of coarse moves. They know nothing about the algorithm under test.
+//! Generates random untimed runs, called walks, that reach rare states of any algorithm. A walk proceeds in moves of many actions each.
 //!
 //! Independent random faults rarely produce two leaders that both have followers, or a reply from an earlier term: each needs dozens of
 //! deliveries in an unlikely order. So a walk keeps a standing partition with both sides active, and each move does two things:
@@ -8,6 +8,9 @@
 //!    move.
 //!
 //! A [`Style`] sets the probabilities. They only shape the search: the cluster skips every action that the fault model forbids.
+//!
+//! Each step of a node is followed by `after_step(node, cause)`, which collects the sent messages and may draw a fault in reaction.
+//! `cause` is any hashable label, such as `"call"`, by which a guided search tells steps apart.
 use std::mem;
 
 use synod_protocol::{Node, NodeId, Observer, Place, majority};
@@ -30,7 +33,9 @@ pub(super) use features::Sighting;
 /// A part of a walk in one style. A walk is a list of these, which is all that it takes to repeat it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WalkSegment {
+    /// The number from which `Style::of` derives the segment's probabilities.
     pub(super) style: u64,
+    /// The seed of the random choices within the moves.
     pub(super) seed: u64,
     pub(super) moves: u32,
 }
@@ -83,7 +88,8 @@ impl Walker {
         Walker { features: Features::recorded(), ..Walker::default() }
     }
 
-    /// Walks up to the first violation, and returns the actions that happened.
+    /// Walks up to the first violation, and returns the actions that happened. `repeats` lets a request reuse an earlier response,
+    /// and `lost_disks` says when a node may lose its disk.
     pub fn walk<N: Node, O: Observer<N>>(
         &mut self,
         cluster: &mut UntimedCluster<N, O>,
@@ -99,7 +105,7 @@ impl Walker {
         recorder.into_actions()
     }
 
-    /// Returns the features that the last segment showed.
+    /// Returns the coverage hashes that the last segment reached, each with the number of its move.
     pub(super) fn features(&self) -> &[Sighting] {
         self.features.of_this_segment()
     }
@@ -145,7 +151,8 @@ struct Walk<'a> {
 impl Walk<'_> {
     fn make_move(&mut self) {
         self.pending = network::PendingFaults::of_a_move();
-        // Bursts build what single stimuli rarely do: a long tail of uncommitted entries, or a jump over several terms.
+        // A burst repeats the last stimulus at the same node. Bursts build what single stimuli rarely do: a long tail of uncommitted
+        // entries, or a jump over several terms.
         let burst =
             self.walker.last.filter(|(it, _)| it.comes_in_bursts() && self.draws.chance(self.style.burst));
         if self.walker.side.is_empty() || (burst.is_none() && self.draws.chance(self.style.repartition)) {
@@ -156,11 +163,12 @@ impl Walk<'_> {
             return;
         };
         self.walker.last = Some((stimulus, node));
-        let group =
-            if self.draws.chance(self.style.healed) { self.all_nodes.to_vec() } else { self.side_of(node) };
+        let ignores_partition = self.draws.chance(self.style.healed);
+        let group = if ignores_partition { self.all_nodes.to_vec() } else { self.side_of(node) };
         self.deliver_within(&group);
     }
 
+    /// Draws a new partition, which may put a leader on the smaller side.
     fn repartition(&mut self) {
         let mut side = self.all_nodes.to_vec();
         self.draws.shuffle(&mut side);
@@ -189,11 +197,12 @@ impl Walk<'_> {
     }
 
     fn draw_stimulus(&mut self) -> Option<(Stimulus, NodeId)> {
-        let has_pre_crash = self.walker.held.has_pre_crash() && self.draws.chance(0.25);
+        // A held message that was sent right before its sender crashed gets an extra chance to arrive.
+        let delivers_pre_crash = self.walker.held.has_pre_crash() && self.draws.chance(0.25);
         let stimulus =
-            if has_pre_crash { Stimulus::PreCrashMessage } else { self.style.stimulus(&mut self.draws) };
+            if delivers_pre_crash { Stimulus::PreCrashMessage } else { self.style.stimulus(&mut self.draws) };
         let mut leaders = self.cluster.preferred_targets();
-        let at_leader = match stimulus {
+        let chance_of_leader = match stimulus {
             Stimulus::Call | Stimulus::Retry => 0.8,
             Stimulus::Timer => 0.2,
             _ => 0.0,
@@ -205,7 +214,7 @@ impl Walk<'_> {
         }
         let node = match self.walker.last {
             Some((_, node)) if self.draws.chance(self.style.same_node) => node,
-            _ if !leaders.is_empty() && self.draws.chance(at_leader) => *self.draws.pick(&leaders)?,
+            _ if !leaders.is_empty() && self.draws.chance(chance_of_leader) => *self.draws.pick(&leaders)?,
             _ => *self.draws.pick(self.all_nodes)?,
         };
         Some((stimulus, node))
@@ -222,6 +231,7 @@ impl Walk<'_> {
                 self.after_step(node, &timer.kind);
             }
             Stimulus::Timeouts => self.time_out(node),
+            // Time passes on the node's side of the partition, until the next timer there is due.
             Stimulus::Time => return self.fire_next(&self.side_of(node)),
             Stimulus::Call => return Some(self.call(node)),
             Stimulus::Retry => {
@@ -233,6 +243,7 @@ impl Walk<'_> {
             }
             Stimulus::OldMessage => return self.deliver_old(),
             Stimulus::PreCrashMessage => return self.deliver_pre_crash(),
+            // The held messages of one recent step become deliverable again, perhaps under a new partition.
             Stimulus::Resume => {
                 if self.draws.chance(0.5) {
                     self.repartition();

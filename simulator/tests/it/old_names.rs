@@ -1,4 +1,15 @@
-//! Programs that use earlier names of public items still compile.
+//! Tests that the deprecated names of the simulator's public items still compile, and mean the same as the current ones.
+//!
+//! | deprecated | current |
+//! |---|---|
+//! | `Machine`, `Eyes`, `Turned` | `Steppable`, `DynObserver`, `Override` |
+//! | `Config::turn`, `Config::does` | `Config::set_knob`, `Config::uses_fault` |
+//! | `keyed::Verdict`, `Tale` | `keyed::TrialResult`, `Counterexample` |
+//! | `World`, `Chance` | `UntimedCluster`, `RandomChoices` |
+//! | `Moves`, `in_moves` | `WalkOptions`, `random_walk` |
+//! | `Expected`, `in_fair_weather` | `LivenessCheck`, `run_fault_free` |
+//!
+//! The five nodes run `Ledger`, a correct toy algorithm whose details do not matter here.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use std::{cell::RefCell, collections::BTreeSet, time::Duration};
 
@@ -12,14 +23,15 @@ use synod_simulator::{
 
 use crate::toys::{Ledger, LedgerConfig, short_config, unique_values};
 
-fn steps<M: Machine>(mut machine: M) -> usize {
+/// Counts the steps of a whole run. This compiles only if every `Machine` is `Steppable`.
+fn count_steps<M: Machine>(mut machine: M) -> usize {
     fn advance(machine: &mut impl Steppable) -> bool {
         machine.advance()
     }
     (0..).take_while(|_| advance(&mut machine)).count()
 }
 
-fn watched<'a>(observer: DynObserver<'a, Ledger>) -> Eyes<'a, Ledger> {
+fn as_deprecated_observer<'a>(observer: DynObserver<'a, Ledger>) -> Eyes<'a, Ledger> {
     observer
 }
 
@@ -32,8 +44,13 @@ fn earlier_names_mean_the_same() {
 
     let node_config = LedgerConfig::correct(&config);
     let observer = RefCell::new(());
-    let simulation = Simulation::<Ledger, _, _>::new(config, node_config, unique_values, watched(&observer));
-    assert!(steps(simulation.expect("valid config")) > 5);
+    let simulation = Simulation::<Ledger, _, _>::new(
+        config,
+        node_config,
+        unique_values,
+        as_deprecated_observer(&observer),
+    );
+    assert!(count_steps(simulation.expect("valid config")) > 5);
 
     let keyed::Verdict { fails, steps } = keyed::TrialResult { fails: true, steps: 1 };
     assert_eq!((fails, steps), (true, 1));
@@ -45,14 +62,19 @@ fn earlier_names_mean_the_same() {
 #[test]
 fn an_untimed_run_works_under_its_earlier_names() {
     let observer = RefCell::new(());
-    let mut world =
-        World::with_chance(5, LedgerConfig::correct(&short_config(1)), watched(&observer), Chance::seeded(1));
+    let mut world = World::with_chance(
+        5,
+        LedgerConfig::correct(&short_config(1)),
+        as_deprecated_observer(&observer),
+        Chance::seeded(1),
+    );
     let request = &unique_values;
     let moves = Moves { clients: 1, spared: &BTreeSet::new(), request, is_favourite: &|_| false };
     assert!(!in_moves(&mut world, 1, &moves).is_empty());
     let within = Duration::from_secs(20);
     let expected = Expected { clients: 1, request, unsettled: |_| None, disagreement: None, within };
-    assert!(!in_fair_weather(&mut world, &expected).0.is_stuck());
+    let (liveness, _) = in_fair_weather(&mut world, &expected);
+    assert!(!liveness.is_stuck());
 }
 
 /// Another field would break programs that name all of them.

@@ -1,6 +1,12 @@
 //! Builds the summary trace of each leader change, from the loss of one leader to the election of the next.
 //!
-//! Its spans, the [`Row`]s, are derived from the message traces and from the nodes' changes of role ([`Turn`]).
+//! Its spans, the [`Row`]s, are derived from the message traces and from the nodes' changes of role ([`Turn`]). A trace viewer shows:
+//!
+//! ```text
+//! term 4: n2 leads after n1
+//!   election: lost, 1 of 3 votes    (n3's campaign, with a child span for each vote request)
+//!   election: won, 2 of 3 votes     (n2's campaign)
+//! ```
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
@@ -42,8 +48,8 @@ struct LeaderHistory {
     /// The leader, and the time of its election.
     leader: Option<(NodeId, Time)>,
     vacancy: Option<Vacancy>,
-    /// When each node last ceased to hear the leader.
-    missed: BTreeMap<NodeId, (Time, NodeId)>,
+    /// For each node, when it last stopped hearing from a leader, and which leader that was.
+    lost_contact: BTreeMap<NodeId, (Time, NodeId)>,
     /// The campaigns since the last leader change.
     campaigns: Vec<Campaign>,
     leader_changes: Vec<Row>,
@@ -67,28 +73,31 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Ro
                     election.clone(),
                 );
             }
-            Turn::Leads { term, reign } => {
+            Turn::Leads { term, reign: leader_trace } => {
                 let title = match state.leader {
                     Some((before, _)) if before == node => format!("{term}: {node} leads again"),
                     Some((before, _)) => format!("{term}: {node} leads after {before}"),
                     None => format!("{term}: {node} leads"),
                 };
                 let mut row = state.change_row(recorded, algorithm, title, at, Some(node));
-                row.links.extend(reign.as_ref().and_then(|trace_key| recorded.link_to_messages(trace_key)));
+                row.links
+                    .extend(leader_trace.as_ref().and_then(|trace_key| recorded.link_to_messages(trace_key)));
                 state.leader_changes.push(row);
                 state.leader = Some((node, at));
                 state.vacancy = None;
                 state.campaigns = Vec::new();
             }
             Turn::Misses { leader } => {
-                state.missed.insert(node, (at, *leader));
+                state.lost_contact.insert(node, (at, *leader));
             }
             Turn::Resigns { why } => {
-                state.end_campaign(at, node, why, false);
+                let went_down = false;
+                state.end_campaign(at, node, why, went_down);
                 state.begin_vacancy_if_leader(at, node, why);
             }
             Turn::GoesDown { how } => {
-                state.end_campaign(at, node, how, true);
+                let went_down = true;
+                state.end_campaign(at, node, how, went_down);
                 state.begin_vacancy_if_leader(at, node, how);
             }
         }
@@ -118,7 +127,8 @@ impl LeaderHistory {
                 campaign.phases.push(phase);
             }
             _ => {
-                self.end_campaign(at, node, "no majority answered in time", false);
+                let went_down = false;
+                self.end_campaign(at, node, "no majority answered in time", went_down);
                 self.campaigns.push(Campaign {
                     node,
                     began: at,
@@ -155,15 +165,17 @@ impl LeaderHistory {
         winner: Option<NodeId>,
     ) -> Row {
         let reached_election = |campaign: &&Campaign| campaign.election.is_some();
-        // The step that wins ends the round of votes, and begins the winner's announcement.
-        let steps = recorded
+        // An algorithm such as PBFT elects by rounds of broadcast votes, and not by campaigns. The rounds that were reported in the
+        // winning step become children of this row.
+        let round_times = recorded
             .summary_input
             .rounds
             .get(super::ELECTIONS)
             .into_iter()
             .flatten()
             .map(|(step_at, ..)| *step_at);
-        let rounds = recorded.round_rows(super::ELECTIONS).zip(steps).filter(|(_, step_at)| *step_at == at);
+        let rounds =
+            recorded.round_rows(super::ELECTIONS).zip(round_times).filter(|(_, step_at)| *step_at == at);
         let mut rows: Vec<Row> = rounds.map(|((_, row), _)| row).collect();
         let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
         let first_campaign_at = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
@@ -172,7 +184,7 @@ impl LeaderHistory {
             (None, None) => (first_campaign_at, "the first election".to_owned()),
             // The old leader does not know that it was replaced, and may go on leading for a while.
             (None, Some((leader, elected_at))) => {
-                let missed = winner.and_then(|winner| Some((winner, self.missed.get(&winner)?)));
+                let missed = winner.and_then(|winner| Some((winner, self.lost_contact.get(&winner)?)));
                 match missed.filter(|(_, (missed_at, whom))| *whom == leader && *missed_at > elected_at) {
                     Some((winner, (missed_at, _))) => {
                         (*missed_at, format!("{winner} hears nothing from {leader}"))
@@ -254,7 +266,9 @@ impl Campaign {
         let mut votes = Vec::new();
         for phase in &self.phases {
             let requests = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
-            let exchanges = recorded.exchanges(requests, None);
+            // Each exchange pairs a request with its reply. The candidate acts on its own, so none of its messages answers a requester.
+            let requester = None;
+            let exchanges = recorded.exchanges(requests, requester);
             votes.extend(exchanges.into_iter().map(|exchange| (phase.kind, exchange)));
         }
         votes.retain(|(_, exchange)| exchange.row.start < until);

@@ -1,7 +1,10 @@
 //! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive operators.
 //!
 //! Each use of an argument or a `LET` definition is an `Expr::Shared`. Its value is cached in a slot, one of the `Machine`'s numbered
-//! registers, until the enclosing `Expr::Scope` ends.
+//! registers, until the enclosing `Expr::Scope` ends. So `LET n == Cardinality(S) IN n * n` counts `S` once.
+//!
+//! The compiler turns each expression into a closure (`Code`), and tracks the slots and operators that the closure reads (`Input`). Those
+//! tell whether an assignment to a variable can invalidate a cached value.
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -30,7 +33,8 @@ pub(super) struct Definitions {
     shared: BTreeMap<usize, Shared>,
     /// The compiler owns the operators. Calls hold them weakly, since an operator calls itself.
     operators: Vec<(Name, Rc<OnceCell<CompiledOperator>>)>,
-    /// The numbers of `ENABLED` formulas so far, and of recursive calls with a prime in an argument.
+    /// Counts of the `ENABLED` formulas compiled so far, and of the recursive calls with a prime in an argument. If both grow while one
+    /// call is compiled, that call is not supported.
     pub(super) enabled_formulas: usize,
     primed_calls: usize,
 }
@@ -68,49 +72,53 @@ impl Compiler {
     /// Compiles the body of an [`Expr::Scope`]. Returns the slots that must be empty when it begins.
     pub(super) fn scope<T>(
         &mut self,
-        numbers: &[usize],
+        shared_ids: &[usize],
         body: impl FnOnce(&mut Self) -> T,
     ) -> (Range<usize>, T) {
         let first = self.slots;
-        for number in numbers {
-            self.definitions.shared.insert(*number, Shared { slot: self.slots, code: BTreeMap::new() });
+        for id in shared_ids {
+            self.definitions.shared.insert(*id, Shared { slot: self.slots, code: BTreeMap::new() });
             self.slots += 2;
         }
         let slots = first..self.slots;
         let code = body(self);
-        for number in numbers {
-            self.definitions.shared.remove(number);
+        for id in shared_ids {
+            self.definitions.shared.remove(id);
         }
         (slots, code)
     }
 
     /// Compiles one use of a shared expression, which takes the cached value if that is still valid.
-    pub(super) fn shared(&mut self, number: usize, expr: &Expr) -> Code {
-        let Some(mut shared) = self.definitions.shared.remove(&number) else { return self.value(expr) };
+    pub(super) fn shared(&mut self, id: usize, expr: &Expr) -> Code {
+        let Some(mut shared) = self.definitions.shared.remove(&id) else { return self.value(expr) };
         let compiled = shared.code.entry(self.mode);
         let (code, inputs) =
             compiled.or_insert_with(|| self.with_inputs(|it| Rc::new(it.value(expr)))).clone();
         let slot = shared.slot;
-        self.definitions.shared.insert(number, shared);
+        let version_slot = slot + 1;
+        self.definitions.shared.insert(id, shared);
         // An action may backtrack, and give a variable another value within the same scope.
         let may_change = self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it));
         self.inputs.extend(inputs);
         Code::new(move |m| match &m.slots[slot] {
-            Some(value) if !may_change || m.slots[slot + 1] == Some(Value::int(m.version)) => {
+            Some(value) if !may_change || m.slots[version_slot] == Some(Value::int(m.version)) => {
                 Ok(value.clone())
             }
             _ => {
                 let value = code.run(m)?;
                 m.slots[slot] = Some(value.clone());
-                m.slots[slot + 1] = Some(Value::int(m.version));
+                m.slots[version_slot] = Some(Value::int(m.version));
                 Ok(value)
             }
         })
     }
 
-    /// Compiles a call of a recursive operator. With a position, the operator is an action.
+    /// Compiles a call of a recursive operator. If the operator is an action, `position` says where the call stands in the next-state
+    /// relation, such as in a conjunct. With `None`, the call computes a value.
     pub(super) fn call(&mut self, expr: &Expr, position: Option<Position>) -> RecursiveCall {
-        let Definitions { enabled_formulas, primed_calls, .. } = self.definitions;
+        let Definitions { enabled_formulas: enabled_before, primed_calls: primed_before, .. } =
+            self.definitions;
+        // The outermost call carries the operator's definition, and the calls within its body only name it.
         let (index, arguments) = match expr {
             Expr::Recursive(operator, arguments) => (self.operator(operator, position), arguments),
             Expr::Call(name, arguments) => {
@@ -122,12 +130,13 @@ impl Compiler {
         };
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
         let is_outermost = matches!(expr, Expr::Recursive(..));
-        let has_enabled = self.definitions.enabled_formulas > enabled_formulas;
+        let has_enabled = self.definitions.enabled_formulas > enabled_before;
+        // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not at all.
         let (arguments, inputs) =
             self.with_inputs(|it| it.in_uncertain_order(|it| it.compile_all(arguments)));
         self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));
         self.inputs.extend(inputs);
-        let may_rebind_argument = has_enabled && self.definitions.primed_calls > primed_calls;
+        let may_rebind_argument = has_enabled && self.definitions.primed_calls > primed_before;
         RecursiveCall { operator, arguments, is_outermost, may_rebind_argument }
     }
 
@@ -137,8 +146,9 @@ impl Compiler {
         let cell = Rc::new(OnceCell::new());
         self.definitions.operators.push((operator.name.clone(), cell.clone()));
         let first = self.slots;
-        let mut own: Vec<_> = operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
-        own.push(Input::Operator(index));
+        let mut local_inputs: Vec<_> =
+            operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
+        local_inputs.push(Input::Operator(index));
         let (body, inputs) = self.with_inputs(|it| {
             it.in_uncertain_order(|it| match position {
                 Some(position) => Body::Action(it.relation(&operator.body, position)),
@@ -146,13 +156,14 @@ impl Compiler {
                 None => Body::Value(it.value(&operator.body)),
             })
         });
-        self.inputs.extend(inputs.into_iter().filter(|it| !own.contains(it)));
+        self.inputs.extend(inputs.into_iter().filter(|it| !local_inputs.contains(it)));
         cell.get_or_init(|| CompiledOperator { at: operator.at.clone(), frame: first..self.slots, body });
         index
     }
 }
 
 impl RecursiveCall {
+    /// Evaluates a call of an operator or a function.
     pub(super) fn value(&self, m: &mut Machine) -> EvalResult<Value> {
         let value = self.enter(m, |operator, m| match &operator.body {
             Body::Value(code) => code.run(m),
@@ -177,6 +188,7 @@ impl RecursiveCall {
         check_depth(&value).map(|()| value)
     }
 
+    /// Runs a call of a recursive action, and calls `then` for each assignment that satisfies it.
     pub(super) fn run(&self, m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
         let cell = self.cell();
         let Some(CompiledOperator { frame, body: Body::Action(body), .. }) = cell.get() else {
@@ -215,19 +227,19 @@ impl RecursiveCall {
         m.meter.spend(2 + self.arguments.len())?;
         let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
         let mut values = Vec::with_capacity(parameters.len());
-        let mut mistakes = Vec::new();
+        let mut argument_errors = Vec::new();
         for (slot, argument) in parameters.clone().zip(&self.arguments) {
             values.push(match argument.run(m) {
                 Ok(value) => Some(value),
                 Err(stop) => {
-                    mistakes.push((slot, defer_error(*stop)?));
+                    argument_errors.push((slot, defer_error(*stop)?));
                     None
                 }
             });
         }
         // The caller may be the same operator, and have a mistake of its own in one of these slots.
-        let outer = (!mistakes.is_empty()).then(|| m.deferred.clone());
-        m.deferred.extend(mistakes);
+        let outer = (!argument_errors.is_empty()).then(|| m.deferred.clone());
+        m.deferred.extend(argument_errors);
         m.slots[parameters.clone()].swap_with_slice(&mut values);
         m.depth += 1;
         let result = body(operator, m);

@@ -12,7 +12,7 @@ use crate::{
 /// Why a formula has no value, or the search ends early.
 #[derive(Clone)]
 pub(crate) enum Stop {
-    /// A construct failed that knows its own place.
+    /// An error that already has its location in the spec.
     Failed(SpecError),
     /// An operator got a value that it is not defined for in this engine.
     Undefined(String),
@@ -22,13 +22,15 @@ pub(crate) enum Stop {
     Unassigned(Name),
     /// An `Assert` of the spec failed with this message.
     Assertion(String),
+    /// The search has reached its limit on memory, states, work or time.
     Limit(Limit),
     /// The action of an `ENABLED` has a step, so no further one is needed.
     Enabled,
 }
 
 impl Stop {
-    /// Turns an error that blames the spec into a refusal, because TLC may not evaluate the expression at all.
+    /// Turns an error that blames the spec into `Undefined`, with which this engine gives no verdict and leaves the spec to TLC. Callers
+    /// use this where TLC may not evaluate the expression at all.
     pub(super) fn into_refusal(self) -> Stop {
         match self {
             Stop::Invalid(why) => Stop::Undefined(why),
@@ -88,21 +90,25 @@ pub(crate) struct Machine {
     pub(super) version: i64,
     /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
     pub(super) target: Option<usize>,
-    /// The sites of the actions that enclose the conjuncts so far, the outermost first.
+    /// The uses of actions that the current step has passed through, as indices of `ActionSite`s, the outermost first. They give a
+    /// counterexample's steps their names.
     pub(crate) entered: Vec<usize>,
     /// The number of recursive calls under way.
     pub(super) depth: usize,
-    /// The number of elements of `\A` formulas whose continuations are under way.
+    /// The number of elements of `\A` formulas that are on the call stack, because the rest of the action runs inside their evaluation.
     pub(super) open_elements: usize,
     /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter is read.
     pub(super) deferred: BTreeMap<usize, Stop>,
+    /// The distinct outputs of `Print` and `PrintT`.
     pub(crate) printed: Vec<String>,
+    /// Counts this thread's work against the limits of the search.
     pub(crate) meter: Meter,
+    /// Compares values in TLC's order, which decides the result of a `CHOOSE`.
     pub(super) order: Order,
     /// The bytes that the caches of expressions may still take.
     pub(super) cache_room: usize,
     /// The bytes of the unfinished values of the formula that is being evaluated.
-    held: usize,
+    temporary_bytes: usize,
 }
 
 impl Machine {
@@ -121,7 +127,7 @@ impl Machine {
             order: Order::new(model),
             cache_room: (budget.limits.memory / 8 / budget.limits.threads).min(64 << 20),
             meter: Meter::new(budget),
-            held: 0,
+            temporary_bytes: 0,
         }
     }
 
@@ -154,7 +160,8 @@ impl Machine {
         self.assigned.clear();
         self.target = Some(from.map_or(0, <[Value]>::len));
         let result = self.with_memory_scope(|m| {
-            relation.run(m, &mut |m| if m.has_assigned_all() { then(m) } else { m.incomplete() })
+            relation
+                .run(m, &mut |m| if m.has_assigned_all() { then(m) } else { m.unassigned_variable_error() })
         });
         self.target = None;
         result
@@ -172,7 +179,7 @@ impl Machine {
     }
 
     #[cold]
-    fn incomplete(&self) -> EvalResult<()> {
+    fn unassigned_variable_error(&self) -> EvalResult<()> {
         let first = self.target.unwrap_or(0);
         let name = &self.variables[self.slots[first..].iter().take_while(|it| it.is_some()).count()];
         invalid(match first {
@@ -222,14 +229,14 @@ impl Machine {
 
     /// Accounts for a value before it is built.
     pub(super) fn check_allocation(&mut self, bytes: usize) -> EvalResult<()> {
-        self.meter.budget.fits(self.held.saturating_add(bytes))?;
+        self.meter.budget.fits(self.temporary_bytes.saturating_add(bytes))?;
         self.meter.spend(bytes / BYTES_PER_WORK)
     }
 
     /// Accounts for a part of a value that `with_memory_scope` is putting together.
     pub(crate) fn charge_memory(&mut self, bytes: usize) -> EvalResult<()> {
-        self.held += bytes;
-        self.meter.budget.fits(self.held)
+        self.temporary_bytes += bytes;
+        self.meter.budget.fits(self.temporary_bytes)
     }
 
     /// Runs `build`, and then releases the bytes that it charged with `charge_memory`. An enclosing value that keeps the result charges them
@@ -238,9 +245,9 @@ impl Machine {
         &mut self,
         build: impl FnOnce(&mut Self) -> EvalResult<T>,
     ) -> EvalResult<T> {
-        let before = self.held;
+        let before = self.temporary_bytes;
         let result = build(self);
-        self.held = before;
+        self.temporary_bytes = before;
         result
     }
 }

@@ -3,8 +3,15 @@
 //! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
 //! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
 //!
-//! The formula comes from `narrow`, whose `Expr::HostQuery` nodes read the logged values. A `Quote` has the source text of a condition, and
-//! the result is a `Misfit`, the report on a rejected line.
+//! For example, if the log has `Withdraw(5)` at a balance of 3, and the spec has
+//! `Withdraw(n) == balance >= n /\ balance' = balance - n`, then the report (`Misfit`) says:
+//!
+//! ```text
+//! false in Withdraw: balance >= n, which is 3 >= 5
+//! ```
+//!
+//! The searched formula is the next-state relation, which the module `narrow` has specialised to the logged action. That module inserts
+//! `Expr::HostQuery` nodes, which read the line's arguments and variables.
 use std::{cmp::Reverse, iter};
 
 use serde_json::Value as Json;
@@ -42,6 +49,7 @@ pub(super) fn explain_line(
         .evaluator
         .compile(|it| narrowed_formula(line.action.as_deref(), quoted, &stepper.queries, it));
     let mut search = Search::new(stepper, quoted, line);
+    // A line without an action describes the initial state. No state precedes it, so the search starts from an empty one.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
         search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
         search.evaluator.machine.load(state);
@@ -70,13 +78,17 @@ pub(super) fn explain_violation(
     stepper: &mut Stepper<'_>,
     quoted: &TranslatedModel,
     line: &LogLine,
-    all: &[PossibleState],
+    states: &[PossibleState],
 ) -> Misfit {
     let formulas = properties(&quoted.spec);
+    // A property may have several conjuncts, and the states need not violate the same one.
+    let property_name = |index: usize| formulas[index].0;
     let is_violated_in_all = |index: usize| {
-        all.iter().all(|it| it.violations.keys().any(|it| formulas[*it].0 == formulas[index].0))
+        states
+            .iter()
+            .all(|state| state.violations.keys().any(|other| property_name(*other) == property_name(index)))
     };
-    let first = all[0].violations.iter().min_by_key(|(index, _)| !is_violated_in_all(**index));
+    let first = states[0].violations.iter().min_by_key(|(index, _)| !is_violated_in_all(**index));
     let (&index, violation) = first.expect("each state has a breach");
     let (name, formula, _) = formulas[index];
     let mut search = Search::new(stepper, quoted, line);
@@ -94,11 +106,12 @@ pub(super) fn explain_violation(
     Misfit { line: line.number, why, details, state: state_text(quoted, &violation.state) }
 }
 
-/// A path is better if it reached the end with fewer wrong variables, or else entered the action, or else had more true conjuncts.
+/// A path is better if it reached the end with fewer wrong variables, or else reached the action with the logged arguments, or
+/// else had more true conjuncts.
 #[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
 struct PathScore {
     differences: Option<Reverse<usize>>,
-    has_entered: bool,
+    has_matched_arguments: bool,
     true_conjuncts: usize,
 }
 
@@ -153,6 +166,7 @@ impl<'a, 'm> Search<'a, 'm> {
         Search { evaluator, queries, model, line, state: Vec::new(), visits: 0, best: None }
     }
 
+    /// Follows each path through `formula` and then through the conjuncts in `rest`, and keeps the best explanation of a failure.
     fn walk(&mut self, formula: &'a Expr, context: Context<'a>, rest: &Rest<'a>, score: PathScore) {
         self.visits += 1;
         match formula {
@@ -178,7 +192,8 @@ impl<'a, 'm> Search<'a, 'm> {
                 })
             }
             Expr::If(..) | Expr::Case(_) if let Some(arm) = self.chosen_arm(formula) => {
-                self.walk(arm, Context { logged: self.pinned_value(formula).0, ..context }, rest, score);
+                let (logged, _) = self.pinned_value(formula);
+                self.walk(arm, Context { logged, ..context }, rest, score);
             }
             Expr::Exists(name, set, body) if self.is_action(body) => {
                 let Ok(values) = self.evaluator.value(set) else { return };
@@ -188,7 +203,8 @@ impl<'a, 'm> Search<'a, 'm> {
                 for value in values.items() {
                     self.evaluator.define(name, value.clone());
                     let mut context = context.clone();
-                    context.bound.extend(self.pinned_value(set).0.is_none().then(|| (name, value.clone())));
+                    let (logged, _) = self.pinned_value(set);
+                    context.bound.extend(logged.is_none().then(|| (name, value.clone())));
                     self.walk(
                         body,
                         context,
@@ -197,29 +213,31 @@ impl<'a, 'm> Search<'a, 'm> {
                     );
                 }
             }
-            Expr::Eq(left, right) if let Some(slot) = self.unassigned(left) => {
+            Expr::Eq(left, right) if let Some(slot) = self.unassigned_slot(left) => {
                 let value = self.evaluator.value(right).ok();
                 self.assign(slot, value.as_slice(), rest, score);
             }
             // The parts of `x' \in S` are `x'`, `S`, and the test of membership.
-            Expr::AssignFromSet(parts) if let Some(slot) = self.unassigned(&parts[0]) => {
+            Expr::AssignFromSet(parts) if let Some(slot) = self.unassigned_slot(&parts[0]) => {
                 let Ok(values) = self.evaluator.value(&parts[1]) else { return };
                 if values.items().is_empty() {
                     self.keep_if_best(score, |_| context.describe_false(None));
                 }
                 self.assign(slot, values.items(), rest, score);
             }
+            // A query in the place of a conjunct tests whether the action has the logged arguments.
             Expr::HostQuery(_, arguments) if self.is_false(formula) => self.keep_if_best(score, |it| {
                 let values: Vec<_> =
                     arguments.iter().map(|each| it.value_text(each).unwrap_or("?".into())).collect();
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
-            Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_entered: true, ..score }),
+            Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_matched_arguments: true, ..score }),
             _ if self.is_false(formula) => self.keep_if_best(score, |it| it.false_part(formula, context)),
             _ => self.walk_rest(rest, score),
         }
     }
 
+    /// Continues the path once for each value of the variable in `slot`.
     fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, score: PathScore) {
         for value in values {
             self.evaluator.machine.slots[slot] = Some(value.clone());
@@ -262,6 +280,7 @@ impl<'a, 'm> Search<'a, 'm> {
             Expr::And(_, part) | Expr::Implies(_, part) | Expr::ValueOnly(part) | Expr::Action(_, part) => {
                 part
             }
+            // These select the `A` of `[][A]_v`, and the membership test of `x' \in S`.
             Expr::BoxAction(parts) => &parts[0],
             Expr::AssignFromSet(parts) => &parts[2],
             Expr::Let(name, value, body) if let Ok(value) = self.evaluator.value(value) => {
@@ -323,7 +342,8 @@ impl<'a, 'm> Search<'a, 'm> {
         all
     }
 
-    /// Returns the logged value to which `narrow` has pinned a set or a choice, and the original expression.
+    /// `narrow` rewrites a set or a choice to `IF the line has the value THEN use it ELSE the original`. Returns that logged value, if the
+    /// line has one, and the original expression.
     fn pinned_value(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
         match expr {
             Expr::If(condition, _, otherwise) if let Expr::HostQuery(query, _) = **condition => {
@@ -334,6 +354,7 @@ impl<'a, 'm> Search<'a, 'm> {
         }
     }
 
+    /// Returns the branch that an `IF` or `CASE` takes in the current state.
     fn chosen_arm(&mut self, choice: &'a Expr) -> Option<&'a Expr> {
         match choice {
             Expr::If(condition, one, other) => {
@@ -348,13 +369,15 @@ impl<'a, 'm> Search<'a, 'm> {
     fn is_action(&self, formula: &Expr) -> bool {
         match formula {
             Expr::HostQuery(..) | Expr::AssignFromSet(_) => true,
-            Expr::Eq(left, _) => self.unassigned(left).is_some(),
+            Expr::Eq(left, _) => self.unassigned_slot(left).is_some(),
             _ => subactions(formula).into_iter().any(|it| self.is_action(it)),
         }
     }
 
+    /// Returns the slot of the variable that `left` names, if that has no value yet.
+    ///
     /// The slots of the new state follow those of the current one, which the initial predicate does not have.
-    fn unassigned(&self, left: &Expr) -> Option<usize> {
+    fn unassigned_slot(&self, left: &Expr) -> Option<usize> {
         let slot = self.state.len() + assigned_variable(left, self.line.action.is_none(), self.model)?;
         self.evaluator.machine.slots[slot].is_none().then_some(slot)
     }

@@ -1,9 +1,14 @@
-//! Runs the steps of a model-based test on a `SystemUnderTest`, usually the user's code, and tracks the states of the model that it may be in.
+//! Runs the steps of a model-based test, and tracks which states of the TLA+ model the system under test may be in.
 //!
-//! A node is such a set of states. It has several if an action has several results, and the observed variables do not tell them apart. An
-//! action is applied only if all of them enable it, because correct code may refuse it otherwise.
+//! Each step plans one edge of the model's state graph. The system may take any edge with the same label, that is, the same action and
+//! arguments. If the observed variables do not tell the targets apart, several states remain possible:
 //!
-//! Each step plans one edge of the model's `Graph`. The subject may take any edge with the same label: the same action and arguments.
+//! ```text
+//! {s0} --Send--> {s1, s2} --Receive--> {s3}
+//! ```
+//!
+//! The walk numbers these sets of states, and calls them its nodes. An action is applied only if all states of the current node enable it,
+//! because correct code may refuse it otherwise.
 use std::ops::Range;
 
 use super::{
@@ -16,7 +21,7 @@ use crate::{
     tlc::{parse_state, parse_value},
 };
 
-/// The node of a subject that has not been made yet.
+/// The node at which each path starts, before the system under test is created.
 pub(super) const ROOT: usize = 0;
 
 /// For each state of a node, the edges with one label.
@@ -24,36 +29,37 @@ pub(super) type AllowedEdges = [Range<usize>];
 
 /// The code under test, or the writer of traces.
 pub(super) trait SystemUnderTest {
-    /// Applies the action of the edge `planned_edge`, which is among the `results`.
+    /// Applies the action of the edge `planned_edge`, which is among the `allowed` ones, and returns those that fit what the system did.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
         planned_edge: usize,
-        results: &AllowedEdges,
+        allowed: &AllowedEdges,
     ) -> Result<MatchingEdges, Halt>;
 
+    /// Ends a path, so that the next step begins a new one.
     fn end_path(&mut self) -> Result<(), Halt>;
 }
 
 pub(super) struct MatchingEdges {
-    /// The edges that the subject may have taken. There is at least one.
+    /// The edges that the system may have taken. There is at least one.
     pub(super) edges: Vec<usize>,
-    /// Whether the subject looked at the target state of the planned edge.
+    /// Whether the system looked at the target state of the planned edge.
     pub(super) has_read_target: bool,
 }
 
-/// Why a path ends early: the subject has left the spec, or the test cannot go on.
+/// Why a path ends early: the system has left the spec, or the test cannot go on.
 pub(super) enum Halt {
     Deviation(Deviation),
     Error(TestError),
 }
 
-/// The way in which the subject left the spec.
+/// The way in which the system left the spec.
 pub(super) struct Deviation {
     pub(super) differences: Vec<Difference>,
     /// The number of results that the spec allows for the step.
     pub(super) results: usize,
-    /// The error or panic of the driver.
+    /// The error or panic of the user's code, if the step ended in one.
     pub(super) error: Option<String>,
 }
 
@@ -73,9 +79,9 @@ pub(super) struct Move {
 pub(super) struct Walk<'w, 'a> {
     pub(super) graph: Graph<'a>,
     pub(super) test: &'w SpecTest,
-    subject: &'w mut dyn SystemUnderTest,
+    system: &'w mut dyn SystemUnderTest,
     /// The sorted states of each node, by the node's number.
-    nodes: Rows,
+    state_sets: Rows,
     /// The current node.
     pub(super) at: usize,
     /// The current path, or the last one after its end.
@@ -84,12 +90,13 @@ pub(super) struct Walk<'w, 'a> {
 }
 
 impl<'w, 'a> Walk<'w, 'a> {
-    pub(super) fn new(graph: Graph<'a>, subject: &'w mut dyn SystemUnderTest, test: &'w SpecTest) -> Self {
-        let mut nodes = Rows::default();
-        nodes.add(&[START], hash_of(&[START]));
-        Walk { graph, test, subject, nodes, at: ROOT, path: Vec::new(), coverage: Coverage::default() }
+    pub(super) fn new(graph: Graph<'a>, system: &'w mut dyn SystemUnderTest, test: &'w SpecTest) -> Self {
+        let mut state_sets = Rows::default();
+        state_sets.add(&[START], hash_of(&[START]));
+        Walk { graph, test, system, state_sets, at: ROOT, path: Vec::new(), coverage: Coverage::default() }
     }
 
+    /// Replays the test's counterexample if it has one, and otherwise runs paths that cover the model's transitions.
     pub(super) fn run(&mut self) -> Result<Coverage, Halt> {
         match &self.test.replay {
             Some(report) => self.replay(report),
@@ -97,7 +104,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         }
     }
 
-    /// Runs one path on a fresh subject.
+    /// Runs one path on a fresh system.
     pub(super) fn run_path<T>(
         &mut self,
         steps: impl FnOnce(&mut Self) -> Result<T, Halt>,
@@ -106,13 +113,13 @@ impl<'w, 'a> Walk<'w, 'a> {
         self.path.clear();
         self.coverage.paths += 1;
         let result = steps(self);
-        let end = self.subject.end_path();
+        let end = self.system.end_path();
         result.and_then(|value| end.map(|()| value))
     }
 
     /// Returns the edges that a step from a node may plan, sorted by label.
     pub(super) fn candidate_edges(&mut self, node: usize) -> Result<Vec<usize>, TestError> {
-        let (states, graph) = (self.nodes.get(node), &mut self.graph);
+        let (states, graph) = (self.state_sets.get(node), &mut self.graph);
         let mut all = Vec::new();
         for state in states {
             all.extend(graph.edges_of(*state)?);
@@ -128,13 +135,13 @@ impl<'w, 'a> Walk<'w, 'a> {
         Ok(all.chunk_by(|a, b| label(*a) == label(*b)).filter(is_enabled).flatten().copied().collect())
     }
 
-    /// Returns the results of an edge's label at the current node, or `None` if the subject may be in a state that does not enable it.
+    /// Returns the edges with this edge's label from each state of the current node, or `None` if one of those states has none.
     pub(super) fn edges_with_same_label(
         &mut self,
         edge: usize,
     ) -> Result<Option<Vec<Range<usize>>>, TestError> {
         let mut all = Vec::new();
-        for state in self.nodes.get(self.at) {
+        for state in self.state_sets.get(self.at) {
             self.graph.edges_of(*state)?;
             all.push(self.graph.edges_with_label(*state, self.graph.edges[edge].label));
         }
@@ -143,11 +150,11 @@ impl<'w, 'a> Walk<'w, 'a> {
 
     /// Takes one of the current node's [candidate edges](Self::candidate_edges).
     pub(super) fn take(&mut self, planned_edge: usize) -> Result<MatchingEdges, Halt> {
-        let results = self
+        let allowed = self
             .edges_with_same_label(planned_edge)?
             .expect("each state of a node enables its candidate edges");
         self.coverage.steps += 1;
-        let matching = self.subject.take(&mut self.graph, planned_edge, &results);
+        let matching = self.system.take(&mut self.graph, planned_edge, &allowed);
         self.path
             .push(Move { planned_edge, taken: matching.as_ref().map_or(planned_edge, |it| it.edges[0]) });
         let matching = matching?;
@@ -163,11 +170,12 @@ impl<'w, 'a> Walk<'w, 'a> {
             states.clear();
         }
         let hash = hash_of(&states);
-        self.at = match self.nodes.find(&states, hash) {
+        self.at = match self.state_sets.find(&states, hash) {
             Some(node) => node,
-            None => {
-                self.graph.take_memory(row_bytes(states.len())).map(|()| self.nodes.add(&states, hash))?
-            }
+            None => self
+                .graph
+                .take_memory(row_bytes(states.len()))
+                .map(|()| self.state_sets.add(&states, hash))?,
         };
         Ok(matching)
     }
@@ -179,6 +187,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             for (step, &planned_edge) in edges.iter().enumerate() {
                 let matching = walk.take(planned_edge)?;
                 let target = |edge: usize| walk.graph.edges[edge].target;
+                // The next action must be enabled in every possible state, and the last step must leave only the planned state possible.
                 let is_certain = match edges.get(step + 1) {
                     Some(next) => walk.edges_with_same_label(*next)?.is_some(),
                     None => matching.edges.iter().all(|it| target(*it) == target(planned_edge)),
@@ -200,7 +209,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// Finds the edges of the model that the report's counterexample takes.
     fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
         let trace = match &report.outcome.verdict {
-            Verdict::Violated(it) if !it.story.is_empty() => &it.story,
+            Verdict::Violated(violation) if !violation.story.is_empty() => &violation.story,
             _ => {
                 return Err(self
                     .test
@@ -227,6 +236,7 @@ impl<'w, 'a> Walk<'w, 'a> {
                 });
             match best_match {
                 Some((edge, _)) => path.push(edge),
+                // A stuttering step needs no edge.
                 None if index > 0 && trace[index - 1].state == trace_state.state => {}
                 None => {
                     let why = format!("this model has no step to state {} of the counterexample", index + 1);

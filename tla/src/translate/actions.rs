@@ -1,6 +1,7 @@
-//! The labels of the parts of a model's next-state relation. Each is the number of an [`Action`].
+//! Numbers the actions of a model's next-state relation, and labels their translated expressions with those numbers.
 //!
-//! The search uses the labels to name the steps of a counterexample, and to list the actions that never fire.
+//! `Next == Send \/ (x' = 0)` has the named action `Send` and an unnamed one. The search uses the labels to name the steps of a
+//! counterexample, and to list the actions that never fire.
 use super::{Location, lower::Lowering, scope::Scope, syntax::Node};
 use crate::expr::{Expr, Label};
 
@@ -11,8 +12,8 @@ pub(crate) struct Action {
     pub(crate) at: Location,
     /// The path of its instance, such as `R!`.
     prefix: String,
-    /// The address of its node, and the number of its instance.
-    key: (usize, Option<usize>),
+    /// Identifies the action by the memory address of its syntax node, and the number of the enclosing `INSTANCE`, if any.
+    identity: (usize, Option<usize>),
 }
 
 impl Action {
@@ -33,20 +34,21 @@ impl Lowering<'_> {
         action: Expr,
     ) -> Expr {
         let instance = self.names.instance_at(scope);
-        let key = (std::ptr::from_ref(node).addr(), instance);
-        let number = self.actions.iter().position(|it| it.key == key).unwrap_or_else(|| {
+        let identity = (std::ptr::from_ref(node).addr(), instance);
+        let number = self.actions.iter().position(|it| it.identity == identity).unwrap_or_else(|| {
             let prefix = self.names.prefix(instance);
-            self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, key });
+            self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, identity });
             self.actions.len() - 1
         });
         Expr::Action(Label { action: number, is_named: name.is_some(), arguments }, action.into())
     }
 }
 
-/// Returns whether each alternative of an action has a name of its own.
+/// Returns whether each disjunct of an action is a named definition, so that the action needs no label of its own.
 pub(crate) fn has_only_named_alternatives(action: &Expr) -> bool {
     match action {
         Expr::Or(one, other) => has_only_named_alternatives(one) && has_only_named_alternatives(other),
+        // `Scope` only delimits cached values, and `Quoted` only attaches source text.
         Expr::Exists(_, _, body) | Expr::Scope(_, body) | Expr::Quoted(_, body) => {
             has_only_named_alternatives(body)
         }

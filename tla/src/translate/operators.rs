@@ -1,9 +1,11 @@
-//! Translates the operators of TLA+ and of its standard modules, and refuses those that the engine does not support.
+//! Lowers the operators of TLA+ and of its standard modules from syntax nodes to `Expr`s, and infers their types (`Kind`) by unification.
+//! An operator that the engine does not support is refused.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
-//! A model check must fail wherever TLC does, so it gets more guards than trace validation.
+//! The result depends on the formula's `Role`. In `Next`, `x' = 1` assigns to `x'`. In a `Value`, such as the condition of an `IF`, the
+//! same text only compares, and is wrapped in `non_assigning`. Sets such as `SUBSET S` stay `implicit`, so that a membership test does
+//! not have to enumerate them.
 //!
-//! A `Kind` is an inferred type, and a sign is the text of an operator or keyword.
+//! A model check must fail wherever TLC does, so it gets more run-time checks than trace validation.
 use super::{
     SpecError,
     actions::has_only_named_alternatives,
@@ -33,9 +35,11 @@ impl<'a> Lowering<'a> {
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model_check()
     }
 
-    pub(super) fn lower_builtin(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Lowered {
-        match (sign, operands) {
+    /// Translates a construct of the language itself. `operator` is its keyword, symbol or opening bracket.
+    pub(super) fn lower_builtin(&mut self, operator: &str, operands: &'a [Node], cx: Context) -> Lowered {
+        match (operator, operands) {
             ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
+            // A label, as in `Name:: formula`, does not change the value.
             ("::", [inner]) => match self.lower(inner, cx)? {
                 Term { expr, kind, level: Level::Constant | Level::State } => Ok((expr, kind)),
                 _ => Err(self.at.unsupported("a label on an action or a temporal formula")),
@@ -90,6 +94,7 @@ impl<'a> Lowering<'a> {
                 let tuple = self.kinds.tuple(&kinds);
                 Ok((self.implicit(ImplicitSet::Tuples(sets)), self.kinds.set(tuple)))
             }
+            // This is the set of functions `[S -> T]`.
             ("->", [keys, values]) => {
                 let (keys, key) = self.lower_set(keys, cx)?;
                 let (values, value) = self.lower_set(values, cx)?;
@@ -97,14 +102,14 @@ impl<'a> Lowering<'a> {
                 Ok((self.implicit(ImplicitSet::Functions(keys, values)), self.kinds.set(function)))
             }
             (r"\cup" | r"\cap" | r"\", [one, other]) => {
-                let operator: Binary = match sign {
+                let constructor: Binary = match operator {
                     r"\cup" => Expr::Union,
                     r"\cap" => Expr::Intersect,
                     _ => Expr::SetMinus,
                 };
                 let (one, element) = self.lower_set(one, cx)?;
                 let kind = self.kinds.set(element);
-                Ok((binary_op(operator, one, self.lower_value(other, kind, cx)?), kind))
+                Ok((binary_op(constructor, one, self.lower_value(other, kind, cx)?), kind))
             }
             ("SUBSET", [base]) => {
                 let (base, element) = self.lower_set(base, cx)?;
@@ -120,6 +125,7 @@ impl<'a> Lowering<'a> {
             }
             ("DOMAIN", [function]) => {
                 let key = self.kinds.unknown();
+                // Any function, record or tuple fits this type, because it says nothing about the values.
                 let kind = self.kinds.fields(key, []);
                 // TLC computes the values of a function that is not recursive, also if only its domain is needed.
                 let is_computed =
@@ -128,6 +134,7 @@ impl<'a> Lowering<'a> {
                 let function = if is_computed { non_assigning(function) } else { function };
                 Ok((unary_op(Expr::Domain, function), self.kinds.set(key)))
             }
+            // These are `f[key]` and `record.field`.
             ("apply" | ".", [function, key]) => {
                 if let Some(symbol) = self.recursive_function(function, cx.scope) {
                     let key = self.lower_any(key, cx)?;
@@ -137,15 +144,21 @@ impl<'a> Lowering<'a> {
                 let (key, kind) = self.lower_key(kind, key, cx)?;
                 Ok((applied(function, key), kind))
             }
-            _ => Ok((self.lower_boolean(sign, operands, cx)?, Kind::BOOLEAN)),
+            _ => Ok((self.lower_boolean(operator, operands, cx)?, Kind::BOOLEAN)),
         }
     }
 
-    fn lower_boolean(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
-        Ok(match (sign, operands) {
+    /// Translates the constructs whose value is a Boolean, including actions and temporal formulas.
+    fn lower_boolean(
+        &mut self,
+        operator: &str,
+        operands: &'a [Node],
+        cx: Context,
+    ) -> Result<Expr, SpecError> {
+        Ok(match (operator, operands) {
             (r"/\" | r"\/", _) => {
                 // A model check and the validation of a program's log (`is_log`) both need to know which disjunct a step takes.
-                let has_labels = sign == r"\/"
+                let has_labels = operator == r"\/"
                     && cx.role == Role::Next
                     && (self.purpose.is_model_check() || self.purpose.is_log());
                 let mut items = Vec::new();
@@ -156,9 +169,14 @@ impl<'a> Lowering<'a> {
                         && level == Level::Action
                         && !has_only_named_alternatives(&expr)
                         && !matches!(expr.unshared(), Expr::Or(..));
-                    items.push(if is_unnamed { self.label(None, None, node, cx.scope, expr) } else { expr });
+                    let (name, arguments) = (None, None);
+                    items.push(if is_unnamed {
+                        self.label(name, arguments, node, cx.scope, expr)
+                    } else {
+                        expr
+                    });
                 }
-                match sign {
+                match operator {
                     r"/\" => and(items),
                     _ if self.evaluates_all_disjuncts(cx) => Expr::StrictOr(items),
                     _ => items
@@ -184,14 +202,14 @@ impl<'a> Lowering<'a> {
             ),
             ("=" | "#" | r"\in" | r"\notin", [left, right]) => {
                 let (left, kind) = self.lower_any(left, cx)?;
-                let kind = if sign.starts_with('\\') { self.kinds.set(kind) } else { kind };
+                let kind = if operator.starts_with('\\') { self.kinds.set(kind) } else { kind };
                 let right = self.lower_value(right, kind, cx)?;
                 let assigns = match &left {
                     Expr::Prime(_) => cx.role == Role::Next,
                     Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
                     _ => false,
                 };
-                let test = match sign {
+                let test = match operator {
                     "=" if assigns => return Ok(binary_op(Expr::Eq, left, non_assigning(right))),
                     r"\in" if assigns => {
                         let test = self.membership(left.clone(), right.clone());
@@ -227,17 +245,24 @@ impl<'a> Lowering<'a> {
             }
             ("ENABLED", [action]) if !cx.is_primed => self.enabled(action, None, cx)?,
             _ => {
-                let formula = self.lower_temporal(sign, operands, cx)?;
+                let formula = self.lower_temporal(operator, operands, cx)?;
                 self.level = Level::Temporal;
                 formula
             }
         })
     }
 
-    fn lower_temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
+    fn lower_temporal(
+        &mut self,
+        operator: &str,
+        operands: &'a [Node],
+        cx: Context,
+    ) -> Result<Expr, SpecError> {
         let inner = operands.first().and_then(Node::as_builtin);
-        match (sign, operands, inner) {
-            ("WF_" | "SF_", [action, subscript], _) => self.fairness(sign == "WF_", action, subscript, cx),
+        match (operator, operands, inner) {
+            ("WF_" | "SF_", [action, subscript], _) => {
+                self.fairness(operator == "WF_", action, subscript, cx)
+            }
             // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
             ("[]", _, Some(("[A]_v", [action, subscript]))) => {
                 let role = if cx.role == Role::Init { Role::Next } else { Role::Value };
@@ -254,7 +279,7 @@ impl<'a> Lowering<'a> {
                 self.temporal_operand(one, cx)?,
                 self.temporal_operand(other, cx)?,
             )),
-            _ => Err(self.at.unsupported(format!("`{sign}` in this place"))),
+            _ => Err(self.at.unsupported(format!("`{operator}` in this place"))),
         }
     }
 
@@ -267,7 +292,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    /// Translates an operator of a standard module.
+    /// Translates an operator of a standard module. `arguments` are indices into the symbol table, and `-.` is the unary minus.
     pub(super) fn lower_standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
         let cx = cx.with(Role::Value);
         let number = Kind::NUMBER;
@@ -323,6 +348,7 @@ impl<'a> Lowering<'a> {
             self.unify(key, sequence);
         }
         if name == "SelectSeq" {
+            // The second argument is an operator. Applying it to a fresh variable gives the test for each item.
             let bound = self.fresh("item");
             let term = Term { expr: Expr::Var(bound.clone()), kind: item, level: Level::Constant };
             let item = self.names.add_symbol(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());

@@ -36,7 +36,7 @@ fn dialogues_are_behaviours_of_the_spec() {
             assert_dialogue_accepted::<Chain>(&specs, &name, &cluster);
             chain_dialogues += 1;
         }
-        // CRAQ is chain replication where only the tail is asked.
+        // Plain chain replication is the special case of CRAQ in which all reads go to the tail, so CRAQ's spec must accept every dialogue.
         assert_dialogue_accepted::<Craq>(&specs, &name, &cluster);
         craq_dialogues += 1;
     }
@@ -53,11 +53,10 @@ fn assert_dialogue_accepted<A: Conforms<Node = cluster::Server>>(
 ) {
     let events = to_spec_events::<A>(&cluster.steps);
     assert!(events.len() >= 8, "{name}: only {} actions", events.len());
-    let constants = A::constants(&cluster.config, cluster.master());
-    // The result is the number of visited states: the initial one, and one for each event.
-    assert_eq!(
-        assert_trace_accepted::<A>(specs, name, &constants, &events),
-        events.len() as u64 + 1,
-        "{name}"
-    );
+    // The master has the highest id.
+    let node_count = cluster.master();
+    let constants = A::constants(&cluster.config, node_count);
+    let visited_states = assert_trace_accepted::<A>(specs, name, &constants, &events);
+    // Validation visits the initial state, and one state for each event.
+    assert_eq!(visited_states, events.len() as u64 + 1, "{name}");
 }

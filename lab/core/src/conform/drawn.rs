@@ -1,8 +1,5 @@
 //! Simulates the random cluster and faults of one seed of a sweep, and translates the run into actions for validation against a TLA+
 //! spec.
-//!
-//! Liars are Byzantine nodes: their steps are left out, and the constant that `A::LIARS` names lists them. `left_out_from` is `None`
-//! because the run has no gap.
 use synod_simulator::ConfigError;
 
 use super::{
@@ -21,16 +18,24 @@ use crate::{
 /// # Errors
 /// Fails if the algorithm's description is invalid for this cluster.
 pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> {
-    let config = draw(&const { Subject::of::<A>() }, seed, A::FAULTS, &Overrides::default());
+    let erased_algorithm = &const { Subject::of::<A>() };
+    let config = draw(erased_algorithm, seed, A::FAULTS, &Overrides::default());
     let nodes = config.nodes;
-    let node = A::config(config.nodes);
-    let mut actions = Actions::<A>::of(&node).with_liars(&config.liars.plan);
-    simulate::<A>(&config, node.clone(), &mut actions)?;
-    let actions = actions.finish();
+    let node_settings = A::config(config.nodes);
+    // The steps of Byzantine nodes yield no actions. The spec gets those nodes in the constant that `A::LIARS` names.
+    let byzantine_nodes = &config.liars.plan;
+    let mut translator = Actions::<A>::of(&node_settings).with_liars(byzantine_nodes);
+    simulate::<A>(&config, node_settings.clone(), &mut translator)?;
+    let actions = translator.finish();
     Ok(Recorded {
         nodes,
-        constants: with_liars(A::constants_of_run(&node, nodes, &actions), A::LIARS, &config.liars.plan),
+        constants: with_liars(
+            A::constants_of_run(&node_settings, nodes, &actions),
+            A::LIARS,
+            byzantine_nodes,
+        ),
         actions,
+        // Unlike a trace file of a long run, this recording omits no step.
         left_out_from: None,
     })
 }

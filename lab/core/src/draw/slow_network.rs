@@ -1,7 +1,8 @@
-//! Fits the times that a seed draws to a network that the user has made slower.
+//! Scales a sweep's random timeouts when the user's settings (`Overrides`) make the network slower.
 //!
-//! Seeds draw timeouts for a data centre. On a slower network, a correct algorithm could make no progress with them. So all drawn times
-//! are multiplied by one factor, while those that the user chose stay as they are.
+//! A sweep draws timeouts that suit a data centre. On a slower network, a correct algorithm could make no progress with them. So all drawn
+//! times are multiplied by one factor, while those that the user chose stay as they are. For example, `network.delay=50ms..100ms` gives
+//! round trips of up to 200 ms, and so a factor of 10.
 use std::{ops::Range, time::Duration};
 
 use serde_json::Value as Json;
@@ -33,13 +34,14 @@ impl Overrides {
 
     /// Returns whether the factor also applies to the durations in the nodes' settings. It does not if the algorithm draws none of them or
     /// the user sets one, because those are then what the user wants to test.
-    pub(crate) fn slows_nodes(&self, subject: &Subject) -> bool {
+    pub(crate) fn slows_nodes(&self, algorithm: &Subject) -> bool {
         if self.slowdown() == 1 {
             return false;
         }
-        let nodes = subject.least_nodes.max(5);
+        let nodes = algorithm.least_nodes.max(5);
+        let random_node_settings = algorithm.drawn_node;
         let durations_of_seed =
-            |seed| durations::in_settings(&(subject.drawn_node)(&Config { nodes, ..Config::new(seed) }));
+            |seed| durations::in_settings(&random_node_settings(&Config { nodes, ..Config::new(seed) }));
         let samples: Vec<_> = (0..SAMPLES).map(durations_of_seed).collect();
         // A setting may name a duration, a part of it, or a structure that contains it.
         let is_given =
@@ -49,9 +51,9 @@ impl Overrides {
     }
 
     /// Returns the node settings that the seed draws, fitted to the network.
-    pub(super) fn drawn_node(&self, subject: &Subject, config: &Config) -> Json {
-        let mut node_settings = (subject.drawn_node)(config);
-        if self.slows_nodes(subject) {
+    pub(super) fn drawn_node(&self, algorithm: &Subject, config: &Config) -> Json {
+        let mut node_settings = (algorithm.drawn_node)(config);
+        if self.slows_nodes(algorithm) {
             durations::multiply(&mut node_settings, self.slowdown());
         }
         node_settings
@@ -60,10 +62,11 @@ impl Overrides {
 
 /// Multiplies the clients' times. The phases and the faults get longer too, or they would be over before a timeout has noticed them.
 pub(super) fn slow_down(config: &mut Config, factor: u32) {
-    let Config { safety, liveness, client, nemesis, .. } = config;
-    let faults = nemesis.strikes.values_mut().flat_map(|schedule| [&mut schedule.pause, &mut schedule.lasts]);
-    let ranges = faults.chain([&mut client.think, &mut client.back_off]);
-    let times = [safety, &mut liveness.within, &mut client.try_for, &mut client.give_up_after];
+    let Config { safety: fault_phase_length, liveness, client, nemesis, .. } = config;
+    let fault_schedules = nemesis.strikes.values_mut();
+    let fault_times = fault_schedules.flat_map(|schedule| [&mut schedule.pause, &mut schedule.lasts]);
+    let ranges = fault_times.chain([&mut client.think, &mut client.back_off]);
+    let times = [fault_phase_length, &mut liveness.within, &mut client.try_for, &mut client.give_up_after];
     for time in ranges.flat_map(|Range { start, end }| [start, end]).chain(times) {
         *time = time.saturating_mul(factor);
     }

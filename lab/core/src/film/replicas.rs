@@ -26,11 +26,13 @@ use crate::simulated::{Simulated, simulation};
 /// The nodes of a trace, as they are after the steps that were read so far.
 pub(super) struct Replicas<N: Node> {
     pub(super) config: N::Config,
-    /// If nodes differ in their settings, this has the new ones, and the run's configuration, which says which boots use them.
-    mixed: Option<(N::Config, Config)>,
-    holds: Box<dyn Holds<N>>,
+    /// In a run in which some nodes boot with new settings: those settings, and the run's configuration, which says which boots use them.
+    changed_settings: Option<(N::Config, Config)>,
+    renderer: Box<dyn Holds<N>>,
     replicas: Vec<Replica<N>>,
+    /// Calls the nodes' handlers. Their outputs are ignored, because the trace has the original ones.
     effects: Effects<N>,
+    /// Whether the trace comes from a list of actions without times, such as a shrunk counterexample.
     is_untimed: bool,
     /// The disk that was replaced last, and its node.
     replaced: Option<(NodeId, Replica<N>)>,
@@ -39,16 +41,16 @@ pub(super) struct Replicas<N: Node> {
 struct Replica<N: Node> {
     /// `None`: the node is down, or today's code does not do what the trace says.
     node: Option<N>,
-    /// The fold of the records that the node booted from, and their number.
+    /// The durable state that the node booted from, and the number of records that were applied to build it.
     disk: N::Durable,
-    folded: u64,
+    applied_records: u64,
     /// The records that the node has written since.
     written: VecDeque<N::Record>,
     /// How often the node's disk was replaced.
     wipes: u64,
     boots: u64,
     /// The recorded choices of the node's next step.
-    chosen: Vec<u32>,
+    next_choices: Vec<u32>,
 }
 
 /// Accepts every signature, because no trace has the keys of real nodes. If the real node refused a signature, the copy diverges from the
@@ -71,11 +73,11 @@ impl<N: Node> Replica<N> {
         Replica {
             node: None,
             disk: N::Durable::default(),
-            folded: 0,
+            applied_records: 0,
             written: VecDeque::new(),
             wipes,
             boots: 0,
-            chosen: Vec::new(),
+            next_choices: Vec::new(),
         }
     }
 }
@@ -83,8 +85,8 @@ impl<N: Node> Replica<N> {
 impl<N: Node> Replicas<N> {
     pub(super) fn new(
         config: N::Config,
-        mixed: Option<(N::Config, Config)>,
-        holds: Box<dyn Holds<N>>,
+        changed_settings: Option<(N::Config, Config)>,
+        renderer: Box<dyn Holds<N>>,
         header: &Header,
     ) -> Self {
         let mut effects = Effects::default();
@@ -97,8 +99,8 @@ impl<N: Node> Replicas<N> {
         }
         Replicas {
             config,
-            mixed,
-            holds,
+            changed_settings,
+            renderer,
             replicas: Vec::new(),
             effects,
             is_untimed: header.config.is_null(),
@@ -106,7 +108,7 @@ impl<N: Node> Replicas<N> {
         }
     }
 
-    /// Takes the step at its node, and returns what the node holds then. There are no rows if the node does not reach the recorded view: a
+    /// Takes the step at its node, and returns the node's rows after it. There are no rows if the node does not reach the recorded view: a
     /// wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
         // All nodes of an untimed run boot at its start, so an id that appears later belongs to a replaced disk that boots again.
@@ -122,31 +124,34 @@ impl<N: Node> Replicas<N> {
             self.replicas.push(Replica::new(0));
         }
         if let StepKind::Chose { choices } = &step.what {
-            self.replicas[id.0 as usize].chosen = choices.iter().map(|choice| choice.value).collect();
+            self.replicas[id.0 as usize].next_choices = choices.iter().map(|choice| choice.value).collect();
             return Vec::new();
         }
-        self.holds.note(id, step);
-        let Replicas { config, mixed, holds, replicas, effects, replaced, .. } = self;
+        self.renderer.note(id, step);
+        let Replicas { config, changed_settings, renderer, replicas, effects, replaced, .. } = self;
         let replica = &mut replicas[id.0 as usize];
-        effects.dictate_choices(&std::mem::take(&mut replica.chosen));
+        effects.dictate_choices(&std::mem::take(&mut replica.next_choices));
         // An input from an edited trace may make the node panic.
         let node_after_step = catch_unwind(AssertUnwindSafe(|| match &step.what {
             StepKind::Booted { clock, records, view, .. } => {
-                let mixed = mixed.as_ref().filter(|(_, run)| run.has_new_values(id, replica.boots));
-                let config = mixed.map_or(&*config, |(new, _)| new);
+                let changed_settings =
+                    changed_settings.as_ref().filter(|(_, run)| run.has_new_values(id, replica.boots));
+                let config = changed_settings.map_or(&*config, |(new, _)| new);
                 replica.boots += 1;
-                while replica.folded < *records {
+                while replica.applied_records < *records {
                     replica.disk.apply(&replica.written.pop_front()?);
-                    replica.folded += 1;
+                    replica.applied_records += 1;
                 }
                 // The node booted without the remaining records, so its crash lost them.
                 replica.written.clear();
+                // A booting node may ask how often its disk was replaced.
                 effects.set_disk(replica.wipes);
                 let node = effects.boot(*clock, id, config, replica.disk.clone());
                 (node.view() == *view).then_some(node)
             }
             StepKind::Handled { clock, input, view, .. } => {
                 let mut node = replica.node.take()?;
+                // All nodes share `effects`, which must know whose step this is.
                 effects.set_place(id);
                 effects.step(*clock, &mut node, input);
                 (node.view() == *view).then_some(node)
@@ -164,35 +169,35 @@ impl<N: Node> Replicas<N> {
                 replica.written.push_back(record.clone());
             }
         }
-        replica.node.as_ref().map(|node| holds.rows(id, node)).unwrap_or_default()
+        replica.node.as_ref().map(|node| renderer.rows(id, node)).unwrap_or_default()
     }
 }
 
-/// Simulates a run again, and passes the nodes' rows at these moments to `found`. It stops if the run diverges from the trace.
+/// Simulates a run again, and passes the nodes' rows at these moments to `on_rows`. It stops if the run diverges from the trace.
 pub(super) fn rows_by_resimulation<A: Simulated>(
     config: &Config,
     node: <A::Node as Node>::Config,
     moments: &[Moment],
-    found: &mut dyn FnMut(usize, Vec<Row>),
+    on_rows: &mut dyn FnMut(usize, Vec<Row>),
 ) {
-    let Some(holds) = A::holds() else { return };
-    let observer = RefCell::new(RowCollector { holds, moments, next: 0, found });
+    let Some(renderer) = A::holds() else { return };
+    let observer = RefCell::new(RowCollector { renderer, moments, next: 0, on_rows });
     if let Ok(run) = simulation::<A>(config, node, &observer) {
         run.run();
     }
 }
 
 struct RowCollector<'a, N: Node> {
-    holds: Box<dyn Holds<N>>,
+    renderer: Box<dyn Holds<N>>,
     moments: &'a [Moment],
     next: usize,
-    found: &'a mut dyn FnMut(usize, Vec<Row>),
+    on_rows: &'a mut dyn FnMut(usize, Vec<Row>),
 }
 
 impl<N: Node> Observer<N> for RowCollector<'_, N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if let Place::Node(id) = step.place {
-            self.holds.note(id, step);
+            self.renderer.note(id, step);
         }
         while let Some(moment) = self.moments.get(self.next) {
             if moment.step > step.number {
@@ -201,7 +206,7 @@ impl<N: Node> Observer<N> for RowCollector<'_, N> {
             let id = NodeId(moment.node);
             let has_recorded_time = moment.at.is_none_or(|at| at == step.at.0);
             let Some(node) = nodes.get(id).filter(|_| has_recorded_time) else { break };
-            (self.found)(self.next, self.holds.rows(id, node));
+            (self.on_rows)(self.next, self.renderer.rows(id, node));
             self.next += 1;
         }
         // An observer can end a run by a violation only.

@@ -1,8 +1,7 @@
-//! Adds minor events to the summary of a lecture that has few major ones. Events such as commits are too frequent for the summary of a
-//! long run, but a lecture is about them.
+//! Fills out the printed summary (`Story`) of `synod run --lecture` if the run has few major events, such as elections.
 //!
-//! A lecture is the small run of `synod run --lecture`. `Story` holds the summary's lines, and `Storyteller` collects them; with
-//! `verbose`, it keeps details too. A `Note` describes an event and its importance.
+//! Minor events, such as commits, are too frequent for the summary of a long run, but a lecture's short run is about them. So this module
+//! keeps the first ones of each kind after each fault, and merges them into the summary's lines.
 use synod_protocol::{
     Effect, Event, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation,
     note::{Importance, Shown},
@@ -31,6 +30,7 @@ pub(super) struct FirstEvents {
 }
 
 impl FirstEvents {
+    /// Lets each kind of event be listed again, as after a fault.
     pub(super) fn start_period(&mut self) {
         self.listed.clear();
     }
@@ -43,14 +43,17 @@ impl FirstEvents {
 
 /// Collects the summary of a run, and also the first events of each kind if the summary is verbose.
 pub(crate) struct WithFirstEvents<N: Node> {
+    /// The observer that builds the ordinary summary.
     pub(crate) collector: Storyteller<N>,
+    /// The algorithm's function that gives an event its text and importance.
     pub(crate) describe: fn(&N::Event) -> Note,
 }
 
 impl<N: Node> Observer<N> for WithFirstEvents<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.collector.observe(step, nodes)?;
-        let (Place::Node(node), summary) = (step.place, &mut self.collector.lines) else { return Ok(()) };
+        let Place::Node(node) = step.place else { return Ok(()) };
+        let summary: &mut Story = &mut self.collector.lines;
         if summary.verbose && summary.first_events.major_count < ENOUGH_MAJOR_EVENTS {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
@@ -63,11 +66,13 @@ impl<N: Node> Observer<N> for WithFirstEvents<N> {
 }
 
 impl Story {
+    /// Keeps a line for a minor event, if it is among the first of its kind since the last fault.
     fn add_if_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
         if self.first_events.lines.len() >= MAX_LINES || !self.first_events.is_new(kind, node) {
             return;
         }
         let note = describe();
+        // The summary already has the major events, and an event that diagrams or timelines hide is not worth a line.
         if note.shown == Shown::Everywhere
             && note.importance != Importance::Major
             && let Some(line) = Line::of(node, note.detail())
@@ -81,7 +86,8 @@ impl Story {
     /// kind after each fault. The summary must have been collected with `verbose`.
     pub fn text_of_lecture(&self) -> Vec<String> {
         if self.first_events.major_count >= ENOUGH_MAJOR_EVENTS {
-            return self.text(false);
+            let verbose = false;
+            return self.text(verbose);
         }
         let mut text = Vec::new();
         let mut first_events = self.first_events.lines.iter().peekable();

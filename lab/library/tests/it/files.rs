@@ -1,4 +1,4 @@
-//! A failure of a hosted library is shrunk, kept, drawn and replayed, and a run has spans.
+//! Tests the files that a sweep of a third-party library writes: the replay file and timeline of a failure, and the spans of a run.
 //!
 //! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus. `sweep_seeds(cluster, n)` runs `n`
 //! seeds, and saves a failure in `failure_folder()` as a replay file (`.jsonl`) and an HTML timeline, the film. Spans are
@@ -16,37 +16,48 @@ use crate::{
     sweep_seeds,
 };
 
+/// Returns the line of a report that introduces a counterexample of two actions, and so begins with the word `2`.
+fn two_actions_line(report: &str) -> String {
+    labelled(report, "2").lines().next().expect("it has two actions").to_owned()
+}
+
 #[test]
 fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     let buggy = logs::cluster(Bug::DecidesAlone);
     let report = sweep_seeds(buggy.clone(), 10).unwrap_err();
-    assert_snapshot!(labelled(&report, "2").lines().next().expect("it has two actions"), @"2 actions, shrunk from 11, in a cluster of 3; messages that are not shown never arrive");
+    assert_snapshot!(two_actions_line(&report), @"2 actions, shrunk from 11, in a cluster of 3; messages that are not shown never arrive");
     assert!(report.contains("settings: batch_inputs="), "{report}");
 
-    let file = |ending| {
+    let saved_file = |extension| {
         let mut paths = fs::read_dir(failure_folder()).unwrap().map(|file| file.unwrap().path());
-        fs::read_to_string(paths.find(|path| path.extension().unwrap() == ending).unwrap()).unwrap()
+        fs::read_to_string(paths.find(|path| path.extension().unwrap() == extension).unwrap()).unwrap()
     };
-    assert!(file("html").contains("<html"));
-    assert_snapshot!(buggy.replay(&file("jsonl")).unwrap_err(), @"Agreement violated: up to entry 1, n2 has executed different calls than n1 did");
-    assert_eq!(logs::cluster(Bug::None).replay(&file("jsonl")), Ok(()));
-    let lacking = buggy.clone().setting("newer", [1]).replay(&file("jsonl")).unwrap_err();
-    assert_snapshot!(lacking, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
+    assert!(saved_file("html").contains("<html"));
+    assert_snapshot!(buggy.replay(&saved_file("jsonl")).unwrap_err(), @"Agreement violated: up to entry 1, n2 has executed different calls than n1 did");
+    assert_eq!(logs::cluster(Bug::None).replay(&saved_file("jsonl")), Ok(()));
+    // The test has gained a setting since the file was saved.
+    let error = buggy.clone().setting("newer", [1]).replay(&saved_file("jsonl")).unwrap_err();
+    assert_snapshot!(error, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
 
-    let again = buggy.keeping_failures_in(failure_folder()).try_sweep(500..501).unwrap_err();
+    let second_report = buggy.keeping_failures_in(failure_folder()).try_sweep(500..501).unwrap_err();
     // The kept failure comes first, and is not shrunk again.
-    assert_snapshot!(labelled(&again, "2").lines().next().expect("it has two actions"), @"2 actions, in a cluster of 3; messages that are not shown never arrive");
-    assert!(again.contains("this is a replay") && !report.contains("this is a replay"), "{again}");
+    assert_snapshot!(two_actions_line(&second_report), @"2 actions, in a cluster of 3; messages that are not shown never arrive");
+    assert!(
+        second_report.contains("this is a replay") && !report.contains("this is a replay"),
+        "{second_report}"
+    );
 }
 
 #[test]
 fn a_run_has_spans_with_the_names_of_the_library() {
+    // The `Entry` has the library's type-erased functions, such as the one that records a run.
     let entry = logs::cluster(Bug::None).entry();
-    let config = Config { nodes: 3, operations: 5, ..Config::new(1) };
-    let node = (entry.subject.node)(&config);
-    // The seed is 1, and there are 3 nodes.
-    let header = Header::new("library", 1, 3, serde_json::Value::Null);
-    let wanted = RecordOptions { trace: None, spans: true, limit: None, is_violated: false };
-    let spans = format!("{:?}", (entry.record)(&config, &node, &header, wanted).unwrap().spans.unwrap());
+    let seed = 1;
+    let config = Config { nodes: 3, operations: 5, ..Config::new(seed) };
+    let node_settings = (entry.subject.node)(&config);
+    let header = Header::new("library", seed, config.nodes, serde_json::Value::Null);
+    let spans_only = RecordOptions { trace: None, spans: true, limit: None, is_violated: false };
+    let spans =
+        format!("{:?}", (entry.record)(&config, &node_settings, &header, spans_only).unwrap().spans.unwrap());
     assert!(spans.contains("paxos-n2") && spans.contains("Prepare"), "{spans}");
 }

@@ -3,6 +3,9 @@
 //! A node is a closure, and a timer reaches it as a `tick`. `new_test(workload, n)` has n nodes and 2n clients, and client i talks to
 //! node i modulo n. `request_at` and `fault_between` take milliseconds, and build the items of a plan, whose own times are microseconds.
 //! With one node, the first client is named `c2`, because `c1` sends `init`.
+//!
+//! The nodes run `echo`, which returns each request's payload, or `forward_broadcast`, which forwards each new value once to its
+//! neighbours. Faults name nodes by their index from 0.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;
@@ -48,11 +51,14 @@ fn delivered_pings(nodes: usize, during: Fault) -> String {
 
 #[test]
 fn faults_stop_the_messages_that_they_name() {
+    // `Cut` isolates n0 in both directions, and `OneWay` drops only what n0 sends.
     assert_eq!(delivered_pings(3, Fault::Cut(vec![0])), "12 21");
     assert_eq!(delivered_pings(3, Fault::OneWay(vec![0])), "10 12 20 21");
+    // The nodes form a ring in this order, and each reaches only its two neighbours.
     assert_eq!(delivered_pings(5, Fault::Ring(vec![0, 2, 4, 1, 3])), "02 03 13 14 20 24 30 31 41 42");
-    assert_eq!(delivered_pings(2, Fault::Loss(100)), "");
-    assert_eq!(delivered_pings(2, Fault::Duplicate(100)), "01 01 10 10");
+    let percent = 100;
+    assert_eq!(delivered_pings(2, Fault::Loss(percent)), "");
+    assert_eq!(delivered_pings(2, Fault::Duplicate(percent)), "01 01 10 10");
     assert_eq!(delivered_pings(3, Fault::Kill(vec![2])), "01 10");
     assert_eq!(delivered_pings(2, Fault::Pause(vec![1])), "01 10");
 }
@@ -88,13 +94,16 @@ fn a_pause_does_not_count_against_the_time_for_init() {
 fn a_node_that_is_killed_during_its_setup_gets_its_topology_again() {
     // `init_ok` takes 200 µs, `topology` as long again, and so does its reply.
     for micros in [0, 100, 300, 500] {
-        let again = Planned { at: 2 * MS + micros, ..fault_between(0, 5, Fault::Kill(vec![0])) };
+        let second_kill = Planned { at: 2 * MS + micros, ..fault_between(0, 5, Fault::Kill(vec![0])) };
         let broadcast = request_at(10, 0, json!({"type": "broadcast", "message": 1}));
-        let plan =
-            Plan { items: vec![fault_between(1, 2, Fault::Kill(vec![0])), again, broadcast], end: 20 * MS };
+        let plan = Plan {
+            items: vec![fault_between(1, 2, Fault::Kill(vec![0])), second_kill, broadcast],
+            end: 20 * MS,
+        };
         let result = run_plan(&new_test(Name::Broadcast, 4), &plan, forward_broadcast);
         assert_valid(&result);
-        assert_eq!(result.run.traffic.links[0], [0, 1, 1, 0], "n0 knows its neighbours in the grid");
+        let sent_by_n0_to_each = &result.run.traffic.links[0];
+        assert_eq!(*sent_by_n0_to_each, [0, 1, 1, 0], "n0 knows its neighbours in the grid");
     }
 }
 
@@ -136,10 +145,9 @@ fn a_client_that_waits_at_the_end_still_makes_its_final_read() {
 
 #[test]
 fn a_jump_of_the_clock_brings_a_timer_forward() {
-    let plan = Plan {
-        items: vec![echo_request_at(0, 0), fault_between(10, 10, Fault::Clock(0, 900))],
-        end: 20 * MS,
-    };
+    let jump_millis = 900;
+    let jump_at_n0 = Fault::Clock(0, jump_millis);
+    let plan = Plan { items: vec![echo_request_at(0, 0), fault_between(10, 10, jump_at_n0)], end: 20 * MS };
     let result = run_plan(&new_test(Name::Echo, 1), &plan, |node| match &*node.kind() {
         "tick" => node.send("c2", &json!({"type": "echo_ok", "in_reply_to": 1, "echo": "hello"})),
         _ => node.wake_in(1000),
@@ -188,11 +196,13 @@ fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
         }
     });
     let received = received.take();
-    assert!(received.len() == 5000 && received.is_sorted_by(|a, b| a.0 < b.0 && a.1 < b.1));
     assert!(
-        received[4999].1 - received[0].1 < Duration::from_millis(15),
-        "the gaps must not throttle a node"
+        received.len() == 5000
+            && received.is_sorted_by(|(n, at), (next_n, next_at)| n < next_n && at < next_at)
     );
+    let (_, first_at) = received[0];
+    let (_, last_at) = received[4999];
+    assert!(last_at - first_at < Duration::from_millis(15), "the gaps must not throttle a node");
 }
 
 #[test]

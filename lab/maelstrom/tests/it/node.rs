@@ -35,11 +35,12 @@ pub(crate) struct Node {
 }
 
 impl Node {
+    /// Returns the `type` of the current input.
     pub(crate) fn kind(&self) -> String {
         self.body["type"].as_str().unwrap().into()
     }
 
-    /// The body may be any text.
+    /// Prints a message to the node's stdout. The body need not be valid JSON.
     pub(crate) fn print(&mut self, dest: &str, body: &str) {
         self.output.lines.push(format!(r#"{{"src":"{}","dest":"{dest}","body":{body}}}"#, self.id));
     }
@@ -48,6 +49,7 @@ impl Node {
         self.print(dest, &body.to_string());
     }
 
+    /// Answers the current input. The reply's `type` defaults to that of the request with `_ok` appended.
     pub(crate) fn reply(&mut self, mut body: Value) {
         if body["type"].is_null() {
             body["type"] = format!("{}_ok", self.kind()).into();
@@ -73,7 +75,7 @@ impl Node {
     }
 }
 
-/// Returns a part of the state as a list, which is empty at first.
+/// Returns a JSON value as a mutable array. A `null`, such as an unset field of a node's state, first becomes an empty array.
 pub(crate) fn list_mut(value: &mut Value) -> &mut Vec<Value> {
     if value.is_null() {
         *value = json!([]);
@@ -83,6 +85,7 @@ pub(crate) fn list_mut(value: &mut Value) -> &mut Vec<Value> {
 
 type Handler = Rc<dyn Fn(&mut Node)>;
 
+/// Runs a handler closure in place of a node's process. A step without an input line means that the timer has fired.
 struct HandlerProgram(Node, Handler);
 
 impl Program for HandlerProgram {
@@ -118,7 +121,8 @@ impl Program for HandlerProgram {
     }
 }
 
-fn starter(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, Stopped> {
+/// Returns the function that the runner calls to start or restart a node. Only the durable records survive a restart.
+fn launcher(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, Stopped> {
     move |launch| {
         let node = Node { records: launch.records.clone(), ..Node::default() };
         Ok(Box::new(HandlerProgram(node, handler.clone())))
@@ -140,28 +144,39 @@ pub(crate) fn new_test_with(workload: Name, options: Options, nodes: usize) -> T
     test
 }
 
+fn ignore_progress(_: &str) {}
+
 pub(crate) fn run_random_plan(test: &Test, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
     run_plan(test, &Plan::draw(test), handler)
 }
 
 pub(crate) fn run_plan(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
-    test.play(plan, Some(&starter(Rc::new(handler))), None, &|_| {}).unwrap()
+    let output_folder = None;
+    test.play(plan, Some(&launcher(Rc::new(handler))), output_folder, &ignore_progress).unwrap()
 }
 
-/// Plays the plan, and repeats and shrinks a failure.
+/// Runs the plan. If that fails, `follow_up` repeats and shrinks the run, and adds both results to the report.
 pub(crate) fn run_and_shrink(
     test: &Test,
     plan: &Plan,
     folder: Option<&Path>,
     handler: impl Fn(&mut Node) + 'static,
 ) -> Report {
-    let start = starter(Rc::new(handler));
-    let first = test.play(plan, Some(&start), folder, &|_| {}).unwrap();
-    let why = String::new();
-    let took = Duration::ZERO;
+    let start = launcher(Rc::new(handler));
+    let first_run = test.play(plan, Some(&start), folder, &ignore_progress).unwrap();
+    let mode_reason = String::new();
+    let wall_time = Duration::ZERO;
     let folder = folder.map(Path::to_owned);
-    let mut report = Report { mode: Mode::Stepped, why, first, took, repeated: None, shrunk: None, folder };
-    test.follow_up(&mut report, Some(&start), &|_| {}).unwrap();
+    let mut report = Report {
+        mode: Mode::Stepped,
+        why: mode_reason,
+        first: first_run,
+        took: wall_time,
+        repeated: None,
+        shrunk: None,
+        folder,
+    };
+    test.follow_up(&mut report, Some(&start), &ignore_progress).unwrap();
     report
 }
 

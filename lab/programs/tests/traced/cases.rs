@@ -1,4 +1,4 @@
-//! Tests of the ptrace driver. They assert on virtual time, except that a program that hangs meets a limit of real time.
+//! Tests of the ptrace driver, which runs unchanged programs in virtual time. Only the timeout for a program that hangs is in real time.
 //!
 //! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME` does in a script.
 //! `run.advance_to(ms)` advances the clock, which starts at 1,700,000,000 s. `run_to_end` returns each printed line as `MILLISECOND
@@ -19,7 +19,8 @@ macro_rules! named {
     ($($test:ident,)*) => { &[$((stringify!($test), $test)),*] };
 }
 
-/// The compiler warns about a test that is missing here.
+/// The tests that `main` runs. This executable is also the traced program, so it has its own `main` instead of `#[test]` functions. The
+/// compiler warns about a test that is missing here.
 pub(crate) const ALL: &[(&str, fn())] = named![
     one_seed_gives_one_run_also_from_parallel_threads,
     the_first_step_boots_the_program_at_its_time,
@@ -44,6 +45,8 @@ pub(crate) const ALL: &[(&str, fn())] = named![
 
 const CLEAN_EXIT: &str = "exited with code 0";
 
+/// Sends three lines to a program that answers each from four threads, and returns the answers with their times. An answer reads
+/// `input and thread | random bytes | order of a HashSet | process id | parent id and clock`.
 fn answers_of_threads(seed: u64) -> Vec<(Duration, String)> {
     // Two programs take turns, as the nodes of a test do.
     let mut runs = [TracedRun::new(&Launch { seed, ..role("threads") }), TracedRun::new(&role("threads"))];
@@ -78,7 +81,9 @@ fn one_seed_gives_one_run_also_from_parallel_threads() {
     let others: Vec<_> = (0..4).map(|_| thread::spawn(|| answers_of_threads(1))).collect();
     others.into_iter().for_each(|other| assert_eq!(other.join().unwrap(), first));
     let other = answers_of_threads(2);
-    for (ours, theirs) in first[0].1.split('|').zip(other[0].1.split('|')).skip(1) {
+    let (_, answer) = &first[0];
+    let (_, other_answer) = &other[0];
+    for (ours, theirs) in answer.split('|').zip(other_answer.split('|')).skip(1) {
         assert_ne!(ours, theirs, "the seed decides random bytes, hash tables and the process id");
     }
 }
@@ -107,6 +112,8 @@ fn a_timerfd_counts_its_expirations() {
     assert_eq!(run_to_end(&role("timerfd")), ["100 1", "200 1", "550 3", "600 1", "is idle"]);
 }
 
+/// At intervals of 100 ms, one thread writes 7 to an eventfd, and then more than a buffer's worth to a socket and to a pipe. The other
+/// thread prints the 7, and whether it has read the same bytes.
 fn threads_block_on_eventfds_sockets_and_pipes() {
     assert_eq!(
         run_to_end(&role("channels")),
@@ -136,12 +143,14 @@ fn a_line_counts_when_it_is_whole() {
     );
 }
 
+/// The role `parent` starts a shell that prints `child` after 2 s and exits with 3. The role then prints that output and exit code.
 fn scripts_start_children_and_wait_for_them() {
     let text = "echo $(dirname /a/b); (sleep 2; echo late) & sleep 1; echo early; wait; \"$ME\" --play parent; exit 5";
     let expected = ["0 /a", "1000 early", "2000 late", "4000 child Some(3)", "exited with code 5"];
     assert_eq!(run_to_end(&script(text)), expected);
 }
 
+/// The role `spin` sleeps for its first second, so the signal finds all its threads waiting.
 fn signals_reach_parked_processes() {
     for (signal, code) in [("TERM", 143), ("KILL", 137)] {
         let text = format!("\"$ME\" --play spin & sleep 0.5; kill -{signal} $!; wait $!; echo $?");
@@ -191,6 +200,7 @@ fn a_flood_of_stdout_is_stopped() {
     }
 }
 
+/// The role `flood-stderr` writes 100 MiB of `y`, and then `last words`.
 fn a_log_is_appended_to_and_keeps_the_end_of_a_flood() {
     let path = unused_path("log");
     for launch in [script("echo first >&2"), role("flood-stderr")] {
@@ -214,6 +224,7 @@ fn no_process_outlives_its_driver() {
     assert!(!ids.iter().any(|(_, id)| is_alive(id)));
 }
 
+/// The role `tracer` runs `TWO_PROCESS_SCRIPT` under the driver, and logs the two process ids followed by `started`.
 fn no_process_outlives_a_killed_tracer() {
     let mut tracer = Program::new(env::current_exe().unwrap()).args(["--play", "tracer"]).start();
     assert!(tracer.says("started"));

@@ -1,4 +1,4 @@
-//! A snapshot of several parts is read back whole, or the folder is refused.
+//! Tests the write-ahead log's snapshots that are written in several parts: opening the log replays all parts or none, and reports damage.
 //!
 //! `Disk` is a folder in memory. It fails after `operations_left` more operations, and `lose_power(seed)` drops a random part of what was
 //! not synced.
@@ -12,6 +12,7 @@ const SEGMENT_BYTES: usize = 3_000;
 
 const SNAPSHOT: &str = "snapshot-00000000000000000001";
 
+/// Collects what the log replays. A snapshot's first part arrives as the state, and its other parts arrive as records.
 #[derive(Default)]
 struct Replayed(Vec<String>);
 
@@ -33,12 +34,22 @@ fn open(disk: &Disk) -> Result<(Opened, Vec<String>), LogError> {
     Ok((Log::open(Arc::new(disk.clone()), &owner, SEGMENT_BYTES, &mut seen)?, seen.0))
 }
 
-/// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part that cannot be made.
+/// Opens the log again, and returns what it replays.
+fn replayed(disk: &Disk) -> Vec<String> {
+    let (_, contents) = open(disk).expect("it opens");
+    contents
+}
+
+/// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part whose encoding fails. Returns
+/// the total length of the parts.
 fn write_snapshot(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
-    let mut log = open(disk)?.0.log;
+    let (opened, _) = open(disk)?;
+    let mut log = opened.log;
     let mut frames = Vec::new();
-    frame::append(&mut frames, 0, |bytes| bytes.extend(b"old"));
-    log.commit(&frames, 1)?;
+    let record_number = 0;
+    frame::append(&mut frames, record_number, |bytes| bytes.extend(b"old"));
+    let record_count = 1;
+    log.commit(&frames, record_count)?;
     let mut parts = parts.iter().map(|part| part.map(Vec::from).ok_or("it is unwritable".to_owned()));
     log.begin_snapshot()?.write_in_parts(&mut parts)
 }
@@ -54,7 +65,7 @@ fn a_crash_at_any_operation_leaves_the_records_or_all_parts() {
         let written = write_snapshot(&disk, PARTS);
         disk.lose_power(operations);
         disk.state().operations_left = None;
-        let seen = open(&disk).expect("it opens").1.join(", ");
+        let seen = replayed(&disk).join(", ");
         assert!(written.is_err() || seen == "state a, bb, c", "{operations}: {seen}");
         outcomes.insert(seen);
     }
@@ -65,7 +76,7 @@ fn a_crash_at_any_operation_leaves_the_records_or_all_parts() {
 fn a_part_that_cannot_be_made_leaves_the_records() {
     let disk = Disk::default();
     assert!(write_snapshot(&disk, &[Some("a"), Some("b"), None]).is_err());
-    assert_eq!(open(&disk).expect("it opens").1, ["old"]);
+    assert_eq!(replayed(&disk), ["old"]);
 }
 
 #[test]
@@ -88,6 +99,7 @@ fn a_snapshot_that_is_cut_or_changed_anywhere_is_refused() {
 fn a_folder_of_format_1_is_migrated_and_a_later_one_is_refused() {
     let disk = Disk::default();
     write_snapshot(&disk, &[Some("a")]).expect("the disk works");
+    // The file `identity` is JSON, and has the version of the folder's format.
     let identity = || disk.open("identity").expect("it is there");
     let text = || String::from_utf8_lossy(&identity().read(0..999).expect("it is read")).into_owned();
     let set_format = |format: u32| {
@@ -96,7 +108,7 @@ fn a_folder_of_format_1_is_migrated_and_a_later_one_is_refused() {
         identity().write(0, other.as_bytes()).expect("it is written");
     };
     set_format(1);
-    assert_eq!(open(&disk).expect("it opens").1, ["state a"]);
+    assert_eq!(replayed(&disk), ["state a"]);
     set_format(FORMAT + 1);
     assert!(matches!(open(&disk), Err(LogError::Foreign { .. })));
 }

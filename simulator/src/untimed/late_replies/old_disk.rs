@@ -1,7 +1,8 @@
-//! Runs in which a replaced disk boots again beside its replacement.
+//! Generates untimed runs in which a replaced disk boots again beside its replacement, so that two processes claim to be the same node.
+//! `Schedule` holds the cluster, the random numbers and the undelivered messages of such a run.
 //!
 //! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of that.
-//! 2. **Return.** The old disk boots, at the place after the last node.
+//! 2. **Return.** The old disk boots as an extra process, which a cluster of three addresses as n4.
 //! 3. **Split.** Some nodes talk to the old process and the others to the new one, so that both sides may seem to have a quorum. Clients
 //!    call both sides. The sides change a few times.
 //!
@@ -14,7 +15,8 @@ use crate::untimed::erased::{ActionRecorder, ErasedCluster};
 use crate::untimed::seeds::Purpose;
 use crate::untimed::{Action, UntimedCluster, WalkOptions, WalkSegment, Walker};
 
-/// Draws a run with an old disk, up to its first violation, and returns the actions that happened.
+/// Draws a run with an old disk, up to its first violation, and returns the actions that happened. `repeats` lets a request reuse an
+/// earlier response, and `lost_disks` says when a node may lose its disk.
 pub fn with_old_disk<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
@@ -30,21 +32,21 @@ pub fn with_old_disk<N: Node, O: Observer<N>>(
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut draws = Purpose::OldDisk.draws(seed);
     let (all_nodes, client) = (cluster.ids(), cluster.any_client(&mut draws));
-    let old = NodeId(all_nodes.len() as u32 + 1);
+    let old_process = NodeId(all_nodes.len() as u32 + 1);
     let mut schedule = Schedule { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect_sent();
-    let Some(mut new) = schedule.replace_a_disk(None) else { return };
+    let Some(mut new_process) = schedule.replace_a_disk(None) else { return };
     // The disk that returns need not be its node's first.
     if schedule.draws.chance(0.2) {
-        new = schedule.replace_a_disk(Some(new)).unwrap_or(new);
+        new_process = schedule.replace_a_disk(Some(new_process)).unwrap_or(new_process);
     }
-    schedule.cluster.boot(old);
-    if !schedule.cluster.is_up(old) {
+    schedule.cluster.boot(old_process);
+    if !schedule.cluster.is_up(old_process) {
         return;
     }
     schedule.collect_sent();
     for _ in 0..schedule.one_of(&[0, 1, 2, 3, 4]) {
-        schedule.split(old, new);
+        schedule.split(old_process, new_process);
     }
     if schedule.draws.chance(0.4) {
         Walker::default().walk_in(schedule.cluster, &WalkSegment::blind_walk(&mut schedule.draws));
@@ -55,8 +57,11 @@ impl Schedule<'_> {
     /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot spare the disk.
     fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
         let all_nodes = self.all_nodes.clone();
-        self.fire_timers(&all_nodes, 3 * all_nodes.len() as u32);
-        self.make_calls(&all_nodes, &all_nodes, 3);
+        // The cluster first does some work, so that the old disk has something on it.
+        let timers_per_node = 3;
+        self.fire_timers(&all_nodes, timers_per_node * all_nodes.len() as u32);
+        let max_calls = 3;
+        self.make_calls(&all_nodes, &all_nodes, max_calls);
         let mut victims = wanted.map_or(all_nodes.clone(), |node| vec![node]);
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
@@ -66,33 +71,35 @@ impl Schedule<'_> {
         let victim = self.pick_node(&victims, chance_of_preferred_target);
         let wipes = true;
         self.restart(victim, wipes);
-        let mut group = without(&all_nodes, &[victim]);
-        self.draws.shuffle(&mut group);
-        group.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
-        group.push(victim);
+        let mut connected = without(&all_nodes, &[victim]);
+        self.draws.shuffle(&mut connected);
+        connected.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
+        connected.push(victim);
         if self.draws.chance(0.75) {
             // A large cluster has many timers to fire before it notices the new disk.
-            self.wait_until_joined(victim, &group);
-            self.wait_until_joined(victim, &group);
+            self.wait_until_joined(victim, &connected);
+            self.wait_until_joined(victim, &connected);
         } else {
             // The protocol that admits the new disk may stop at any message.
             for _ in 0..self.draws.below(8) {
-                self.cluster.fire_next(&group);
+                self.cluster.fire_next(&connected);
                 self.collect_sent();
-                (0..self.draws.below(5)).for_each(|_| self.deliver_one_hop(&group));
+                (0..self.draws.below(5)).for_each(|_| self.deliver_one_hop(&connected));
             }
         }
         Some(victim)
     }
 
     /// Lets each of the two processes work with some of the other nodes, one side after the other.
-    fn split(&mut self, old: NodeId, new: NodeId) {
-        let mut others = without(&self.all_nodes, &[new]);
+    fn split(&mut self, old_process: NodeId, new_process: NodeId) {
+        let mut others = without(&self.all_nodes, &[new_process]);
         self.draws.shuffle(&mut others);
         // An algorithm that needs more than a majority makes progress only if all nodes turn from one process to the other.
-        let peers = self.one_of(&[majority(self.all_nodes.len()) - 1, others.len()]);
-        let mut sides =
-            [[&others[..peers], &[new]].concat(), [&others[others.len() - peers..], &[old]].concat()];
+        let peer_count = self.one_of(&[majority(self.all_nodes.len()) - 1, others.len()]);
+        let mut sides = [
+            [&others[..peer_count], &[new_process]].concat(),
+            [&others[others.len() - peer_count..], &[old_process]].concat(),
+        ];
         self.draws.shuffle(&mut sides);
         for side in &sides {
             if self.draws.chance(0.2) {
@@ -103,9 +110,11 @@ impl Schedule<'_> {
             if self.draws.chance(0.4) {
                 self.expire_timeouts(side);
             }
-            let rounds = self.one_of(&[0, 2, 4]);
-            self.fire_timers(side, rounds * side.len() as u32);
-            self.make_calls(side, side, 5);
+            let timers_per_node = self.one_of(&[0, 2, 4]);
+            self.fire_timers(side, timers_per_node * side.len() as u32);
+            // Clients call nodes of this side, and messages are delivered only within it.
+            let max_calls = 5;
+            self.make_calls(side, side, max_calls);
         }
     }
 }
