@@ -77,7 +77,9 @@ use start::{OpenedFolder, Startup};
 
 /// The queues from the sockets to the node hold this many inputs each. When they are full, the sockets are not read.
 const QUEUE_CAPACITY: usize = 1_024;
+/// The size of one file of the write-ahead log.
 const SEGMENT_BYTES: usize = 16 << 20;
+const TEST_SEGMENT_BYTES: usize = 64 << 10;
 
 /// The settings with which [`serve`] runs one node.
 pub struct NodeOptions {
@@ -134,7 +136,7 @@ struct NodeInfo {
 }
 
 impl NodeInfo {
-    /// Holds an address from a peer or a client to the rules of the config file.
+    /// Validates an address from a peer or a client by the rules of the config file.
     fn check_address(&self, id: NodeId, address: &str) -> Result<(), String> {
         if !(1..=MOST_NODES).contains(&id.0) {
             Err(format!("the id of a node is a number from 1 to {MOST_NODES}"))
@@ -161,19 +163,19 @@ fn incarnation(disk: u64, boots: u64) -> u64 {
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
-pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    ServeOptions::default().serve(options, booting)
+pub fn serve(options: NodeOptions, unbooted: Booting) -> Result<(), Error> {
+    ServeOptions::default().serve(options, unbooted)
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
 ///
 /// # Errors
 /// The node cannot start, or its disk fails.
-pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    ServeOptions { file: Some(file), ..ServeOptions::default() }.serve(options, booting)
+pub fn serve_file(options: NodeOptions, unbooted: Booting, file: ConfigFile) -> Result<(), Error> {
+    ServeOptions { file: Some(file), ..ServeOptions::default() }.serve(options, unbooted)
 }
 
-/// The options of a node for which [`NodeOptions`] has no room.
+/// The options of a node that [`NodeOptions`] cannot get without breaking released code.
 #[doc(hidden)]
 #[derive(Default)]
 pub struct ServeOptions {
@@ -188,10 +190,10 @@ impl ServeOptions {
     ///
     /// # Errors
     /// The node cannot start, or its disk fails.
-    pub fn serve(self, options: NodeOptions, booting: Booting) -> Result<(), Error> {
+    pub fn serve(self, options: NodeOptions, unbooted: Booting) -> Result<(), Error> {
         let is_embedded = self.embedding.is_some();
         let mut folder = None;
-        let result = run(options, booting, self, &mut folder);
+        let result = run(options, unbooted, self, &mut folder);
         if is_embedded {
             folder.iter().for_each(embedded::wait_until_unlocked);
         } else {
@@ -202,26 +204,26 @@ impl ServeOptions {
 }
 
 /// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the services, and runs the event
-/// loop. The folder stays locked as long as `locked` has a strong reference.
+/// loop. The folder stays locked as long as `locked_folder` has a strong reference.
 fn run(
     mut options: NodeOptions,
-    mut booting: Booting,
+    mut unbooted: Booting,
     ServeOptions { file, embedding, has_lost_disk }: ServeOptions,
-    locked: &mut Option<Weak<dyn Folder>>,
+    locked_folder: &mut Option<Weak<dyn Folder>>,
 ) -> Result<(), Error> {
-    if booting.needs_connections() {
+    if unbooted.needs_connections() {
         return Err(Error::Setup(format!(
             "{} asks for links like TCP (`Node::reconnected`), and real nodes may lose a message without a notice: it runs only in the simulator",
             options.algorithm
         )));
     }
-    let meter = options.meter.take();
+    let metrics_callback = options.meter.take();
     let NodeOptions { config, id, algorithm, node_config, .. } = &options;
     let (id, member) = (*id, config.require(*id)?);
-    let nodes_may_change = booting.settings().replicates_members();
-    if let Some(gap) = config.gap().filter(|_| !nodes_may_change) {
+    let nodes_may_change = unbooted.settings().replicates_members();
+    if let Some(missing_id) = config.gap().filter(|_| !nodes_may_change) {
         return Err(Error::Setup(format!(
-            "the config has no {gap}; number the nodes of {algorithm} from 1, without gaps"
+            "the config has no {missing_id}; number the nodes of {algorithm} from 1, without gaps"
         )));
     }
     let may_leave_loopback = config.certs.is_some() || file.as_ref().is_none_or(|file| file.plaintext);
@@ -249,22 +251,23 @@ fn run(
         .map_err(|source| LogError::Disk { path: member.data.clone(), source })?;
     let (folder, segment_bytes): (Arc<dyn Folder>, _) = match options.is_forgetful {
         // This folder loses unsynced writes when the process is killed, as a disk does in a power failure.
-        true => (Arc::new(Forgetful { folder, pause: Duration::from_millis(2) }), 64 << 10),
+        true => (Arc::new(Forgetful { folder, pause: Duration::from_millis(2) }), TEST_SEGMENT_BYTES),
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
-    *locked = Some(Arc::downgrade(&folder));
+    *locked_folder = Some(Arc::downgrade(&folder));
     let cluster = config.name.clone();
     let algorithm = algorithm.clone();
     let data = &member.data;
-    let members = FirstMembers::new(config, &algorithm, node_config, booting.settings());
+    let members = FirstMembers::new(config, &algorithm, node_config, unbooted.settings());
     // The table remembers each peer's data folder, in order to refuse a peer that has lost its data.
     let peer_table = peer_table::PeerTable::read(data, &members)?;
+    // This closure makes the handshake with the peers, in which they check the node's data folder.
     let greet = &|greeting: &_, time_limit| {
         let current = live_config.get();
         runtime.block_on(outbound::greet(&current.config, current.tls.as_ref(), greeting, time_limit))
     };
     let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
-    let start = Startup {
+    let startup = Startup {
         options: &options,
         data,
         folder,
@@ -274,16 +277,16 @@ fn run(
         peer_table: &peer_table,
         has_lost_disk,
         begins_with_all,
-        encodes_field_names: booting.has_names(),
+        encodes_field_names: unbooted.has_names(),
     };
-    let mut data_folder = start.open(&mut *booting)?;
+    let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
     if begins_with_all && data_folder.meta.first_members.is_none() {
         // The program that embeds this node may start its peers next.
         announce_start();
     }
     // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
-    if !runtime.block_on(start.wait_for_all(
+    if !runtime.block_on(startup.wait_for_all(
         &mut data_folder,
         live_config.get().tls.as_ref(),
         &mut controls,
@@ -293,33 +296,42 @@ fn run(
     let OpenedFolder { opened, meta, greeting, session_numbers } = data_folder;
     let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
     // An earlier release may have logged a user's types without field names. Such a log is replaced by a snapshot that has them.
-    if let Some(parts) = booting.converted() {
+    if let Some(parts) = unbooted.converted() {
         snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
     }
     let (listener, metrics_listener) = bind()?;
-    let disk = identity.disk;
+    // The number grows each time the node's disk is replaced.
+    let disk_number = identity.disk;
     let boots = identity.boots;
     let records = log.records();
-    let life = incarnation(disk, boots);
+    let incarnation_number = incarnation(disk_number, boots);
     let node_config = node_config.clone();
-    let mut clock = clock::Clock::start(booting.clock_bound());
+    let mut clock = clock::Clock::start(unbooted.clock_bound());
     // Tests create this file to put the clock a day ahead.
     if options.is_forgetful && data.join("wrong-clock").exists() {
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }
-    booting.set_wall_clock(clock.at_boot);
-    booting.set_disk_nonce(profile::disk_id(disk, identity.folder).nonce.map_or(0, u32::from));
+    unbooted.set_wall_clock(clock.at_boot);
+    unbooted.set_disk_nonce(profile::disk_id(disk_number, identity.folder).nonce.map_or(0, u32::from));
     let recorder = options.record.as_ref().map(|folder| {
         let cluster = cluster.clone();
         let algorithm = algorithm.clone();
         let node_config = node_config.clone();
         let nodes = members.ids.iter().map(|id| id.0).fold(config.last_id(), u32::max);
-        let life =
-            Life { cluster, algorithm, nodes, node_config, node: id, life, disk, booted: SystemTime::now() };
+        let recording_header = Life {
+            cluster,
+            algorithm,
+            nodes,
+            node_config,
+            node: id,
+            life: incarnation_number,
+            disk: disk_number,
+            booted: SystemTime::now(),
+        };
         let unwritable = |error| {
             Error::Setup(format!("--record {}: {error}; give each run a folder of its own", folder.display()))
         };
-        Recorder::create(folder, &life).map_err(unwritable)
+        Recorder::create(folder, &recording_header).map_err(unwritable)
     });
 
     let info = Arc::new(NodeInfo {
@@ -342,13 +354,22 @@ fn run(
     });
     let peers = outbound::Peers::start(&info, &control)?;
     let mut outputs = Outputs {
-        calls: calls::Calls::new(id, disk, session_numbers),
+        calls: calls::Calls::new(id, disk_number, session_numbers),
         peers,
         long_answers: client_limits::LongAnswerBudget::new(),
     };
-    let seed = RandomState::new().hash_one(life);
-    let machine =
-        booting.boot(Boot { id, life, disk, records, seed, recorder: recorder.transpose()? }, &mut outputs);
+    let seed = RandomState::new().hash_one(incarnation_number);
+    let machine = unbooted.boot(
+        Boot {
+            id,
+            life: incarnation_number,
+            disk: disk_number,
+            records,
+            seed,
+            recorder: recorder.transpose()?,
+        },
+        &mut outputs,
+    );
     if store_limit.is_some() && machine.report().is_none_or(|report| report.store_bytes.is_none()) {
         crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
     }
@@ -371,11 +392,11 @@ fn run(
     if let Some(listener) = metrics_listener {
         listener::serve_pages(listener, control.clone());
     }
-    if let Some((interval, mut meter)) = meter {
+    if let Some((interval, mut on_metrics)) = metrics_callback {
         let control = control.clone();
         tokio::spawn(async move {
             while let Some(metrics) = ask(&control, Control::Metrics).await {
-                meter(metrics);
+                on_metrics(metrics);
                 tokio::time::sleep(interval).await;
             }
         });
@@ -398,9 +419,9 @@ fn run(
 /// Sends a request to the event loop. Returns `None` if the loop has ended.
 async fn ask<T>(
     control: &mpsc::UnboundedSender<Control>,
-    question: fn(oneshot::Sender<T>) -> Control,
+    request: fn(oneshot::Sender<T>) -> Control,
 ) -> Option<T> {
     let (sender, answer) = oneshot::channel();
-    control.send(question(sender)).ok()?;
+    control.send(request(sender)).ok()?;
     answer.await.ok()
 }

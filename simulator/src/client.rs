@@ -6,6 +6,9 @@
 //! client with a deadline does. After the faults, clients give up no call if the algorithm promises to answer each one.
 //!
 //! Each client has a slot in the list of clients, which such a successor takes over.
+//!
+//! A run that is being shrunk has a `deviation_log`, through which every random decision passes: a call, a pause, or the loss and delay
+//! of a packet. While it records, the log returns the drawn value. In a replay it returns the listed value, or else a fault-free default.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -51,8 +54,9 @@ struct Client {
     /// The node that the client asks next.
     via: NodeId,
     open: Option<OpenCall>,
+    /// The client's only timer: for its next call, its next retry, or giving up.
     alarm: Alarm,
-    /// The draws of the newest call. The first one says how long the client thinks before it.
+    /// The random numbers of the newest call. The first one says how long the client thinks before it.
     draws: Draws,
     /// The random state of the client's link to the nodes, which decides each packet's loss and delay.
     to_nodes: Lane,
@@ -69,6 +73,7 @@ struct OpenCall {
     /// How often the client has started over instead of giving up.
     restarts: usize,
     is_write: bool,
+    /// The node that the first attempt went to.
     first_via: NodeId,
     /// Whether the client awaits a response from the last node that it asked. Otherwise it is backing off after a redirect.
     awaits_answer: bool,
@@ -196,26 +201,30 @@ impl Engine<'_> {
         }
         let think_time = client.draws.within(&self.config.client.think);
         match self.deviation_log {
-            Some(_) => self.schedule_logged_call(slot, think_time),
+            Some(_) => self.record_or_replay_next_call(slot, think_time),
             None => self.set_alarm(slot, self.now.after(think_time)),
         }
     }
 
     /// Records the next call, or replays it. In the safety phase of a replay, clients make only the listed calls.
     #[cold]
-    fn schedule_logged_call(&mut self, slot: u32, think_time: Duration) {
-        let (client, Some(log)) = (&mut self.clients.slots[slot as usize], &mut self.deviation_log) else {
+    fn record_or_replay_next_call(&mut self, slot: u32, think_time: Duration) {
+        let (client, Some(deviation_log)) = (&mut self.clients.slots[slot as usize], &mut self.deviation_log)
+        else {
             return;
         };
         let id = client.id;
         let number = client.number + 1;
         if self.phase != Phase::Safety {
-            let think_time =
-                log.pause(DrawPlace::of_pause(id, number, 0), &self.config.client.think, think_time);
+            let think_time = deviation_log.pause(
+                DrawPlace::of_pause(id, number, 0),
+                &self.config.client.think,
+                think_time,
+            );
             return self.set_alarm(slot, self.now.after(think_time));
         }
         let drawn = Call { client: id, number, at: self.now.after(think_time), via: client.via };
-        let Some(Call { number, at, via, .. }) = log.call(drawn) else { return };
+        let Some(Call { number, at, via, .. }) = deviation_log.call(drawn) else { return };
         // Shrinking may have removed earlier calls, so skip their numbers. Making the call adds the 1 again.
         client.number = number - 1;
         client.via = via;
@@ -296,17 +305,17 @@ impl Engine<'_> {
         // Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely.
         // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
         let overtime_timeout = self.overtime_timeout().filter(|_| self.retries_for_ever_at(slot).is_some());
-        let try_for = overtime_timeout.unwrap_or(self.config.client.try_for);
+        let attempt_timeout = overtime_timeout.unwrap_or(self.config.client.try_for);
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
         client.via = via;
         open.awaits_answer = true;
         let caller = Caller { client: client.id, number: client.number, via };
-        let alarm = self.now.after(try_for).min(open.give_up_at);
+        let alarm = self.now.after(attempt_timeout).min(open.give_up_at);
         let call = open.call;
         let mut delivery = self.links.model.delivery(&mut client.to_nodes);
-        if let Some(log) = &mut self.deviation_log {
-            delivery = log.request(client.id, client.number, delivery);
+        if let Some(deviation_log) = &mut self.deviation_log {
+            delivery = deviation_log.request(client.id, client.number, delivery);
         }
         self.set_alarm(slot, alarm);
         self.counts.sent += 1;
@@ -332,8 +341,8 @@ impl Engine<'_> {
         match self.clients.find(caller.client) {
             Some(client) => {
                 let mut delivery = self.links.model.delivery(&mut client.from_nodes);
-                if let Some(log) = &mut self.deviation_log {
-                    delivery = log.answer(client.id, caller.number, delivery);
+                if let Some(deviation_log) = &mut self.deviation_log {
+                    delivery = deviation_log.answer(client.id, caller.number, delivery);
                 }
                 self.carry(packet, delivery, || Event::Answer(packet, caller));
             }
@@ -391,9 +400,10 @@ impl Engine<'_> {
                 let Some(open) = &mut client.open else { return };
                 open.awaits_answer = false;
                 let mut back_off_time = client.draws.within(&self.config.client.back_off);
-                if let Some(log) = &mut self.deviation_log {
-                    let at = DrawPlace::of_pause(client.id, client.number, client.draws.count_drawn());
-                    back_off_time = log.pause(at, &self.config.client.back_off, back_off_time);
+                if let Some(deviation_log) = &mut self.deviation_log {
+                    let pause_key = DrawPlace::of_pause(client.id, client.number, client.draws.count_drawn());
+                    back_off_time =
+                        deviation_log.pause(pause_key, &self.config.client.back_off, back_off_time);
                 }
                 let alarm = self.now.after(back_off_time).min(open.give_up_at);
                 self.set_alarm(slot, alarm);

@@ -1,7 +1,11 @@
 //! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `injection` executes its decisions.
 //!
-//! Each [`FaultSource`] has its own state and its own draws, so that one can be left out without moving the others. Some faults are aimed
-//! at a favourite: a node that the algorithm names, such as its leader.
+//! Faults come from a random schedule for each kind of fault, from the rules of a scenario, or from the list of a shrunk run. Each such
+//! [`FaultSource`] has its own state and its own random numbers (`Draws`), so that one can be left out without moving the others. A
+//! source goes through a cycle: `plan` draws the time of its next fault, and at that time `draw_for_class` or `draw_for_rule` draws the
+//! `Injection`.
+//!
+//! Some faults are aimed at one of the `preferred_victims`, which the algorithm names: usually its leader.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -55,21 +59,11 @@ pub(crate) enum Injection {
         announcement: Option<InjectedFault>,
     },
     /// A crash that waits until its victim reaches `point`, such as a step that writes.
-    CrashSoon {
-        victims: Vec<NodeId>,
-        down_for: u64,
-        point: CrashPoint,
-    },
-    Wipe {
-        victim: Option<NodeId>,
-        down_for: u64,
-    },
-    Fault {
-        action: FaultAction,
-        victims: Vec<NodeId>,
-        until: Time,
-        draws: Draws,
-    },
+    CrashSoon { victims: Vec<NodeId>, down_for: u64, point: CrashPoint },
+    /// A crash that also erases the victim's disk. The victim stays down for `down_for` nanoseconds.
+    Wipe { victim: Option<NodeId>, down_for: u64 },
+    /// Any other fault, such as a partition or a slow disk. A fault that cuts links has them in `action`, and lists no victims.
+    Fault { action: FaultAction, victims: Vec<NodeId>, until: Time, draws: Draws },
 }
 
 #[derive(Clone, Default)]
@@ -78,7 +72,8 @@ pub(crate) struct Nemesis {
     schedules: BTreeMap<FaultKind, Strikes>,
     /// The targets, such as a follower or a link, that replace the `who` of a scenario's actions, by rule and action from 1.
     targets: BTreeMap<(usize, usize), Target>,
-    classes: Vec<SourceState>,
+    /// The states of the three variants of `FaultSource`, indexed by kind, rule and deviation.
+    random_kinds: Vec<SourceState>,
     rules: Vec<SourceState>,
     deviations: Vec<SourceState>,
     /// How many rules wait for their predicates to hold.
@@ -118,7 +113,7 @@ impl Nemesis {
 
     fn state_of(&mut self, source: FaultSource) -> &mut SourceState {
         let (states, number) = match source {
-            FaultSource::Random(kind) => (&mut self.classes, kind as usize),
+            FaultSource::Random(kind) => (&mut self.random_kinds, kind as usize),
             FaultSource::Rule(number) => (&mut self.rules, number.into()),
             FaultSource::Deviation(number) => (&mut self.deviations, number.into()),
         };
@@ -214,42 +209,42 @@ impl Nemesis {
     pub(crate) fn end(&mut self) -> Vec<OngoingFault> {
         self.is_over = true;
         self.waiting_rules = 0;
-        let all = self.classes.iter_mut().chain(&mut self.rules).chain(&mut self.deviations);
+        let all = self.random_kinds.iter_mut().chain(&mut self.rules).chain(&mut self.deviations);
         all.filter_map(|state| state.ongoing.take()).collect()
     }
 }
 
-/// Faults by class.
+/// Faults from the random schedule of each kind.
 impl Nemesis {
-    /// Chooses the planned fault of a class. Returns `None` if it can never have a victim.
+    /// Chooses the planned fault of a kind. Returns `None` if it can never have a victim.
     pub(crate) fn draw_for_class(
         &mut self,
         kind: FaultKind,
-        favourites: &[NodeId],
+        preferred_victims: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Injection> {
-        let lasts = &self.schedules.get(&kind)?.lasts.clone();
+        let durations = &self.schedules.get(&kind)?.lasts.clone();
         let mut draws = self.take_draws(FaultSource::Random(kind))?;
-        let until = now.after(draws.within(lasts));
+        let until = now.after(draws.within(durations));
         let is_aimed = draws.chance(config.nemesis.at_favourite);
-        let aimed_at = draws.pick(favourites).copied().filter(|_| is_aimed);
+        let aimed_at = draws.pick(preferred_victims).copied().filter(|_| is_aimed);
         // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use `aimed_victim`.
         let aimed_victim = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
         let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
         let cut = match kind {
-            FaultKind::Crash => return Some(draw_crash(config, aimed_victim, lasts, draws)),
+            FaultKind::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
             FaultKind::PowerFailure => {
                 return Some(crash_together(
                     FaultKind::PowerFailure,
                     config.nodes_that_may_fail(),
-                    lasts,
+                    durations,
                     draws,
                 ));
             }
             FaultKind::Wipe => {
                 let victim = aimed_victim.or_else(|| any_victim(&mut draws));
-                return Some(Injection::Wipe { victim, down_for: nanos(draws.within(lasts)) });
+                return Some(Injection::Wipe { victim, down_for: nanos(draws.within(durations)) });
             }
             FaultKind::Partition | FaultKind::Flapping => {
                 partition::two_way(config.nodes, aimed_at, &mut draws)
@@ -270,14 +265,15 @@ impl Nemesis {
 fn draw_crash(
     config: &Config,
     aimed_victim: Option<NodeId>,
-    lasts: &Range<Duration>,
+    durations: &Range<Duration>,
     mut draws: Draws,
 ) -> Injection {
     let mut nodes = config.nodes_that_may_fail();
     draws.shuffle(&mut nodes);
-    let how_many = draws.below(4);
+    // A crash that is not aimed hits all nodes in one case of four, a minority in another, and otherwise one node.
+    let size_choice = draws.below(4);
     let waits_for_point = draws.chance(0.5);
-    let victims = match (aimed_victim, how_many) {
+    let victims = match (aimed_victim, size_choice) {
         (Some(aimed_victim), _) => vec![aimed_victim],
         (None, 0) => nodes,
         // Crash the nodes beyond a majority. `min` is for an empty list, whose majority is 1.
@@ -288,55 +284,55 @@ fn draw_crash(
         return Injection::NoVictim;
     }
     if victims.len() == 1 && waits_for_point {
-        let down_for = nanos(draws.within(lasts));
+        let down_for = nanos(draws.within(durations));
         // The crash interrupts a step that writes, or the release of the outputs that waited for an fsync.
         let point = if draws.chance(0.5) { CrashPoint::InAStep } else { CrashPoint::InARelease };
         return Injection::CrashSoon { victims, down_for, point };
     }
     let kind =
         if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
-    crash_together(kind, victims, lasts, draws)
+    crash_together(kind, victims, durations, draws)
 }
 
 /// Crashes the victims now. Each stays down for a time of its own.
 fn crash_together(
     kind: FaultKind,
     victims: Vec<NodeId>,
-    lasts: &Range<Duration>,
+    durations: &Range<Duration>,
     mut draws: Draws,
 ) -> Injection {
     let announcement = (victims.len() > 1).then(|| InjectedFault::new(kind, &victims));
-    let victims = victims.into_iter().map(|victim| (victim, nanos(draws.within(lasts)))).collect();
+    let victims = victims.into_iter().map(|victim| (victim, nanos(draws.within(durations)))).collect();
     Injection::Crash { victims, announcement }
 }
 
-/// Faults by rule.
+/// Faults from the rules of a scenario.
 impl Nemesis {
     /// Decides on the planned fault of a rule: one of its actions. `matching_node` is the node for which its predicate holds.
     pub(crate) fn draw_for_rule(
         &mut self,
         rule: u16,
         matching_node: Option<NodeId>,
-        favourites: &[NodeId],
+        preferred_victims: &[NodeId],
         running: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Injection> {
         let mut draws = self.take_draws(FaultSource::Rule(rule))?;
-        let actions = &config.scenario.as_ref()?.rules.get(usize::from(rule))?.pick;
-        let &(action, nth) = draws.pick(&Vec::from_iter(actions.iter().zip(1..)))?;
+        let alternatives = &config.scenario.as_ref()?.rules.get(usize::from(rule))?.pick;
+        let &(action, nth) = draws.pick(&Vec::from_iter(alternatives.iter().zip(1..)))?;
         let until = now.after(draws.within(&action.lasts));
         let injection = match self.targets.get(&(usize::from(rule) + 1, nth)) {
             Some(target) => {
-                let may_fail =
-                    |id: &NodeId| action.does.is_of_links() || !config.tolerance.spared.contains(id);
+                let fault = action.does;
+                let may_fail = |id: &NodeId| fault.is_of_links() || !config.tolerance.spared.contains(id);
                 let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
-                let victims = target.resolve(favourites, &candidates, &mut draws);
+                let victims = target.resolve(preferred_victims, &candidates, &mut draws);
                 let victims = victims.into_iter().flatten().filter(may_fail).collect();
                 injection_of_action(config.nodes, action, Some(target), victims, until, draws)
             }
             None => {
-                let victims = draw_victims(config, action, matching_node, favourites, &mut draws);
+                let victims = draw_victims(config, action, matching_node, preferred_victims, &mut draws);
                 injection_of_action(config.nodes, action, None, victims, until, draws)
             }
         };
@@ -353,11 +349,12 @@ fn injection_of_action(
     until: Time,
     mut draws: Draws,
 ) -> Option<Injection> {
+    let fault = action.does;
     let first = *victims.first()?;
-    let aimed = (action.who != Who::Any || target.is_some()).then_some(first);
+    let aimed_at = (action.who != Who::Any || target.is_some()).then_some(first);
     // Several victims, but not all nodes, can form one side of a partition.
     let is_a_side = (2..nodes as usize).contains(&victims.len());
-    let cut = match (action.does.kind(), action.shape) {
+    let cut = match (fault.kind(), action.shape) {
         (FaultKind::Crash, _) => {
             let announcement = Some(InjectedFault::new(FaultKind::Crash, &victims));
             let down = |victim| (victim, nanos(draws.within(&action.lasts)));
@@ -372,19 +369,20 @@ fn injection_of_action(
         (FaultKind::OneWay | FaultKind::Partition | FaultKind::Flapping, None)
             if let Some(target) = target =>
         {
-            target.cut(action.does, &victims, nodes)
+            target.cut(fault, &victims, nodes)
         }
-        (FaultKind::OneWay, _) => partition::one_way(nodes, aimed, &mut draws),
+        (FaultKind::OneWay, _) => partition::one_way(nodes, aimed_at, &mut draws),
         (FaultKind::Partition | FaultKind::Flapping, None | Some(Shape::Halves)) if is_a_side => {
             Some(partition::isolate(nodes, &victims))
         }
         (FaultKind::Partition | FaultKind::Flapping, Some(shape)) => {
-            partition::with_shape(shape, nodes, aimed, &mut draws)
+            partition::with_shape(shape, nodes, aimed_at, &mut draws)
         }
-        (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed, &mut draws),
+        (FaultKind::Partition | FaultKind::Flapping, None) => partition::two_way(nodes, aimed_at, &mut draws),
         _ => None,
     };
-    let action = match action.does.kind() {
+    let action = match fault.kind() {
+        // A filter drops the messages of one kind.
         FaultKind::Filter => FaultAction::Filter(action.kind.clone()),
         // A cut may need more nodes than there are.
         other => FaultAction::new(other, cut)?,
@@ -398,10 +396,11 @@ fn draw_victims(
     config: &Config,
     action: &Action,
     matching_node: Option<NodeId>,
-    favourites: &[NodeId],
+    preferred_victims: &[NodeId],
     draws: &mut Draws,
 ) -> Vec<NodeId> {
-    let mut nodes = match action.does.is_of_links() {
+    let fault = action.does;
+    let mut nodes = match fault.is_of_links() {
         true => (1..=config.nodes).map(NodeId).collect(),
         false => config.nodes_that_may_fail(),
     };
@@ -413,8 +412,9 @@ fn draw_victims(
         Who::All => nodes.len(),
         Who::Favourite | Who::It | Who::Node(_) => {
             let wanted = match action.who {
-                Who::Favourite => draws.pick(favourites).copied(),
+                Who::Favourite => draws.pick(preferred_victims).copied(),
                 Who::Node(id) => Some(id),
+                // `Who::It` is the node for which the rule's predicate holds.
                 _ => matching_node,
             };
             return wanted.into_iter().filter(|node| nodes.contains(node)).collect();

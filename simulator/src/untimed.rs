@@ -1,8 +1,8 @@
 //! Runs without time: lists of actions, and the shortest one that ends in the same violation.
 //!
 //! A failing run of the simulator has thousands of steps, and their times say little. What matters is which node received what, in which
-//! order. [`Extract`] watches a run and writes that order down as [`Action`]s. An [`UntimedCluster`] executes such a list under the whole
-//! contract. [`minimise`] removes what the violation does not need.
+//! order. [`Extract`] watches a run and writes that order down as [`Action`]s. An [`UntimedCluster`] executes such a list, with the same
+//! guarantees about disks, timers and links as the simulator. [`minimise`] removes what the violation does not need.
 //!
 //! # Why it shrinks
 //!
@@ -11,8 +11,9 @@
 //! 2. *Addresses are relative.* "The newest RequestVote from n1 to n2" still names a message when an
 //!    earlier election is removed, and with it the term in all later messages. Lists that address messages by content
 //!    hardly shrink at all.
-//! 3. *Nothing is decided early.* A message that is never delivered is lost. A disk syncs only when a delivery needs it to (rule 1 of the
-//!    contract), so that a crash may lose every record that no delivery relied on. An early send relies on no record.
+//! 3. *Nothing is decided early.* A message that is never delivered is lost. A disk syncs only when a delivery needs it to, since a
+//!    message leaves only after the records before it are durable. So a crash may lose every record that no delivery relied on. A message
+//!    from `send_early` relies on no record.
 //!
 //! # Random choices
 //!
@@ -22,13 +23,14 @@
 //! # Time in an untimed cluster
 //!
 //! A list is a run with perfect clocks and very uneven delays. Time goes on by a millisecond for each
-//! action, and to the earliest moment that the contract allows when a timer fires (rule 4). So nodes that
+//! action, and when a timer fires, to the start of that timer's range of delays. So nodes that
 //! read `now()` can be replayed too. A violation that needs *wrong* clocks cannot: the list does not
 //! fail, and the violation needs the times of its run ([`deviations`](crate::deviations)). The clock of a node whose disk was replaced
 //! begins at zero with each boot, as that of a real node does.
 //!
 //! The debugger has a clock, and gives each of its actions a time in place of that millisecond.
 
+// These modules define actions, execute them, and extract them from a timed run.
 mod action;
 pub use action::{Action, Address};
 
@@ -45,6 +47,8 @@ mod extract;
 pub use extract::{Extract, RecordedStep};
 
 mod interactive;
+
+// These modules generate random untimed runs for sweeps.
 mod erased;
 mod seeds;
 mod view_summary;
@@ -71,6 +75,7 @@ pub use race::with_race;
 mod liveness_phase;
 pub use liveness_phase::{LivenessCheck, run_fault_free};
 
+// These modules shrink a failing list of actions.
 mod judge;
 pub use judge::{Counterexample, Judge, is_same, play};
 #[doc(hidden)]

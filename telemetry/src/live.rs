@@ -70,7 +70,7 @@ pub enum ExportError {
     /// The endpoint has never answered. A retry may succeed once a collector listens there.
     #[error(
         "nothing accepts OTLP over {} at {endpoint}: {why}; is Jaeger up, and is this its {} by default)?",
-        protocol_name(.endpoint), port(.endpoint)
+        protocol_name(.endpoint), default_port_phrase(.endpoint)
     )]
     Unreachable {
         /// The collector's URL.
@@ -81,7 +81,7 @@ pub enum ExportError {
     /// A request timed out. A retry may succeed.
     #[error(
         "{endpoint} gave no answer within {waited:?}, after {accepted} spans; is this its {} by default)?",
-        port(.endpoint)
+        default_port_phrase(.endpoint)
     )]
     NoAnswer {
         /// The collector's URL.
@@ -125,15 +125,15 @@ fn protocol_name(endpoint: &str) -> &'static str {
     if endpoint.trim_end_matches('/').matches('/').count() > 2 { "HTTP" } else { "gRPC" }
 }
 
-/// Names the usual port of the protocol. Each message closes the parenthesis with ` by default)`.
-fn port(endpoint: &str) -> &'static str {
+/// Returns the middle of the question "is this its gRPC port (4317 by default)?", which several errors end with.
+fn default_port_phrase(endpoint: &str) -> &'static str {
     if protocol_name(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
 }
 
 /// A server that does not implement the export is probably not a collector, so the message suggests the usual port.
 fn port_hint(endpoint: &str, code: Code) -> String {
     match code {
-        Code::Unimplemented => format!("; is this its {} by default)?", port(endpoint)),
+        Code::Unimplemented => format!("; is this its {} by default)?", default_port_phrase(endpoint)),
         _ => String::new(),
     }
 }
@@ -213,13 +213,13 @@ impl Exporter {
 
     /// Connects, and retries for a moment, because a collector that is starting refuses connections.
     fn open(&mut self) -> Result<(), String> {
-        let patience = self.target.patience.connect;
+        let connect_timeout = self.target.patience.connect;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
-            let failure = match self.client.connect(patience) {
+            let failure = match self.client.connect(connect_timeout) {
                 Some(Ok(())) => return Ok(()),
                 Some(Err(failure)) => failure,
-                None => return Err(format!("it took longer than {patience:?}")),
+                None => return Err(format!("it took longer than {connect_timeout:?}")),
             };
             match self.back_off(&failure, attempt, waited, Duration::MAX) {
                 Some(wait) => waited += wait,
@@ -233,8 +233,8 @@ impl Exporter {
     ///
     /// # Errors
     /// Any but [`ExportError::BadEndpoint`].
-    pub fn export(&mut self, spans: &Spans, ends: SystemTime) -> Result<u64, ExportError> {
-        let Delivery { accepted, rejected, warnings, .. } = self.deliver(spans, ends)?;
+    pub fn export(&mut self, spans: &Spans, run_ends_at: SystemTime) -> Result<u64, ExportError> {
+        let Delivery { accepted, rejected, warnings, .. } = self.deliver(spans, run_ends_at)?;
         if rejected == 0 {
             return Ok(accepted);
         }
@@ -243,34 +243,34 @@ impl Exporter {
         Err(ExportError::Rejected { endpoint, rejected, why, accepted })
     }
 
-    /// Sends all spans, so that the run ends at that moment: Jaeger's search looks at recent times only. A collector that is busy is
+    /// Sends all spans, so that the run ends at `run_ends_at`: Jaeger's search looks at recent times only. A collector that is busy is
     /// asked again ([`Backoff`]).
     ///
     /// The ids are this export's own, and not those of the run: Jaeger would put two exports of one run into the same traces.
     ///
     /// # Errors
     /// The collector did not take a request.
-    pub fn deliver(&mut self, spans: &Spans, ends: SystemTime) -> Result<Delivery, ExportError> {
+    pub fn deliver(&mut self, spans: &Spans, run_ends_at: SystemTime) -> Result<Delivery, ExportError> {
         let ids = ExportIds::new();
         self.ids = Some(ids);
-        let change = |(trace, at, title): (TraceId, Time, &str)| Change {
+        let leader_change = |(trace, at, title): (TraceId, Time, &str)| Change {
             at,
             title: title.to_owned(),
             trace: ids.trace(trace),
         };
-        let leaders = spans.leaders().map(change).collect();
+        let leaders = spans.leaders().map(leader_change).collect();
         let mut delivery = Delivery { run: ids.to_string(), leaders, ..Delivery::default() };
-        let epoch = Epoch::ending_at(ends, spans);
+        let epoch = Epoch::ending_at(run_ends_at, spans);
         let is_json = self.target.is_json && self.target.protocol == Protocol::Http;
         for batch in otlp::batches(spans, ids, if is_json { REQUEST_BYTES_FOR_JSON } else { REQUEST_BYTES }) {
             let sent = batch.spans.len() as u64;
             let payload = || Payload::Spans(&batch.resource, batch.span_data(epoch, ids));
-            let partial = self.send(&payload, delivery.accepted)?;
-            let rejected = sent.min(u64::try_from(partial.rejected_spans).unwrap_or(0));
+            let partial_success = self.send(&payload, delivery.accepted)?;
+            let rejected = sent.min(u64::try_from(partial_success.rejected_spans).unwrap_or(0));
             delivery.accepted += sent - rejected;
             delivery.rejected += rejected;
             // A collector may also warn about spans that it accepted.
-            let reason = printable(&partial.error_message);
+            let reason = printable(&partial_success.error_message);
             let is_new = !reason.is_empty() && !delivery.warnings.contains(&reason);
             if is_new && delivery.warnings.len() < MAX_WARNINGS {
                 delivery.warnings.push(reason);
@@ -291,10 +291,10 @@ impl Exporter {
         accepted: u64,
     ) -> Result<ExportTracePartialSuccess, ExportError> {
         let began = Instant::now();
-        let patience = self.target.patience.answer;
+        let request_timeout = self.target.patience.answer;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
-            let attempt_timeout = patience.min(self.target.time_left(began));
+            let attempt_timeout = request_timeout.min(self.target.time_left(began));
             let failure = match self.client.send(payload(), attempt_timeout) {
                 Some(Ok(answer)) => {
                     self.has_answered = true;
@@ -304,7 +304,7 @@ impl Exporter {
                 // A server that stays silent this long is not a collector, or would not be helped by a retry.
                 None => {
                     let endpoint = self.target.endpoint();
-                    return Err(ExportError::NoAnswer { endpoint, waited: patience, accepted });
+                    return Err(ExportError::NoAnswer { endpoint, waited: request_timeout, accepted });
                 }
             };
             self.has_answered |= !failure.is_unanswered;
@@ -317,8 +317,10 @@ impl Exporter {
                 return Err(ExportError::Unreachable { endpoint, why: failure.why });
             }
             let FailedAttempt { code, why, is_retryable, retry_after, .. } = failure;
-            let why = match (retry_after.filter(|asked| !asked.is_zero()), attempt) {
-                (Some(asked), 1) if is_retryable => format!("{why} (it asks for a retry after {asked:?})"),
+            let why = match (retry_after.filter(|requested_delay| !requested_delay.is_zero()), attempt) {
+                (Some(requested_delay), 1) if is_retryable => {
+                    format!("{why} (it asks for a retry after {requested_delay:?})")
+                }
                 (_, 1) => why,
                 _ => format!("{why} (after {attempt} attempts)"),
             };
@@ -335,17 +337,19 @@ impl Exporter {
         waited: Duration,
         time_left: Duration,
     ) -> Option<Duration> {
-        let Target { patience, mut backoff, .. } = self.target;
+        let Target { patience: timeouts, mut backoff, .. } = self.target;
         if failure.is_unanswered && !self.has_answered {
-            // Perhaps there is no collector at all.
-            backoff.in_all = backoff.in_all.min(patience.connect);
+            // Perhaps there is no collector at all, so the total time of all retries is cut to the connect timeout.
+            backoff.in_all = backoff.in_all.min(timeouts.connect);
         }
         // A collector that has answered before will probably be reachable again.
         let is_retryable = failure.is_retryable || failure.is_unanswered && self.has_answered;
-        let asked = failure.retry_after;
-        let wait = backoff.wait(attempt, waited, asked).filter(|wait| is_retryable && *wait <= time_left)?;
+        let requested_delay = failure.retry_after;
+        let wait = backoff
+            .wait(attempt, waited, requested_delay)
+            .filter(|wait| is_retryable && *wait <= time_left)?;
         // The jitter must not undercut the delay that the collector asked for.
-        let pause = jittered(wait).max(asked.unwrap_or_default());
+        let pause = jittered(wait).max(requested_delay.unwrap_or_default());
         self.client.sleep(pause);
         Some(wait)
     }

@@ -1,7 +1,13 @@
 //! The [`Narrator`] trait, with which an algorithm groups its steps into traces and names their spans.
 //!
-//! A step is one input that a node handles, with its effects. A [`Story`] is the key of one trace. A row is a span of a summary trace. A
-//! `Note` is an algorithm's description of an event, and a view is the summary of a node's state.
+//! The span builder calls a narrator for each step, which is one input that a node handles. For an election in Raft, a narrator returns:
+//!
+//! * a [`Story`], the key of the trace that the step belongs to: `election term=3 n2`;
+//! * a `Turn` for each change of role: n2 asks for votes, and later leads;
+//! * a `question`, which names the span of each request: `vote`;
+//! * a `Verdict`, the reply that this span shows: `no: voted for n1`.
+//!
+//! By default, turns and verdicts come from the `Note` with which the algorithm describes an event.
 use std::{
     borrow::Cow,
     fmt::{self, Write},
@@ -24,7 +30,7 @@ pub struct Story {
     pub(crate) trace_kind: TraceKind,
 }
 
-/// A call's id is not a string, because a real node looks each call up several times.
+/// The key of a trace. A call's key is not a string, because a real node looks each call up several times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum TraceName {
     Text(String),
@@ -48,6 +54,7 @@ pub(crate) enum RootOwner {
     Network,
 }
 
+/// Decides where the outcome on the root span of a trace comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TraceKind {
     /// The narrator reports the outcome. If the node crashes first, the crash is the outcome.
@@ -113,11 +120,11 @@ impl Story {
 
 /// Returns the generic prefix of a title. It ends before the first colon, bracket, or word that contains a number or a value.
 pub(crate) fn title_without_values(title: &str) -> &str {
-    let is_particular = |c: char| c.is_ascii_digit() || ":=\"'([{".contains(c);
-    let Some(particular) = title.find(is_particular) else { return title };
-    match title[particular..].starts_with([':', '(', '[', '{']) {
-        true => title[..particular].trim_end(),
-        false => title[..particular].rfind(' ').map_or("", |space| &title[..space]),
+    let begins_value = |c: char| c.is_ascii_digit() || ":=\"'([{".contains(c);
+    let Some(value_start) = title.find(begins_value) else { return title };
+    match title[value_start..].starts_with([':', '(', '[', '{']) {
+        true => title[..value_start].trim_end(),
+        false => title[..value_start].rfind(' ').map_or("", |space| &title[..space]),
     }
 }
 
@@ -140,6 +147,7 @@ pub fn first_word(value: &dyn fmt::Display) -> String {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub(crate) text: Cow<'static, str>,
+    /// `None` if the reply neither grants nor refuses the request.
     pub(crate) yes: Option<bool>,
     pub(crate) cause: Option<Story>,
 }
@@ -256,6 +264,7 @@ pub enum Task {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Round {
+    /// The name of the phase, such as `prepare`.
     pub(crate) what: &'static str,
     pub(crate) began: Time,
     pub(crate) votes: Vec<(NodeId, Option<Time>)>,
@@ -282,18 +291,18 @@ impl Round {
         Round { is_announcement: true, ..Round::new(what, at, Vec::new(), Vec::new()) }
     }
 
-    /// Names the row of the round. The node's own vote counts.
+    /// Names the span of the round. The node's own vote counts.
     pub(crate) fn name(&self) -> String {
-        let yes = 1 + self.votes.iter().filter_map(|vote| vote.1).count();
-        let all = 1 + self.votes.len();
-        match (all, &self.calls[..]) {
+        let counted_votes = 1 + self.votes.iter().filter_map(|&(_, arrived_at)| arrived_at).count();
+        let voters = 1 + self.votes.len();
+        match (voters, &self.calls[..]) {
             (1, _) => self.what.to_owned(),
-            (_, []) => format!("election: won, {yes} of {all} votes"),
-            _ => format!("{}: {yes} of {all} votes", self.what),
+            (_, []) => format!("election: won, {counted_votes} of {voters} votes"),
+            _ => format!("{}: {counted_votes} of {voters} votes", self.what),
         }
     }
 
-    /// Lists the voter, the name and the end of the row of each vote.
+    /// Lists the voter, the name and the end of the span of each vote.
     pub(crate) fn vote_rows(&self, end: Time) -> impl Iterator<Item = (NodeId, &'static str, Time)> {
         let describe = |at: Option<Time>| if at.is_some() { "yes" } else { "no vote in time" };
         self.votes.iter().map(move |&(voter, at)| (voter, describe(at), at.unwrap_or(end)))

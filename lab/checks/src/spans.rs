@@ -1,7 +1,7 @@
-//! Builds the spans of a run as `synod run` exports them, and checks their names.
+//! Test helpers that build the OpenTelemetry spans of a simulated run, as `synod run` exports them, and check their names.
 //!
-//! A row is a span as Jaeger lists it. `tell` converts recorded steps to spans, and the algorithm's narrator groups them into traces.
-//! `is_story` selects the summary traces, which link to their messages instead of containing them.
+//! Only summary traces are checked. These show one call or one event of the cluster, and link to their messages instead of containing
+//! them.
 use std::collections::BTreeSet;
 
 use synod_lab_core::{Fault, RunDefaults, Simulated};
@@ -20,33 +20,36 @@ pub fn spans<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> (
     (spans, outcome)
 }
 
-/// The number of characters that Jaeger shows of a row at depth three, on the screen of a small laptop.
+/// The number of characters that Jaeger shows of a span's name at depth three, on the screen of a small laptop.
 const MAX_NAME_CHARS: usize = 30;
 
 /// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with the default faults. Names are
 /// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis, must fit on the screen.
 pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
-    let mut rows = BTreeSet::new();
+    let mut name_pairs = BTreeSet::new();
+    let nodes = 5;
+    let seconds = 10;
     for seed in 1..=4 {
-        let (spans, _) = spans::<A>(seed, &size(5, calls, 10), &Fault::DEFAULT);
+        let (spans, _) = spans::<A>(seed, &size(nodes, calls, seconds), &Fault::DEFAULT);
         let without_digits = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
-        for Trace { spans, .. } in spans.traces.iter().filter(|trace| trace.is_story()) {
-            for row in spans {
-                let short_name = row.name.split(" (").next().unwrap_or_default();
+        let summary_traces = spans.traces.iter().filter(|trace| trace.is_story());
+        for Trace { spans, .. } in summary_traces {
+            for span in spans {
+                let short_name = span.name.split(" (").next().unwrap_or_default();
                 assert!(
-                    row.parent.is_none() || short_name.chars().count() <= MAX_NAME_CHARS,
+                    span.parent.is_none() || short_name.chars().count() <= MAX_NAME_CHARS,
                     "{short_name:?} is too long"
                 );
-                let parent_row = spans.iter().find(|parent_row| Some(parent_row.id) == row.parent);
-                rows.insert((
-                    parent_row.map_or(String::new(), |parent_row| without_digits(&parent_row.name)),
-                    without_digits(&row.name),
+                let parent = spans.iter().find(|parent| Some(parent.id) == span.parent);
+                name_pairs.insert((
+                    parent.map_or(String::new(), |parent| without_digits(&parent.name)),
+                    without_digits(&span.name),
                 ));
             }
         }
     }
-    for (parent_row, row) in wanted {
-        let exists = rows.contains(&((*parent_row).to_owned(), (*row).to_owned()));
-        assert!(exists, "{} has no {row:?} below {parent_row:?}: {rows:#?}", A::NAME);
+    for (parent, span) in wanted {
+        let exists = name_pairs.contains(&((*parent).to_owned(), (*span).to_owned()));
+        assert!(exists, "{} has no {span:?} below {parent:?}: {name_pairs:#?}", A::NAME);
     }
 }

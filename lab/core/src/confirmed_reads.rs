@@ -7,6 +7,12 @@
 //!
 //! The check uses vector clocks (Mattern 1989), of which a message carries the one entry that matters: the latest step of the receiver that
 //! the sender had seen. So the node that answers must hear from each member of the quorum directly, and not through other nodes.
+//!
+//! ```text
+//! step 10   a client begins a read at n1
+//! step 11   n1 sends a heartbeat to n2    sent_in: 11
+//! step 14   n2 replies to n1              sent_in: 14, has_seen: 11; n2 confirms the read, because 11 > 10
+//! ```
 use std::collections::{BTreeMap, VecDeque};
 
 use synod_protocol::{
@@ -45,6 +51,9 @@ pub(crate) struct ReadQuorumCheck<N: Node> {
     tracker: Tracker,
 }
 
+/// Identifies a send by the number of its step, and its index among that step's effects.
+type EffectId = (u64, u32);
+
 /// The non-generic part of the monitor, which is compiled only once.
 #[derive(Clone, Default)]
 struct Tracker {
@@ -52,8 +61,8 @@ struct Tracker {
     pending_reads: BTreeMap<ClientId, (u64, u64)>,
     /// For each node, the latest stamp that it has received from each other node.
     received: Vec<Vec<Stamp>>,
-    /// For each node, the messages that have not left it: step, effect, and the latest step of the addressee that it had seen then.
-    unsent: Vec<VecDeque<((u64, u32), u64)>>,
+    /// For each node, the messages that have not left it, each with the `has_seen` of its future stamp.
+    unsent: Vec<VecDeque<(EffectId, u64)>>,
     in_flight: Packets,
     /// Whether any read that needs a confirmation was answered.
     has_checked: bool,
@@ -158,20 +167,22 @@ impl Tracker {
     }
 
     /// Records what the node knows in the step that sends a message. The message carries nothing newer, however late it leaves.
-    fn on_queued(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
-        let has_seen = entry_of(entry_of(&mut self.received, id), to).sent_in;
-        entry_of(&mut self.unsent, id).push_back((output, has_seen));
+    fn on_queued(&mut self, id: NodeId, to: NodeId, send: EffectId) {
+        let latest_from_addressee = entry_of(entry_of(&mut self.received, id), to);
+        let has_seen = latest_from_addressee.sent_in;
+        entry_of(&mut self.unsent, id).push_back((send, has_seen));
     }
 
-    /// Stamps a message as it leaves its node. `output` is its step and the index of its effect. Messages mostly leave in order, after
+    /// Stamps a message as it leaves its node. Messages mostly leave in order, after
     /// the node's fsync, but one from `send_early` overtakes those that wait.
-    fn on_sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
+    fn on_sent(&mut self, id: NodeId, packet: PacketId, send: EffectId) {
         let unsent = entry_of(&mut self.unsent, id);
-        let oldest = unsent.pop_front_if(|(other, _)| *other == output);
+        let oldest = unsent.pop_front_if(|(other, _)| *other == send);
         let found =
-            oldest.or_else(|| unsent.remove(unsent.binary_search_by_key(&output, |(other, _)| *other).ok()?));
+            oldest.or_else(|| unsent.remove(unsent.binary_search_by_key(&send, |(other, _)| *other).ok()?));
         if let Some((_, has_seen)) = found {
-            self.in_flight.insert(packet, Stamp { sent_in: output.0, has_seen });
+            let (sent_in, _) = send;
+            self.in_flight.insert(packet, Stamp { sent_in, has_seen });
         }
     }
 
@@ -190,11 +201,15 @@ impl Tracker {
         if quorum.reached(&mut confirms) {
             return Ok(());
         }
-        let silent: Vec<_> =
+        let unconfirming: Vec<_> =
             quorum.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
-        let silent =
-            if silent.is_empty() { "its quorum, which has no members,".into() } else { silent.join(", ") };
-        let message = format!("{id} answered read {number} of {client}, and {silent} had not confirmed it");
+        let unconfirming = if unconfirming.is_empty() {
+            "its quorum, which has no members,".into()
+        } else {
+            unconfirming.join(", ")
+        };
+        let message =
+            format!("{id} answered read {number} of {client}, and {unconfirming} had not confirmed it");
         Err(Violation::new(CONFIRMED_READS, message))
     }
 }
@@ -237,13 +252,13 @@ impl<N: Node> Observer<N> for ReadQuorumCheck<N> {
                     }
                 }
             }
-            (StepKind::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
-                self.tracker.on_sent(id, *packet, (*cause, *effect));
+            (StepKind::Sent { packet, to: Place::Node(_), cause: sending_step, effect }, Place::Node(id)) => {
+                self.tracker.on_sent(id, *packet, (*sending_step, *effect));
             }
             (StepKind::Crashed { .. }, Place::Node(id)) => entry_of(&mut self.tracker.unsent, id).clear(),
-            (StepKind::Duplicated { packet, twin }, _) => {
+            (StepKind::Duplicated { packet, twin: duplicate }, _) => {
                 if let Some(stamp) = self.tracker.in_flight.get(*packet) {
-                    self.tracker.in_flight.insert(*twin, stamp);
+                    self.tracker.in_flight.insert(*duplicate, stamp);
                 }
             }
             (StepKind::Dropped { packet, .. }, _) => {

@@ -1,7 +1,7 @@
-//! The plain data that the functions of a [`Subject`](crate::Subject) take and return. `counterexample` and `stage` re-export it.
+//! Counterexamples, and the inputs and results of shrinking them, replaying them and stepping through them in the debugger.
 //!
-//! An action is one move of an untimed run, such as a delivery, a timeout or a crash. A timed run has deviations instead: its calls,
-//! faults and unusual delays.
+//! These types name no type of an algorithm, so they can pass through [`Subject`](crate::Subject), the table of an algorithm's
+//! type-erased functions. The modules `counterexample` and `stage` (the debugger's back end) re-export them.
 use std::collections::BTreeSet;
 
 use serde::Serialize;
@@ -35,7 +35,7 @@ pub struct Counterexample {
     pub seed: Option<u64>,
     /// The size of the cluster.
     pub nodes: u32,
-    /// The settings of each node. With a list of actions, they also hold the [liars](Counterexample::liars), if there are any.
+    /// The settings of each node. With a list of actions, they also hold the plan of any [Byzantine nodes](Counterexample::liars).
     pub node: Json,
     /// The violation that the run ends in.
     pub violation: Violation,
@@ -52,7 +52,7 @@ pub enum Schedule {
     Timed(Box<Config>),
 }
 
-/// An action.
+/// One action of a run without times, such as a delivery, a timeout or a crash.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
     /// The action as a line of a replay file.
@@ -66,7 +66,7 @@ pub struct Line {
 pub struct Found {
     /// The counterexample after shrinking.
     pub counterexample: Counterexample,
-    /// The number of actions before shrinking, or of deviations for a timed run.
+    /// The number of actions before shrinking, or for a timed run that of its calls, faults and unusual delays.
     pub before: Option<usize>,
     /// How much work shrinking took.
     pub effort: Effort,
@@ -141,10 +141,10 @@ pub struct Scene {
     pub missing: Vec<Missing>,
 }
 
-/// An enabled action.
+/// An enabled action that the debugger offers to its user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Choice {
-    /// `deliver`, `fire`, `crash`, `boot` or `ask`.
+    /// `deliver`, `fire`, `crash`, `boot`, or `ask` for a client's call.
     pub kind: &'static str,
     /// The node at which the action happens, or `None` for a client.
     pub node: Option<NodeId>,
@@ -173,7 +173,7 @@ pub struct ConvertedSteps {
     pub diverged: Option<NodeId>,
 }
 
-/// A message that could have arrived.
+/// A message that never arrived in a failing run. The debugger offers to deliver it, to show what would have happened then.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Missing {
     /// How many actions had happened when the message could have arrived.

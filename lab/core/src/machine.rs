@@ -1,7 +1,8 @@
-//! Connects a user's state machine to the harnesses, whichever algorithm replicates it.
+//! Lets a user's state machine be simulated, model-checked and run on real nodes, whichever algorithm replicates it.
 //!
-//! The lab crates of Raft, Multi-Paxos and chain replication each have a type that implements [`Replication`] with the functions here.
-//! Users find all of it in `synod::machine`.
+//! A user implements `Workload` for a machine such as `Bank`, and then names a type such as `Raft<Bank>`. The lab crates of Raft,
+//! Multi-Paxos and chain replication implement [`Replication`] for such types, with the hidden functions here. Users find all of it in
+//! `synod::machine`.
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{
     Algorithm, ClientId, StateMachine,
@@ -39,7 +40,7 @@ pub trait Workload: StateMachine {
     fn draw(draws: &mut Draws) -> Self::Command;
 }
 
-/// An algorithm that replicates a user's state machine, such as `Raft<Bank>`.
+/// An algorithm that replicates a user's state machine, such as `Raft<Bank>`. The supertrait lets it be model-checked.
 pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
     /// A one-line description.
     #[doc(hidden)]
@@ -50,7 +51,7 @@ pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
     #[doc(hidden)]
     const RESTORABLE: Option<crate::restore::Restorable> = None;
 
-    /// Returns the steps after which a cluster of three nodes takes calls.
+    /// Returns the fixed steps with which a model check begins, such as an election. After them, a cluster of three nodes takes calls.
     #[doc(hidden)]
     fn opening() -> Vec<Opening<Self::Node>>;
 }
@@ -64,10 +65,11 @@ pub type Command<A> = CommandOf<<A as Algorithm>::Node>;
 pub fn model_check<A: Replication>(
     clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
 ) -> ModelCheck<A> {
-    ModelCheck::of_scope(scope::<A>(clients))
+    ModelCheck::of_scope(small_scope::<A>(clients))
 }
 
-fn scope<A: Replication>(
+/// Returns the bounds of a model check: the cluster, the fixed steps before the search, each client's requests, and the allowed faults.
+fn small_scope<A: Replication>(
     clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
 ) -> Scope<A::Node> {
     let scripts =
@@ -75,24 +77,31 @@ fn scope<A: Replication>(
     let scripts = Vec::from_iter(scripts);
     let requests = scripts.iter().map(Vec::len).sum::<usize>().try_into().unwrap_or(u8::MAX);
     let budget = Budget { crashes: 1, requests, ..Budget::default() };
-    let about = "concurrent commands, while a node crashes";
-    Scope { opening: A::opening(), scripts, ..Scope::new("small", about, 3, A::config(3), budget) }
+    let nodes = 3;
+    let description = "concurrent commands, while a node crashes";
+    Scope {
+        opening: A::opening(),
+        scripts,
+        ..Scope::new("small", description, nodes, A::config(nodes), budget)
+    }
 }
 
 /// Returns the scopes of `synod check`: one client writes, and another reads if the workload has reads.
 #[doc(hidden)]
 pub fn scopes<A: Replication>() -> Vec<Scope<A::Node>> {
-    let example = example::<<A::Node as Replica>::Machine>;
-    vec![scope::<A>([false, true].map(|is_read| example(is_read).or_else(|| example(!is_read))))]
+    let example_command = example_command::<<A::Node as Replica>::Machine>;
+    vec![small_scope::<A>(
+        [false, true].map(|is_read| example_command(is_read).or_else(|| example_command(!is_read))),
+    )]
 }
 
 /// Finds a read or a write among the first commands of the workload.
-fn example<M: Workload>(is_read: bool) -> Option<M::Command> {
+fn example_command<M: Workload>(is_read: bool) -> Option<M::Command> {
     let draw = |nth| M::draw(&mut Draws::new(0, Site::Workload, 0, nth));
     (1..=10_000).map(draw).find(|command| M::is_read_only(command) == is_read)
 }
 
-/// Lists an algorithm for a program that has several: see `synod::machine::main_of`.
+/// Returns an algorithm's entry in the registry of a command-line program that has several: see `synod::machine::main_of`.
 pub const fn listing<A: Replication>() -> Listing {
     Listing {
         #[cfg(feature = "nodes")]
@@ -108,11 +117,12 @@ pub fn request<N: Replica<Machine: Workload>>(_: ClientId, _: u64, draws: &mut D
 }
 
 /// Implements [`Simulated::typed`](crate::Simulated::typed): it reads a command as JSON. A variant without fields needs no quotation marks.
+/// The text is what a user has typed, and the error lists examples of valid commands.
 #[doc(hidden)]
 pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
     let quoted = || codec::from_text_strictly(&format!("\"{text}\"")).ok().filter(|_| !text.is_empty());
     codec::from_text_strictly(text).ok().or_else(quoted).map(N::request_for).ok_or_else(|| {
-        let examples = [false, true].into_iter().filter_map(example::<N::Machine>);
+        let examples = [false, true].into_iter().filter_map(example_command::<N::Machine>);
         Vec::from_iter(examples.filter_map(|it| serde_json::to_string(&it).ok())).join(" or ")
     })
 }

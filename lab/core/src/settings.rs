@@ -1,8 +1,8 @@
 //! The one path from a user's settings to the configuration of a run: merge all of them, validate the result, and then derive
 //! what was not given. So a setting makes the same run as a flag, with `--set` or `--over`, and in a scenario.
 //!
-//! A scenario is a fault-injection script, whose `knobs` are settings. A run has a `safety` phase with faults, and then a liveness phase.
-//! Clients `think` between calls, unless an open loop starts calls at a fixed rate. A lecture is a small run for teaching.
+//! The sources are, in rising priority: the algorithm's defaults, the settings (`knobs`) of a fault-injection scenario, and the command
+//! line. The result is the simulator's `Config`, and the nodes' own configuration as JSON.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Fault, Override, Scenario};
 
@@ -30,7 +30,7 @@ pub struct Settings {
     pub scenario: Option<Scenario>,
     /// The settings of the simulator and of the nodes, by name.
     pub set: Vec<Override>,
-    /// Whether the run is a lecture, which has a short liveness phase in which all nodes are healed.
+    /// Whether the run is a small one for teaching, with a short liveness phase in which all nodes are healed.
     pub is_lecture: bool,
 }
 
@@ -44,20 +44,21 @@ impl Settings {
     ///
     /// # Errors
     /// Fails if a setting is unknown, has an invalid value, or does not fit the others.
-    pub fn resolve(&self, subject: &Subject, seed: u64) -> Result<(Config, Json), String> {
-        let mut config = self.merge(subject, seed)?;
-        check_size(subject, &config)?;
+    pub fn resolve(&self, algorithm: &Subject, seed: u64) -> Result<(Config, Json), String> {
+        let mut config = self.merge(algorithm, seed)?;
+        check_size(algorithm, &config)?;
         self.derive_pace(&mut config);
-        let node =
-            configure(subject, &mut config, &node_knobs::node_overrides(self.active_scenario(), &self.set))?;
+        let node_overrides = node_knobs::node_overrides(self.active_scenario(), &self.set);
+        let node_config = configure(algorithm, &mut config, &node_overrides)?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
             config.tolerance.needed = Some(config.nodes);
         }
         // Add Byzantine nodes only if the settings ask for them.
-        subject.table().byzantine.plan(&mut config, false);
+        let draws_byzantine_by_default = false;
+        algorithm.table().byzantine.plan(&mut config, draws_byzantine_by_default);
         config.check().map_err(|error| error.to_string())?;
-        Ok((config, node))
+        Ok((config, node_config))
     }
 
     fn active_scenario(&self) -> Option<&Scenario> {
@@ -69,12 +70,14 @@ impl Settings {
         of_scenario.chain(&self.set).any(|(given, _)| given == name)
     }
 
-    fn merge(&self, subject: &Subject, seed: u64) -> Result<Config, String> {
+    /// Builds the simulator's configuration from all sources. Settings of the nodes are left out.
+    fn merge(&self, algorithm: &Subject, seed: u64) -> Result<Config, String> {
         let faults = match (&self.faults, self.active_scenario()) {
             (Some(faults), _) => &faults[..],
             (None, Some(_)) => &[],
-            (None, None) => subject.faults,
+            (None, None) => algorithm.faults,
         };
+        // `Config::safety` is the length of the phase with faults, which the liveness phase follows.
         let RunDefaults { nodes, clients, operations, sim_time: safety, .. } = self.usual;
         // The times in a user's scenario are fractions of the run, so by default its faults end with the time and not with the calls.
         let operations = if self.scenario.is_some() { u64::MAX } else { operations };
@@ -92,7 +95,7 @@ impl Settings {
         Ok(config)
     }
 
-    /// Derives the time between calls, and the time that the liveness phase allows for calls at that pace.
+    /// Derives the clients' think time between calls, and the time that the liveness phase allows for calls at that pace.
     fn derive_pace(&self, config: &mut Config) {
         if !self.is_given("client.think") {
             let mut paced = config.clone();
@@ -116,8 +119,8 @@ impl Settings {
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     let mut warnings = Vec::new();
     for (index, (name, value)) in set.iter().enumerate() {
-        if let Some((_, last)) = set[index + 1..].iter().rfind(|it| it.0 == *name).filter(|it| it.1 != *value)
-        {
+        let last_override = set[index + 1..].iter().rfind(|(other, _)| other == name);
+        if let Some((_, last)) = last_override.filter(|(_, last)| last != value) {
             warnings.push(format!("{name} is given twice: {last} replaces {value}"));
         }
     }
@@ -129,8 +132,9 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     }
     for (name, value) in config.workload() {
         let words = value.split(|c: char| !c.is_alphanumeric());
-        let mut named = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
-        if let Some(node) = named.find(|node| !(1..=config.places().into()).contains(node)) {
+        let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
+        let highest_node_id = config.places();
+        if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
             let nodes = config.nodes;
             warnings.push(format!(
                 "load.{name} names n{node}, and the nodes are n1 to n{nodes}, so that part tests nothing"

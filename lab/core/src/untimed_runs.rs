@@ -3,6 +3,9 @@
 //!
 //! In an untimed run, any message may be delayed without bound. Single faults rarely lead to two leaders, or to a reply that
 //! comes a term or a disk too late; these schedules do within thousands of seeds.
+//!
+//! Each kind of run draws a `Setup` (the cluster and its settings), boots it with an observer of the invariants, generates actions, and
+//! checks the result. A check of liveness appends a fault-free phase, in which every client must get a response.
 use std::cell::RefCell;
 
 use synod_protocol::{ConfigOf, Violation};
@@ -31,8 +34,8 @@ pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<
 
 /// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<Found> {
-    let (found, node) = first_failure::<A>(config, &mut |_| true)?;
-    shrink::<A>(found, Some(config.seed), node, &config.liars.plan, SHRINK_BUDGET)
+    let (found, node_config) = first_failure::<A>(config, &mut |_| true)?;
+    shrink::<A>(found, Some(config.seed), node_config, &config.liars.plan, SHRINK_BUDGET)
 }
 
 /// A run that ends in a violation, and the settings of its nodes.
@@ -40,7 +43,8 @@ type FailingRun<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::
 
 #[inline(never)]
 fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
-    if why_only_timed::<A>().is_some() {
+    let needs_timed_runs = why_only_timed::<A>().is_some();
+    if needs_timed_runs {
         return None;
     }
     if UntimedLimits::of(config).only_old_disk {
@@ -60,20 +64,26 @@ const SEARCH_KEY: u64 = 1_010;
 const OLD_DISK_KEY: u64 = 1_020;
 const RACE_KEY: u64 = 1_021;
 
-/// The default of `old_disk.share`.
+/// Returns the random numbers that set up this seed's `nth` run of the kind `key`.
+fn setup_draws(config: &Config, key: u64, nth: u64) -> Draws {
+    Draws::new(config.seed, Site::Swarm, key, nth)
+}
+
+/// The share of seeds that have a run with an old disk, unless `old_disk.share` is set.
 const OLD_DISK_SHARE: f64 = 0.25;
 
 /// A seed begins new walks until they have taken this many steps.
 const WALKED_STEPS: u64 = 2_000;
 
-/// A cluster may take hardly any step in a walk.
+/// This limit ends the walks of a cluster that takes hardly any steps.
 const MAX_WALKS: u64 = 8;
 
-fn walks<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
+/// Runs random walks without guidance, and returns the first that fails.
+fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let mut steps = 0;
     for nth in 0..MAX_WALKS {
-        let draws = &mut Draws::new(run.seed, Site::Swarm, WALKS_KEY, nth);
-        let setup = Setup::<A>::for_walks(run, draws);
+        let draws = &mut setup_draws(config, WALKS_KEY, nth);
+        let setup = Setup::<A>::for_walks(config, draws);
         let invariants = RefCell::new(setup.checker.watch());
         let mut cluster = setup.boot(&invariants);
         let actions = setup.walk(&mut cluster, &mut Walker::default(), &WalkSegment::blind_walk(draws));
@@ -88,35 +98,37 @@ fn walks<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
     None
 }
 
-fn late_replies<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
-    let setup =
-        Setup::<A>::for_late_replies(run, &mut Draws::new(run.seed, Site::Swarm, LATE_REPLIES_KEY, 0));
+/// Makes a run in which the reply to an old request arrives just when its receiver waits for such a reply again.
+fn late_replies<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
+    let setup = Setup::<A>::for_late_replies(config, &mut setup_draws(config, LATE_REPLIES_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);
-    let actions = setup.run_with_late_replies(&mut cluster, run.seed);
+    let actions = setup.run_with_late_replies(&mut cluster, config.seed);
     setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }
 
 /// Runs a race, in which rival nodes take turns to complete one round trip with the same voters.
-fn race<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
-    let setup = Setup::<A>::for_walks(run, &mut Draws::new(run.seed, Site::Swarm, RACE_KEY, 0));
+fn race<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
+    let setup = Setup::<A>::for_walks(config, &mut setup_draws(config, RACE_KEY, 0));
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);
-    let actions = setup.run_with_race(&mut cluster, run.seed);
+    let actions = setup.run_with_race(&mut cluster, config.seed);
     // A race must stay cheap, so it has no fault-free phase.
     setup.check(&mut cluster, actions, Checks::Safety)
 }
 
-fn old_disk<A: Simulated>(run: &Config) -> Option<FailingRun<A>> {
-    let draws = &mut Draws::new(run.seed, Site::Swarm, OLD_DISK_KEY, 0);
-    let default = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
-    if !Setup::<A>::may_lose_disks(run) || draws.unit() >= run.extra().old_disk_share.unwrap_or_else(default)
+/// In some seeds, makes a run in which a node's disk is replaced, and the old disk later boots again.
+fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
+    let draws = &mut setup_draws(config, OLD_DISK_KEY, 0);
+    let default_share = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
+    if !Setup::<A>::may_lose_disks(config)
+        || draws.unit() >= config.extra().old_disk_share.unwrap_or_else(default_share)
     {
         return None;
     }
-    let setup = Setup::<A>::for_old_disk(run, draws);
+    let setup = Setup::<A>::for_old_disk(config, draws);
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);
-    let actions = setup.run_with_old_disk(&mut cluster, run.seed);
+    let actions = setup.run_with_old_disk(&mut cluster, config.seed);
     setup.check(&mut cluster, actions, Checks::SafetyAndLiveness)
 }

@@ -1,6 +1,7 @@
-//! The plain data of a hosted node: what traces, replay files and disks hold.
+//! The messages, timers, requests, events and disk records of the simulated node that wraps a third-party library.
 //!
-//! A hosted node is the simulated node that wraps a third-party library. A chore is an operator's periodic action.
+//! One node type serves four kinds of library: replicated logs, membership protocols, replicated data types, and services with requests
+//! of their own. The library's messages and writes are opaque bytes. Traces and replay files store these types, so their names are fixed.
 use std::{
     collections::BTreeSet,
     fmt,
@@ -54,14 +55,15 @@ impl<'de> Deserialize<'de> for Name {
     }
 }
 
+/// A message of the library, or a notification for the node that wraps it.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Message {
     Library {
         kind: Name,
         bytes: Bytes,
     },
-    /// A node sends this to itself. Messages wait for earlier writes, so its arrival proves that the `nth` sync of the incarnation
-    /// `life` is complete.
+    /// A node sends this to itself. Messages wait for earlier writes, so its arrival proves that the `nth` sync is complete.
+    /// `life` numbers the boot of the node in which that sync began.
     Synced {
         life: u64,
         nth: u64,
@@ -102,10 +104,11 @@ pub(crate) fn digest(value: &impl std::hash::Hash) -> u64 {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Timer {
+    /// The library's periodic `tick` is due.
     Tick,
     /// The library hands over the writes and messages that it has queued.
     Flush,
-    /// The chore at this index among those of the cluster.
+    /// A periodic action of an operator is due. The number is an index into the cluster's list `chores`.
     Chore(usize),
 }
 
@@ -119,6 +122,7 @@ impl fmt::Debug for Timer {
     }
 }
 
+/// A client's request. Each kind of library gets one of the variants.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request {
@@ -143,12 +147,13 @@ impl fmt::Debug for Request {
         match self {
             Request::Store(command) => write!(f, "{command}"),
             Request::Members => f.write_str("members"),
-            Request::Edit(draw) => write!(f, "edit {draw}"),
+            Request::Edit(random_number) => write!(f, "edit {random_number}"),
             Request::Own(json) => f.write_str(json),
         }
     }
 }
 
+/// A node's answer to a client.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Response {
@@ -175,10 +180,12 @@ impl fmt::Debug for Response {
     }
 }
 
+/// A change that the node reports to the checks and to timelines.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Event {
-    /// `call` is `None` for an entry of the library's own. `state` is a digest of all calls that took effect so far.
+    /// The node applied the log entry at `index`. `call` is `None` for an entry of the library's own.
+    /// `state` is a digest of all calls that took effect so far.
     Applied {
         index: u64,
         call: Option<(ClientId, u64)>,
@@ -221,7 +228,8 @@ impl protocol::Event for Event {
 pub(crate) enum Record {
     Boot,
     Write(Bytes),
-    /// A clone of the storage, which need not be serialisable, and so stays in [`Clones`](crate::disk::Clones).
+    /// The library saved a clone of its in-memory storage. That need not be serialisable, so this record only counts it, and the clone
+    /// stays in [`Clones`](crate::disk::Clones).
     Clone,
 }
 
@@ -230,6 +238,7 @@ pub(crate) enum Record {
 pub(crate) struct Records {
     pub(crate) boots: u64,
     pub(crate) writes: Vec<Bytes>,
+    /// The number of durable `Record::Clone`s, which selects the saved storage that survives a crash.
     pub(crate) clones: u64,
 }
 

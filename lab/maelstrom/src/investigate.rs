@@ -1,8 +1,8 @@
-//! A whole test: chooses the mode, runs and checks, and repeats and shrinks a failure.
+//! Runs one test of `synod maelstrom`: chooses the mode, plays a `Plan` of timed requests and faults, and checks the history. A failure
+//! in virtual time is then repeated and shrunk.
 //!
-//! A plan is the list of timed requests and faults. Programs run in virtual time under a tracer, in virtual time by their own cooperation
-//! (stepped, which they request with a hello line), or in real time. `start` launches a program in virtual time, and is `None` for real
-//! time. A node breaks a run if it cannot be tested further, as when it exits.
+//! The programs under test run in one of three modes: `Virtual`, in which a tracer controls their clocks; `Stepped`, in which they report
+//! the end of each step themselves, also in virtual time; or `Real`, on the wall clock.
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -27,7 +27,7 @@ pub struct CheckedRun {
     pub verdict: Verdict,
     /// The reasons for the verdict.
     pub findings: Findings,
-    /// The last lines of stderr of the node that broke the run.
+    /// The last lines of stderr of the node that ended the run early, for example by exiting.
     pub stderr: Vec<String>,
 }
 
@@ -69,7 +69,8 @@ impl CheckedRun {
         calls.max_by_key(|call| (call.reply.is_some(), call.ended)).map(|call| call.ended)
     }
 
-    /// Names the failure, so that another run can be compared with it. Floods and missing programs are not worth repeating.
+    /// Names the failure, so that another run can be compared with it. Returns `None` if the run passed or is not worth repeating,
+    /// as when a program is missing or floods its output.
     fn failure(&self) -> Option<String> {
         match self.run.broken.as_ref().map(|broken| &broken.why) {
             Some(Stopped::Exited(how)) if !self.run.calls.is_empty() => Some(how.clone()),
@@ -84,10 +85,10 @@ impl CheckedRun {
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
         // `first_call_of_request` pairs the index of each played request with the index of the first call that it caused.
-        let named: Vec<usize> =
+        let named_requests: Vec<usize> =
             self.run.first_call_of_request.iter().filter(is_named).map(|(item, _)| *item).collect();
         let is_kept = |(index, item): &(usize, &Planned)| {
-            named.contains(index) || matches!(item.action, Action::Fault(..))
+            named_requests.contains(index) || matches!(item.action, Action::Fault(..))
         };
         self.run.played.iter().enumerate().filter(is_kept).map(|(_, item)| item.clone()).collect()
     }
@@ -112,27 +113,30 @@ impl Test {
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> io::Result<Report> {
-        let (mut mode, mut why) =
-            match (self.mode, self.mode.is_none_or(|it| it == Mode::Virtual).then(traced::available)) {
-                (Some(_), Some(Err(why))) => {
-                    return Err(io::Error::other(format!("--mode virtual: {why}; use --mode real")));
-                }
-                (Some(mode), _) => (mode, "as --mode asks".to_owned()),
-                (None, Some(Err(why))) => (Mode::Real, format!("because {why}")),
-                (None, _) => (Mode::Virtual, "because this system can trace the program".to_owned()),
-            };
+        let may_need_tracer = self.mode.is_none_or(|mode| mode == Mode::Virtual);
+        let tracer_support = may_need_tracer.then(traced::available);
+        let (mut mode, mut why) = match (self.mode, tracer_support) {
+            (Some(_), Some(Err(why))) => {
+                return Err(io::Error::other(format!("--mode virtual: {why}; use --mode real")));
+            }
+            (Some(mode), _) => (mode, "as --mode asks".to_owned()),
+            (None, Some(Err(why))) => (Mode::Real, format!("because {why}")),
+            (None, _) => (Mode::Virtual, "because this system can trace the program".to_owned()),
+        };
         let mut test = self.clone();
         // Unless the user chose the mode, the first run may show that the program needs another. The test then starts once more in that
         // mode.
         loop {
             let began = Instant::now();
             let first = test.play(plan, mode.driver(), folder, progress)?;
-            let stopped = first.run.broken.as_ref().map(|broken| &broken.why);
-            (mode, why) = match stopped.filter(|why| matches!(why, Stopped::Unsupported(_))) {
+            let stop_reason = first.run.broken.as_ref().map(|broken| &broken.why);
+            (mode, why) = match stop_reason.filter(|reason| matches!(reason, Stopped::Unsupported(_))) {
                 _ if test.mode.is_none() && first.run.asked_for_stepped_mode => {
                     (Mode::Stepped, "because the program asks for it".into())
                 }
-                Some(what) if test.mode.is_none() => (Mode::Real, format!("because the program {what}")),
+                Some(unsupported) if test.mode.is_none() => {
+                    (Mode::Real, format!("because the program {unsupported}"))
+                }
                 _ => {
                     let took = began.elapsed();
                     let folder = folder.map(Path::to_owned);
@@ -147,22 +151,24 @@ impl Test {
         }
     }
 
-    /// Plays and checks a plan once, and writes its files if there is a folder.
+    /// Plays and checks a plan once, and writes its files if there is a folder. Without a driver, the programs run in real time.
     ///
     /// # Errors
     /// Fails if a file cannot be written.
     pub fn play(
         &self,
         plan: &Plan,
-        start: Option<Start<'_>>,
+        virtual_time_driver: Option<Start<'_>>,
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> io::Result<CheckedRun> {
         let logs = folder.map(files::prepare).transpose()?;
-        let running = |second| progress(&format!("running: {second} s"));
-        let run =
-            self.engine(plan, start, logs.as_deref(), Trace::new(folder.is_some())).run_to_end(&running);
-        self.check_and_write_files(plan, run, start.is_none(), folder, progress)
+        let keeps_steps = folder.is_some();
+        let report_second = |second| progress(&format!("running: {second} s"));
+        let run = self
+            .engine(plan, virtual_time_driver, logs.as_deref(), Trace::new(keeps_steps))
+            .run_to_end(&report_second);
+        self.check_and_write_files(plan, run, virtual_time_driver.is_none(), folder, progress)
     }
 
     /// Checks a run, and writes its files if there is a folder.
@@ -170,14 +176,14 @@ impl Test {
         &self,
         plan: &Plan,
         run: Run,
-        is_real: bool,
+        is_real_time: bool,
         folder: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> io::Result<CheckedRun> {
         progress("checking");
         let (verdict, mut findings) = self.judge(&run);
-        let jumps = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));
-        if is_real && plan.items.iter().any(|item| jumps(&item.action)) {
+        let is_clock_jump = |action: &Action| matches!(action, Action::Fault(Fault::Clock(..), _));
+        if is_real_time && plan.items.iter().any(|item| is_clock_jump(&item.action)) {
             findings.notes.push("no clock jumped, because clocks are real in this mode".into());
         }
         let logs = folder.map(|folder| folder.join(files::LOGS));
@@ -199,16 +205,18 @@ impl Test {
     pub fn follow_up(
         &self,
         report: &mut Report,
-        start: Option<Start<'_>>,
+        virtual_time_driver: Option<Start<'_>>,
         progress: &dyn Fn(&str),
     ) -> io::Result<()> {
-        let Some(failure) = report.first.failure().filter(|_| start.is_some()) else { return Ok(()) };
+        let Some(failure) = report.first.failure().filter(|_| virtual_time_driver.is_some()) else {
+            return Ok(());
+        };
         let folder = report.folder.as_ref().map(|folder| folder.join(files::SHRUNK));
         // Some programs act differently when stderr is not a file, so all runs get one.
         let scratch = report.folder.as_ref().map(|folder| folder.join(files::SCRATCH));
         let rerun = |plan: &Plan| {
             let logs = scratch.as_deref().filter(|logs| fs::create_dir_all(logs).is_ok());
-            let run = self.run(plan, start, logs, &|_| {});
+            let run = self.run(plan, virtual_time_driver, logs, &|_| {});
             let _ = logs.map(fs::remove_dir_all);
             let (verdict, findings) = self.judge(&run);
             CheckedRun { plan: plan.clone(), run, verdict, findings, stderr: Vec::new() }
@@ -245,7 +253,7 @@ impl Test {
             Some(fails)
         });
         if plan != report.first.plan {
-            let mut shrunk = self.play(&plan, start, folder.as_deref(), progress)?;
+            let mut shrunk = self.play(&plan, virtual_time_driver, folder.as_deref(), progress)?;
             if has_timed_out {
                 shrunk
                     .findings

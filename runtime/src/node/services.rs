@@ -1,8 +1,10 @@
 //! The gRPC services that a node offers its clients (`proto/synod.proto`). They queue each call for the event loop, and await the answer.
 //!
-//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the services `Kv` and `Admin` translate their requests
-//! into it. A request has several *forms*: bare or wrapped in `{"Command":…}`, and with its key as a name or, as the first release needs
-//! it, as a number.
+//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the services `Kv` and `Admin` translate their requests into it.
+//! Some algorithms expect a command bare, and others wrapped in `{"Command":…}`, so both forms are tried.
+//!
+//! Keys are names, but nodes that run Synod's first release know only numeric keys. During a rolling upgrade from that release, requests
+//! are therefore sent by number, or refused if they have no such form.
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering::Relaxed},
@@ -48,10 +50,12 @@ pub(super) struct Services {
     pub(super) info: Arc<NodeInfo>,
     /// The queue of clients' calls to the event loop.
     pub(super) call_queue: mpsc::Sender<QueuedCall>,
+    /// The queue of other requests to the event loop, such as for its status.
     pub(super) control: mpsc::UnboundedSender<Control>,
     pub(super) shared: Arc<Shared>,
 }
 
+/// The state that all clones of `Services` share.
 pub(super) struct Shared {
     peer_table: PeerTable,
     links: Arc<Links>,
@@ -118,6 +122,11 @@ fn trace_parent<T>(request: &Request<T>) -> Option<Context> {
 }
 
 impl Services {
+    /// Returns whether the node runs a user's algorithm or state machine. Only the built-in algorithms encode values without field names.
+    fn has_user_types(&self) -> bool {
+        self.info.greeting.encodes_field_names
+    }
+
     /// Passes a request in JSON to the event loop, and waits for the answer. `rpc` supplies the session, the deadline and the trace
     /// context.
     async fn call_with_json(
@@ -129,9 +138,10 @@ impl Services {
         let deadline = rpc.extensions().get().map(|Deadline(deadline)| deadline.into_std());
         let session = rpc.get_ref().session();
         let parent = trace_parent(rpc);
-        let is_typed = self.info.greeting.encodes_field_names && rpc.metadata().contains_key(TYPED_CLIENT);
+        // A typed client decodes the answer to the algorithm's own Rust type, so the answer need not be JSON.
+        let is_typed = self.has_user_types() && rpc.metadata().contains_key(TYPED_CLIENT);
         let (reply, answer) = oneshot::channel();
-        let busy = |error| match error {
+        let queue_error = |error| match error {
             TrySendError::Closed(_) => shut_down_error(),
             TrySendError::Full(_) => {
                 self.info.queue_overflows.fetch_add(1, Relaxed);
@@ -140,10 +150,12 @@ impl Services {
         };
         self.call_queue
             .try_send(QueuedCall { session, method, request, is_typed, parent, deadline, reply })
-            .map_err(busy)?;
+            .map_err(queue_error)?;
         match answer.await.map_err(|_| shut_down_error())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
-            (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
+            (session, Some(Answer::Elsewhere(leader_hint))) => {
+                Err(Unanswered::Elsewhere(session, leader_hint))
+            }
             (session, None) => {
                 let why = "the cluster has not answered in time; the call may still take effect, unless its client has used a higher number";
                 Err(Reason::NoAnswer.status(why, session_metadata(session)).into())
@@ -176,14 +188,14 @@ impl Services {
         rpc: &Request<impl SessionRequest>,
         request: kv_json::Request<'_>,
     ) -> Result<String, Unanswered> {
-        let mut next = Some(request);
+        let mut next_form = Some(request);
         if request.needs_named_keys()
             && let Err(not_upgraded) = self.check_upgraded().await
         {
-            next = Some(request.by_number().ok_or(not_upgraded)?);
+            next_form = Some(request.by_number().ok_or(not_upgraded)?);
         }
         let wraps_commands = self.shared.wraps_commands.load(Relaxed);
-        while let Some(request) = next {
+        while let Some(request) = next_form {
             for is_wrapped in [wraps_commands, !wraps_commands] {
                 match self.call_with_json(method, rpc, request.to_json(is_wrapped)).await {
                     Err(unanswered) if unanswered.is_unknown_request() => {}
@@ -193,30 +205,30 @@ impl Services {
                     }
                 }
             }
-            next = request.by_number();
+            next_form = request.by_number();
         }
         let why =
             format!("{} has no such request; `synod call` makes those that it has", self.info.algorithm);
         Err(Status::unimplemented(why).into())
     }
 
-    /// Fails while a member is of the first release. That node could not read a name in the log, and would stay behind.
+    /// Fails while a member runs Synod's first release. That node could not read a named key in the log, and would stay behind.
     async fn check_upgraded(&self) -> Result<(), Status> {
-        let mut old = self.shared.peer_table.of_first_release();
-        old.retain(|id| self.info.live_config.get().config.member(NodeId(*id)).is_some());
-        if old.is_empty() {
+        let mut outdated_ids = self.shared.peer_table.of_first_release();
+        outdated_ids.retain(|id| self.info.live_config.get().config.member(NodeId(*id)).is_some());
+        if outdated_ids.is_empty() {
             return Ok(());
         }
         // A node that Raft has removed may stay in the config, and may never start again.
         let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
-            old.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
+            outdated_ids.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
         }
-        let Some(old) = old.first() else { return Ok(()) };
+        let Some(outdated_id) = outdated_ids.first() else { return Ok(()) };
         let why = format!(
-            "n{old} was last seen with the first release, which has no such call; upgrade and start n{old}"
+            "n{outdated_id} was last seen with the first release, which has no such call; upgrade and start n{outdated_id}"
         );
-        Err(Reason::NotUpgraded.status(why, [("node_id", old.to_string())]))
+        Err(Reason::NotUpgraded.status(why, [("node_id", outdated_id.to_string())]))
     }
 
     /// Returns this node's answer. After a redirect, it forwards the call to the leader, or else names the leader in an error.
@@ -226,15 +238,15 @@ impl Services {
         path: &'static str,
         mut request: Request<In>,
     ) -> RpcResult<Out> {
-        let (session, hint) = match answer {
+        let (session, leader_hint) = match answer {
             Ok(answer) => return Ok(Response::new(answer)),
             Err(Unanswered::Failed(status)) => return Err(status),
-            Err(Unanswered::Elsewhere(session, hint)) => (session, hint),
+            Err(Unanswered::Elsewhere(session, leader_hint)) => (session, leader_hint),
         };
         let current = self.info.live_config.get();
         let id = self.info.id;
         let config = &current.config;
-        let Some(leader) = hint.and_then(|leader| config.member(leader)) else {
+        let Some(leader) = leader_hint.and_then(|leader| config.member(leader)) else {
             return Err(Reason::NoLeader
                 .status(format!("{id} knows no leader that takes calls"), session_metadata(session)));
         };
@@ -434,7 +446,7 @@ impl Calls for Services {
         // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may
         // look like such a write.
         let by_name = match self.check_upgraded().await {
-            _ if self.info.greeting.encodes_field_names => None,
+            _ if self.has_user_types() => None,
             Ok(()) => kv_json::rewrite_by_name(json),
             Err(not_upgraded) if kv_json::needs_named_keys(json) => return Err(not_upgraded),
             Err(_) => None,

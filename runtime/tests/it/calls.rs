@@ -1,7 +1,7 @@
-//! Calls that their node cannot answer. The tests act as n2, to which the node redirects a request for 0.
+//! Tests how a real node forwards a call to the leader, and refuses a call with an outdated session.
 //!
-//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `plaintext_config(folder)` describes
-//! a cluster of two, and `start_node` starts n1 and returns a client. A session is a pair of a client and a call number.
+//! `start_node` runs n1 of a cluster of two in a thread of this process. Its toy algorithm adds each request's number to a sum, but
+//! redirects the request `0` to n2, whose port a mock leader takes. Sessions are written as `(client, call number)`.
 use synod_runtime::proto::{
     CallRequest, CallResponse, OpenRequest, Session,
     calls_client::CallsClient,
@@ -18,29 +18,35 @@ use crate::{
     served::{channel, plaintext_config, start_node},
 };
 
-/// A leader that echoes the session and the metadata of a call. It denies call number 2, and is overloaded for number 3.
-struct Echo;
+const REDIRECTED_REQUEST: &str = "0";
+/// The mock leader fails the calls with these numbers.
+const ABORTED_CALL: u64 = 2;
+const OVERLOADED_CALL: u64 = 3;
+
+/// A leader that echoes the session and the metadata of a call.
+struct MockLeader;
 
 #[tonic::async_trait]
-impl Calls for Echo {
+impl Calls for MockLeader {
     async fn open(&self, _: Request<OpenRequest>) -> Result<Response<Session>, Status> {
         Err(Status::unimplemented("a forwarded call has its session"))
     }
 
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
-        let has = |name| request.metadata().get(name).and_then(|value| value.to_str().ok()).unwrap_or("-");
+        let metadata =
+            |name| request.metadata().get(name).and_then(|value| value.to_str().ok()).unwrap_or("-");
         let Session { client, number } = request.get_ref().session.ok_or(Status::internal("no session"))?;
-        if number == 2 {
+        if number == ABORTED_CALL {
             return Err(Status::aborted("the leader says no"));
         }
-        if number == 3 {
+        if number == OVERLOADED_CALL {
             return Err(refusal(Code::ResourceExhausted, "OVERLOADED", &[]));
         }
         let json = format!(
             "{client} {number} {} {} {}",
-            has("synod-forward"),
-            has("tracestate"),
-            has("grpc-timeout")
+            metadata("synod-forward"),
+            metadata("tracestate"),
+            metadata("grpc-timeout")
         );
         Ok(Response::new(CallResponse { json }))
     }
@@ -76,21 +82,23 @@ fn a_follower_forwards_a_call_once() {
         let mut calls = CallsClient::new(channel(&config, None));
         let mut call = async |session, metadata: &[_]| {
             calls
-                .call(request("0", session, metadata))
+                .call(request(REDIRECTED_REQUEST, session, metadata))
                 .await
                 .map(|it| it.into_inner().json)
                 .map_err(code_and_reason)
         };
+        // Nothing listens at the address of n2 yet.
         assert_eq!(call(None, &[]).await, Err((Code::Unavailable, "NOT_LEADER".into())));
 
         let port =
             TcpIncoming::bind(config.nodes[1].address.parse().expect("an address")).expect("it is free");
-        tokio::spawn(Server::builder().add_service(CallsServer::new(Echo)).serve_with_incoming(port));
+        tokio::spawn(Server::builder().add_service(CallsServer::new(MockLeader)).serve_with_incoming(port));
         let answer = call(Some((7, 1)), &[("tracestate", "a=b"), ("grpc-timeout", "1H")]).await;
-        // The follower caps the timeout at 10 s, and adds 100 ms.
+        // The leader sees the same session and trace state, and `never`, which forbids a second forward. The follower caps the timeout at
+        // 10 s, adds 100 ms, and sends it in microseconds.
         assert_eq!(answer.as_deref(), Ok("7 1 never a=b 10100000u"));
-        assert_eq!(call(Some((7, 2)), &[]).await, Err((Code::Aborted, String::new())));
-        let overloaded = call(Some((7, 3)), &[]).await;
+        assert_eq!(call(Some((7, ABORTED_CALL)), &[]).await, Err((Code::Aborted, String::new())));
+        let overloaded = call(Some((7, OVERLOADED_CALL)), &[]).await;
         assert_eq!(overloaded, Err((Code::ResourceExhausted, "LEADER_OVERLOADED".into())));
         assert!(call(None, &[]).await.is_ok(), "the call has the session that the follower gave it");
         let redirected = call(None, &[("synod-forward", "never")]).await;

@@ -1,7 +1,6 @@
-//! The `tracing` spans of a node.
+//! Tests that a real node opens a `tracing` span at the level `debug` for each kind of work on its disk and its connections.
 //!
-//! The test starts node 1 in this process, and provokes each span: by a write (in `start_node`), a snapshot, and a stream from a mock peer
-//! (`deliver`).
+//! The test runs n1 of a cluster of two in this process, and collects the names and levels of its spans.
 use std::{collections::BTreeSet, sync::Mutex};
 
 use synod_protocol::NodeId;
@@ -35,13 +34,17 @@ impl<S: Subscriber> Layer<S> for Collector {
 #[ignore = "slow"]
 fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
     // The subscriber is global, because the node starts threads of its own.
-    let ours = Targets::new().with_target("synod_runtime", Level::TRACE);
-    tracing_subscriber::registry().with(Collector).with(ours).init();
+    let runtime_only = Targets::new().with_target("synod_runtime", Level::TRACE);
+    tracing_subscriber::registry().with(Collector).with(runtime_only).init();
     tracing::callsite::rebuild_interest_cache();
     let config = plaintext_config("spans");
+    // The node reads its log (`recovery`), dials n2 (`outbound`, `connect`), and takes a first write from the client (`accept`, `sync`).
     let client = start_node(&config);
     client.snapshot(NodeId(1)).expect("a snapshot is written");
-    block_on(async { deliver(channel(&config, None), hello(), Vec::new()).await });
+    // The test opens a stream as the peer n2 (`inbound`).
+    let handshake_of_n2 = hello();
+    let no_messages = Vec::new();
+    block_on(async { deliver(channel(&config, None), handshake_of_n2, no_messages).await });
     let names = ["accept", "connect", "inbound", "outbound", "recovery", "snapshot", "sync"];
     let spans = SPANS.lock().expect("no thread panics with the lock").clone();
     assert_eq!(spans, names.map(|name| (name, Level::DEBUG)).into());

@@ -1,11 +1,18 @@
-//! Stores [`MixedSettings`] as texts in [`Config::load`]: `mixed.node.lease = 2s` and `mixed.n2 = old new`.
+//! Reads and writes the settings of a mixed run, in which each node boots with old or new values of some settings, as in a rolling
+//! upgrade.
 //!
-//! In a mixed run, as in a rolling upgrade, each node boots with either the old or the new values of some settings.
+//! The released `Config` cannot get a field for [`MixedSettings`], so they are entries of its map of strings, [`Config::load`]:
+//!
+//! ```text
+//! mixed.node.lease = 2s    the new value of the node setting `lease`
+//! mixed.n2 = old new       n2 first boots with the old values, and ever after with the new ones
+//! ```
 use synod_protocol::NodeId;
 
 use crate::config::names::{MIXED_SHARE, MIXED_VALUE};
 use crate::config::{Config, MixedSettings, parse_share};
 
+/// The prefix of the keys that list a node's boots. The node's number follows it.
 pub(super) const BOOTS: &str = "mixed.n";
 
 /// Returns the node that a name such as `mixed.n2` concerns.
@@ -22,6 +29,7 @@ pub(super) fn parse_boots(text: &str) -> Option<Vec<bool>> {
 
 #[doc(hidden)]
 impl Config {
+    /// Parses all entries about the mixed run.
     pub(super) fn mixed(&self) -> MixedSettings {
         let nodes = self.load.keys().filter_map(|name| node_of(name));
         MixedSettings {
@@ -48,7 +56,7 @@ impl Config {
 
     /// Sets or removes the new value of a node setting.
     pub fn set_new_value(&mut self, setting: &str, value: Option<String>) {
-        self.store(format!("{MIXED_VALUE}{setting}"), value);
+        self.set_or_remove_entry(format!("{MIXED_VALUE}{setting}"), value);
     }
 
     /// Says for each boot of a node whether it has the new values. The list is empty if the node never has them.
@@ -56,13 +64,17 @@ impl Config {
         self.load.get(&format!("{BOOTS}{}", node.0)).and_then(|text| parse_boots(text)).unwrap_or_default()
     }
 
-    /// Sets that list, without the repetitions at its end.
+    /// Sets for each boot of a node whether it has the new values. The last item also applies to all later boots, so repetitions of it
+    /// are not stored.
     pub fn set_mixed_boots(&mut self, node: NodeId, mut boots: &[bool]) {
         while matches!(boots, [.., before, last] if before == last) {
             boots = &boots[..boots.len() - 1];
         }
         let words: Vec<_> = boots.iter().map(|is_new| if *is_new { "new" } else { "old" }).collect();
-        self.store(format!("{BOOTS}{}", node.0), boots.contains(&true).then(|| words.join(" ")));
+        self.set_or_remove_entry(
+            format!("{BOOTS}{}", node.0),
+            boots.contains(&true).then(|| words.join(" ")),
+        );
     }
 
     /// Returns whether a node has the new values after this many restarts.
@@ -70,7 +82,7 @@ impl Config {
         self.mixed().has_new_values(node, restarts)
     }
 
-    fn store(&mut self, name: String, value: Option<String>) {
+    fn set_or_remove_entry(&mut self, name: String, value: Option<String>) {
         match value {
             Some(value) => self.load.insert(name, value),
             None => self.load.remove(&name),

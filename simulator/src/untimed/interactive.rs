@@ -1,4 +1,8 @@
-//! The enabled actions of an untimed cluster, for interactive use.
+//! The methods of `UntimedCluster` for the debugger: they list the enabled actions, inspect the packets in flight, and run the cluster
+//! unattended for a while.
+//!
+//! An `Address` selects a packet in flight by its link and its kind, and then by a hash of its content (`digest`) or by its age
+//! (`older`), which counts the newer packets of that link and kind.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, Observer, Place};
@@ -8,26 +12,27 @@ use super::flights::Content;
 use super::{Action, Address, UntimedCluster};
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
-    /// Returns all enabled actions, except new client calls and losses of records. Packets are addressed by age, so the actions can be
-    /// saved.
+    /// Returns all enabled actions, except new client calls and crashes that lose disk writes. Packets are addressed by age, so
+    /// the actions can be saved.
     pub fn possible(&self) -> Vec<Action<N>> {
-        let mut arrivals = Vec::new();
+        let mut deliverable = Vec::new();
         for address in self.in_flight_on(&|_| true) {
             let older = self.age(&address).unwrap_or_default();
             let address = Address { older, digest: None, ..address };
             // Equal messages are one choice.
-            if !arrivals.contains(&address) {
-                arrivals.push(address);
+            if !deliverable.contains(&address) {
+                deliverable.push(address);
             }
         }
-        let mut possible: Vec<_> = arrivals.into_iter().map(Action::Deliver).collect();
+        let mut enabled: Vec<_> = deliverable.into_iter().map(Action::Deliver).collect();
         for node in self.ids() {
-            possible.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
-            possible.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
+            enabled.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
+            enabled.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
         // On links like TCP, only the oldest message of a connection is offered.
-        possible.retain(|action| self.is_enabled(action) && self.delivered_before(action).is_none());
-        possible
+        let overtakes = |action: &Action<N>| self.delivered_before(action).is_some();
+        enabled.retain(|action| self.is_enabled(action) && !overtakes(action));
+        enabled
     }
 
     /// Returns the message or request that the address names now. Returns `None` if there is none, or it is a response to a client.
@@ -60,23 +65,23 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Runs the cluster on its own: delivers packets oldest first, and fires the earliest timer when none is left. Nodes that are cut off
-    /// neither send nor receive, and their timers wait. It stops after `max` actions, or when the network is quiet after a timer, and
+    /// neither send nor receive, and their timers wait. It stops after `max_actions`, or when the network is quiet after a timer, and
     /// returns the actions.
-    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max: usize) -> Vec<Action<N>> {
+    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max_actions: usize) -> Vec<Action<N>> {
         let is_connected = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
         let mut executed = Vec::new();
-        let mut has_fired = false;
-        while executed.len() < max && self.violation().is_none() {
-            let possible = self.possible();
-            let arrives = possible.iter().find(|action| match action {
+        let mut has_timer_fired = false;
+        while executed.len() < max_actions && self.violation().is_none() {
+            let enabled = self.possible();
+            let delivery = enabled.iter().find(|action| match action {
                 Action::Deliver(Address { from, to, .. }) => is_connected(*from) && is_connected(*to),
                 _ => false,
             });
-            let next = match arrives {
-                Some(arrives) => arrives.clone(),
-                None if has_fired => break,
+            let next = match delivery {
+                Some(delivery) => delivery.clone(),
+                None if has_timer_fired => break,
                 None => {
-                    has_fired = true;
+                    has_timer_fired = true;
                     let Some((_, node, timer)) =
                         self.next_due_timer(&|id| !cut_off.contains(&id), Due::Earliest)
                     else {

@@ -1,5 +1,9 @@
 //! The passes of the shrinker that make a failing list of actions easy to read: a smaller cluster, fewer clients, lower ids, and messages
 //! that arrive soon after they were sent.
+//!
+//! Each pass proposes candidate lists for a cluster of `nodes` nodes. `keep_if_failing` executes a candidate, skips the actions that
+//! cannot happen, and replaces `actions` if the same violation occurs. `keep_if_failing_unskipped` also requires that no action was
+//! skipped.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Place};
@@ -23,24 +27,26 @@ pub(super) fn merge_all_request_deliveries(
     shrinker.keep_if_failing(nodes, actions, at_once);
 }
 
+/// Makes the action that sends a client's request also deliver it.
 fn set_arrives_at_once(action: &mut InternedAction) {
     if let Action::Request { arrives, .. } | Action::Retry { arrives, .. } = action {
         *arrives = true;
     }
 }
 
-/// Lets each request arrive at once that has a delivery of its own: when it is delivered, or else when it is sent.
+/// Merges each request and its separate delivery into one action. That action is tried at the position of the delivery first, and then at
+/// that of the send.
 pub(super) fn merge_each_request_delivery(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
     actions: &mut Vec<InternedAction>,
 ) {
-    let mut sent = 0;
-    while sent < actions.len() && !shrinker.is_budget_spent() {
-        if let Some(arrival) = delivery_index(actions, sent) {
-            let mut call = actions[sent].clone();
+    let mut send_index = 0;
+    while send_index < actions.len() && !shrinker.is_budget_spent() {
+        if let Some(arrival) = delivery_index(actions, send_index) {
+            let mut call = actions[send_index].clone();
             set_arrives_at_once(&mut call);
-            for (index, removed) in [(arrival, sent), (sent, arrival)] {
+            for (index, removed) in [(arrival, send_index), (send_index, arrival)] {
                 let mut candidate = actions.clone();
                 candidate[index] = call.clone();
                 candidate.remove(removed);
@@ -49,14 +55,14 @@ pub(super) fn merge_each_request_delivery(
                 }
             }
         }
-        sent += 1;
+        send_index += 1;
     }
 }
 
 /// Returns the index of the action that delivers the request which this one sends.
-fn delivery_index(actions: &[InternedAction], sent: usize) -> Option<usize> {
+fn delivery_index(actions: &[InternedAction], send_index: usize) -> Option<usize> {
     let (Action::Request { client, via, arrives: false, .. } | Action::Retry { client, via, arrives: false }) =
-        &actions[sent]
+        &actions[send_index]
     else {
         return None;
     };
@@ -65,7 +71,7 @@ fn delivery_index(actions: &[InternedAction], sent: usize) -> Option<usize> {
         Action::Deliver(address) => (address.from, address.to) == link && address.kind == Address::REQUEST,
         _ => false,
     };
-    actions[sent..].iter().position(is_arrival).map(|offset| sent + offset)
+    actions[send_index..].iter().position(is_arrival).map(|offset| send_index + offset)
 }
 
 /// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what a message or a timer would end
@@ -97,13 +103,13 @@ fn replace_crash(
     let Some(boot) = actions[at..].iter().position(is_restart).map(|offset| at + offset) else {
         return false;
     };
-    let mut without = actions.clone();
-    without.remove(boot);
-    without.remove(at);
+    let mut without_crash = actions.clone();
+    without_crash.remove(boot);
+    without_crash.remove(at);
     for index in [at, boot - 1] {
-        for instead in shrinker.runner.enabled_after(nodes, &without[..index]) {
-            let mut candidate = without.clone();
-            candidate.insert(index, instead);
+        for replacement in shrinker.runner.enabled_after(nodes, &without_crash[..index]) {
+            let mut candidate = without_crash.clone();
+            candidate.insert(index, replacement);
             if shrinker.keep_if_failing(nodes, actions, candidate) {
                 return true;
             }
@@ -112,7 +118,7 @@ fn replace_crash(
     false
 }
 
-/// Makes a call that is tried at several nodes only at the last one.
+/// Replaces a request and its retry by one request, to the node that the retry went to.
 pub(super) fn merge_retries(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     let mut at = 0;
     while let Some(action) = actions.get(at) {
@@ -148,15 +154,16 @@ pub(super) fn smaller_cluster(
     for subset in subsets {
         let size = subset.size();
         // The id of an old disk stays in every subset, and so still follows the last node.
-        let subset = old_disk_place(*nodes, actions).map_or(subset, |place| subset.with(place));
-        let within = actions.iter().filter(|action| action.nodes().all(|id| subset.contains(id)));
-        let candidate: Vec<_> =
-            within.map(|action| action.renamed(|id| NodeId(subset.rank(id)), |client| client)).collect();
+        let subset = old_disk_id(*nodes, actions).map_or(subset, |id| subset.with(id));
+        let actions_of_subset = actions.iter().filter(|action| action.nodes().all(|id| subset.contains(id)));
+        let candidate: Vec<_> = actions_of_subset
+            .map(|action| action.renamed(|id| NodeId(subset.rank(id)), |client| client))
+            .collect();
         if candidate.is_empty() {
             continue;
         }
         if shrinker.keep_if_failing(size, actions, candidate.clone())
-            || try_moving_one(shrinker, size, actions, &candidate)
+            || try_moving_one_action_earlier(shrinker, size, actions, &candidate)
         {
             *nodes = size;
             return;
@@ -204,14 +211,15 @@ impl NodeSet {
     }
 }
 
-/// Returns the extra node id under which an old disk may boot beside its replacement, if the list replaces a disk.
-fn old_disk_place(nodes: u32, actions: &[InternedAction]) -> Option<NodeId> {
+/// Returns the id after the last node's, if the list replaces a disk. A run may boot the old disk again under that id, as an extra node
+/// beside its replacement.
+fn old_disk_id(nodes: u32, actions: &[InternedAction]) -> Option<NodeId> {
     actions.iter().any(|action| matches!(action, Action::Wipe { .. })).then_some(NodeId(nodes + 1))
 }
 
 /// Tries the list with one action moved earlier. With fewer nodes a quorum is reached sooner, so that a message may come too
 /// late that came in time before.
-fn try_moving_one(
+fn try_moving_one_action_earlier(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
     actions: &mut Vec<InternedAction>,
@@ -299,7 +307,7 @@ const MAX_LENGTH_TO_DELIVER_EARLY: usize = 64;
 pub(super) fn renumber(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     let mut node_names: BTreeMap<NodeId, NodeId> = BTreeMap::new();
     let mut client_names: BTreeMap<ClientId, ClientId> = BTreeMap::new();
-    let old_disk = old_disk_place(nodes, actions);
+    let old_disk = old_disk_id(nodes, actions);
     for action in actions.iter() {
         for id in action.nodes().filter(|id| Some(*id) != old_disk) {
             let next = NodeId(node_names.len() as u32 + 1);

@@ -1,4 +1,4 @@
-//! After the heal a quorum must serve.
+//! Tests the simulator's liveness check: once a quorum is healed, it must serve clients.
 //!
 //! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off the rest, and requires ten
 //! successful calls and an answer to each open one. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`),
@@ -19,6 +19,7 @@ fn a_cluster_that_never_answers_is_stuck() {
     let node_config = LedgerConfig::with_bug(&config, Bug::Silent);
     let within = config.liveness.within;
     let outcome = run_with(config, node_config, ());
+    // A cluster is overloaded if it misses the deadline, and stuck only if it also misses the overtime after it.
     let Liveness::Stuck { core: healed, succeeded, wanted, within: waited } = outcome.liveness else {
         panic!("{:?}", outcome.liveness)
     };
@@ -29,10 +30,15 @@ fn a_cluster_that_never_answers_is_stuck() {
     );
 }
 
-/// Runs a ledger that ignores some calls and serves the others, under this value of `liveness.promise`.
-fn liveness_with_ignored_calls(promise: &str, needed: u32) -> Liveness {
+/// Runs a ledger that ignores some calls and serves the others, under this value of `liveness.promise`:
+///
+/// * `default` requires an answer to every call;
+/// * `sticky` requires that only if all five nodes are healed;
+/// * `some-calls` lets clients give up, and requires only that enough calls succeed;
+/// * `under-load` requires those successes by the deadline, without overtime.
+fn liveness_with_ignored_calls(promise: &str, healed_nodes: u32) -> Liveness {
     let mut config = short_config(1);
-    config.tolerance.needed = Some(needed);
+    config.tolerance.needed = Some(healed_nodes);
     config.set_knob("liveness.promise", promise).expect("a promise");
     let node_config = LedgerConfig::with_bug(&config, Bug::IgnoresThirdCall);
     run_with(config, node_config, ()).liveness
@@ -42,8 +48,11 @@ fn liveness_with_ignored_calls(promise: &str, needed: u32) -> Liveness {
 fn a_retried_call_must_be_answered_unless_less_is_promised() {
     assert!(liveness_with_ignored_calls("default", 3).is_stuck());
     assert!(liveness_with_ignored_calls("sticky", 5).is_stuck());
-    for (promise, needed) in [("sticky", 3), ("some-calls", 5), ("under-load", 5)] {
-        assert!(matches!(liveness_with_ignored_calls(promise, needed), Liveness::Live { .. }), "{promise}");
+    for (promise, healed_nodes) in [("sticky", 3), ("some-calls", 5), ("under-load", 5)] {
+        assert!(
+            matches!(liveness_with_ignored_calls(promise, healed_nodes), Liveness::Live { .. }),
+            "{promise}"
+        );
     }
 }
 
@@ -71,7 +80,7 @@ fn clients_become_patient_after_the_deadline() {
 }
 
 #[test]
-fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
+fn the_healed_nodes_are_up_and_connected_and_the_others_are_cut_off() {
     for seed in 0..30 {
         let mut recording = Recording::default();
         let outcome = run(short_config(seed).with_faults(&Fault::DEFAULT), &mut recording);
@@ -82,17 +91,19 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
         let names: Vec<String> = healed.iter().map(ToString::to_string).collect();
         let text = format!("liveness phase: {} healed", names.join(" "));
         let heal = recording.steps().iter().position(|step| fault_text(step) == Some(&text));
-        let after = &recording.steps()[heal.expect("an announcement")..];
-        for step in after {
+        let steps_after_heal = &recording.steps()[heal.expect("an announcement")..];
+        for step in steps_after_heal {
             let is_fault = matches!(step.what, StepKind::Crashed { .. } | StepKind::Duplicated { .. });
             assert!(!is_fault, "seed {seed}: {step:?}");
         }
-        for (at, from, to, _) in handled_messages(after) {
-            let is_within = from == to || healed.contains(&from) && healed.contains(&to);
-            assert!(is_within, "seed {seed}: {from} reached {to} at {at}");
+        for (at, from, to, _) in handled_messages(steps_after_heal) {
+            let is_among_healed = from == to || healed.contains(&from) && healed.contains(&to);
+            assert!(is_among_healed, "seed {seed}: {from} reached {to} at {at}");
         }
-        let returned =
-            outcome.calls.iter().filter(|call| call.called >= after[0].at && call.returned.is_some());
+        let returned = outcome
+            .calls
+            .iter()
+            .filter(|call| call.called >= steps_after_heal[0].at && call.returned.is_some());
         // The calls that are open at the tenth success are answered too.
         assert!((10..15).contains(&returned.count()), "seed {seed}");
     }
@@ -100,21 +111,21 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
 
 /// Clients stop, so that the nodes can finish what they had begun, and the run goes on until they have.
 #[test]
-fn what_healed_nodes_owe_is_settled_or_reported() {
+fn unfinished_work_of_healed_nodes_is_completed_or_reported() {
     let config = short_config(2).with_faults(&Fault::DEFAULT);
     let run_with_unfinished_work =
         |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).unsettled(owes).run();
     let settled =
         run_with_unfinished_work(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));
     assert!(matches!(settled.liveness, Liveness::Live { .. }), "{:?}", settled.liveness);
-    let for_ever =
+    let never_settled =
         run_with_unfinished_work(|ledger| (ledger.id().0 > 1).then(|| "waits for ever".to_owned()));
-    let Liveness::Unsettled { core: healed, who, owes, within } = for_ever.liveness else {
-        panic!("{:?}", for_ever.liveness)
+    let Liveness::Unsettled { core: healed, who, owes, within } = never_settled.liveness else {
+        panic!("{:?}", never_settled.liveness)
     };
     assert_eq!((healed.contains(&who), who.0 > 1, &*owes), (true, true, "waits for ever"));
-    let last = for_ever.calls.iter().map(|call| call.called).max().expect("there were calls");
-    assert!(for_ever.end >= last.after(within), "nobody called while it was waited for");
+    let last_call_at = never_settled.calls.iter().map(|call| call.called).max().expect("there were calls");
+    assert!(never_settled.end >= last_call_at.after(within), "nobody called while it was waited for");
 }
 
 /// A node that was cut off or down lacks what the others stored meanwhile, and no node sends it again.
@@ -134,8 +145,8 @@ fn nodes_that_never_come_to_agree_are_a_violation() {
         (&*violation.property, &*violation.story),
         (CONVERGENCE, "20s after all were healed, some lack values")
     );
-    let last = outcome.calls.iter().map(|call| call.called).max().expect("there were calls");
-    assert!(outcome.end >= last.after(within), "nobody called while it was waited for");
+    let last_call_at = outcome.calls.iter().map(|call| call.called).max().expect("there were calls");
+    assert!(outcome.end >= last_call_at.after(within), "nobody called while it was waited for");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A crash between two outputs that waited for the same fsync (rule 2 of the contract).
+//! Tests that the simulator can crash a node between two messages that waited for the same fsync.
 //!
 //! A node's messages wait until its earlier disk records are durable, and then leave one by one. The simulator must be able to crash the
 //! node when only some have left.
@@ -19,6 +19,13 @@ use crate::toys::Count;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Teller(Stable<Count>);
 
+impl Teller {
+    /// Returns the number of transfers so far, which is all that the node keeps on disk.
+    fn transfers(&self) -> u64 {
+        self.0.0
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 enum Order {
     Take(u64),
@@ -36,8 +43,8 @@ impl Node for Teller {
     type Durable = Count;
     type View = u64;
 
-    fn boot(_: NodeId, _: &(), moved: Count, _: &mut Effects<Self>) -> Self {
-        Teller(Stable::recovered(moved))
+    fn boot(_: NodeId, _: &(), transfers: Count, _: &mut Effects<Self>) -> Self {
+        Teller(Stable::recovered(transfers))
     }
 
     fn on_message(&mut self, _: NodeId, _: &Order, _: &mut Effects<Self>) {}
@@ -47,31 +54,34 @@ impl Node for Teller {
     }
 
     fn on_request(&mut self, from: Caller, _: &(), out: &mut Effects<Self>) {
-        self.0.write(self.0.0 + 1, out);
-        out.send(NodeId(2), Order::Take(self.0.0));
-        out.send(NodeId(3), Order::Give(self.0.0));
+        let transfer = self.transfers() + 1;
+        self.0.write(transfer, out);
+        out.send(NodeId(2), Order::Take(transfer));
+        out.send(NodeId(3), Order::Give(transfer));
         out.reply(from, ());
     }
 
     fn view(&self) -> u64 {
-        self.0.0
+        self.transfers()
     }
 }
 
 /// Checks that no money is taken without being given. It counts the messages that have left, by their node and the step that produced
 /// them.
 #[derive(Default)]
-struct NothingVanishes(BTreeMap<(Place, u64), u32>);
+struct NothingVanishes {
+    sent_by_step: BTreeMap<(Place, u64), u32>,
+}
 
 impl Observer<Teller> for NothingVanishes {
     fn observe(&mut self, step: &Step<'_, Teller>, _: Nodes<'_, Teller>) -> Result<(), Violation> {
         match step.what {
-            StepKind::Sent { cause, to: Place::Node(_), .. } => {
-                *self.0.entry((step.place, cause)).or_default() += 1;
+            StepKind::Sent { cause: producing_step, to: Place::Node(_), .. } => {
+                *self.sent_by_step.entry((step.place, producing_step)).or_default() += 1;
                 Ok(())
             }
             StepKind::Crashed { .. }
-                if self.0.iter().any(|((place, _), sent)| *place == step.place && *sent == 1) =>
+                if self.sent_by_step.iter().any(|((place, _), sent)| *place == step.place && *sent == 1) =>
             {
                 Err(Violation::new("Nothing vanishes", "taken and not given"))
             }
@@ -80,6 +90,7 @@ impl Observer<Teller> for NothingVanishes {
     }
 }
 
+/// Returns a run with crashes and slow disks, and without a liveness phase.
 fn config(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     Config { nodes: 3, operations: 2_000, liveness, ..Config::new(seed) }
@@ -89,7 +100,7 @@ fn config(seed: u64) -> Config {
 #[test]
 #[ignore = "slow"]
 fn only_a_crash_between_two_outputs_finds_the_bug() {
-    let mut found = 0;
+    let mut failing_seeds = 0;
     for seed in 0..40 {
         let mut recording = Recording::default();
         let observer = (&mut recording, (Checker::new(()), NothingVanishes::default()));
@@ -99,16 +110,19 @@ fn only_a_crash_between_two_outputs_finds_the_bug() {
             .run();
         let Some(violation) = outcome.violation else { continue };
         assert_eq!(violation.property, "Nothing vanishes", "seed {seed}: {violation}");
-        found += 1;
+        failing_seeds += 1;
         let (crash, before) = recording.steps().split_last().expect("a crash");
-        // The records were durable, the first of two messages went out, and then nothing.
-        let at_once: Vec<_> =
+        // The records were durable, the first of two messages went out, and then nothing. The list has the latest step first.
+        let steps_at_crash: Vec<_> =
             before.iter().rev().take_while(|step| step.at == crash.at && step.place == crash.place).collect();
         assert!(matches!(
-            at_once.first().map(|s| &s.what),
+            steps_at_crash.first().map(|s| &s.what),
             Some(StepKind::Sent { to: Place::Node(NodeId(2)), .. })
         ));
-        assert!(matches!(at_once.last().map(|s| &s.what), Some(StepKind::Synced { .. })), "{at_once:?}");
+        assert!(
+            matches!(steps_at_crash.last().map(|s| &s.what), Some(StepKind::Synced { .. })),
+            "{steps_at_crash:?}"
+        );
     }
-    assert!(found > 5, "found in {found} of 40 seeds");
+    assert!(failing_seeds > 5, "found in {failing_seeds} of 40 seeds");
 }

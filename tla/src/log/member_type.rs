@@ -2,6 +2,12 @@
 //!
 //! The `MemberType` of the set says whether an array is a set or a sequence, and whether a string is a model value. If it allows both, the
 //! JSON has several decodings.
+//!
+//! ```text
+//! [1, 2] as a member of SUBSET Nat                   {1, 2}
+//! [1, 2] as a member of Seq(Nat)                     <<1, 2>>
+//! [1, 2] as a member of Seq(Nat) \cup SUBSET Nat     both
+//! ```
 use std::iter;
 
 use serde_json::Value as Json;
@@ -21,21 +27,21 @@ const MAX_DECODINGS: usize = 10_000;
 
 /// The structure of a set without its ranges and filters. The type may have more values, so a test of membership must follow.
 pub(super) enum MemberType {
-    /// The index of a set that has to be computed.
+    /// A finite set that has to be evaluated, given by its index in `explicit_sets`.
     Explicit(usize),
     Numbers,
     Strings,
     Union(Box<[MemberType; 2]>),
     Subsets(Box<MemberType>),
     Sequences(Box<MemberType>),
-    /// The index of the domain, and the type of the range.
+    /// The index of the domain in `explicit_sets`, and the type of the range.
     Functions(usize, Box<MemberType>),
     /// Records or tuples: the set of keys, and a type for each key.
     Fields(Value, Vec<MemberType>),
 }
 
 impl MemberType {
-    /// Adds the sets that have to be computed to `explicit_sets`.
+    /// Derives the type from the expression of a set. Subexpressions that have to be evaluated are appended to `explicit_sets`.
     pub(super) fn of(set: &Expr, explicit_sets: &mut Vec<Expr>) -> MemberType {
         match set.unshared() {
             Expr::Union(one, other) => {
@@ -80,58 +86,65 @@ impl MemberType {
         MemberType::Fields(Value::sorted_set(keys), member_types)
     }
 
-    /// Returns the members that the JSON may stand for.
+    /// Returns the members that the JSON may stand for. `explicit_sets` has the compiled code of the expressions that `of` collected, and
+    /// `machine` evaluates it.
     pub(super) fn decode(
         &self,
         json: &Json,
         explicit_sets: &[Code],
-        m: &mut Machine,
+        machine: &mut Machine,
     ) -> EvalResult<Vec<Value>> {
-        let functions = |keys: &Value, ranges: &mut dyn Iterator<Item = &MemberType>, m: &mut Machine| {
-            let Some(all) = entries(json, keys.items()) else { return Ok(Vec::new()) };
-            Ok(combinations(ranges.zip(all), explicit_sets, m)?
-                .into_iter()
-                .map(|row| Value::function(keys, row))
-                .collect())
-        };
-        let indices = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
+        let decode_functions =
+            |keys: &Value, ranges: &mut dyn Iterator<Item = &MemberType>, machine: &mut Machine| {
+                let Some(json_by_key) = entries(json, keys.items()) else { return Ok(Vec::new()) };
+                Ok(combinations(ranges.zip(json_by_key), explicit_sets, machine)?
+                    .into_iter()
+                    .map(|row| Value::function(keys, row))
+                    .collect())
+            };
+        let sequence_domain = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
         match (self, Form::of(json)) {
             (MemberType::Explicit(index), _) => {
-                Ok(members(json, finite_set(&explicit_sets[*index], m)?.items()))
+                Ok(matching_elements(json, finite_set(&explicit_sets[*index], machine)?.items()))
             }
             (MemberType::Numbers, Form::Int(number)) => Ok(vec![Value::int(number)]),
             (MemberType::Strings, Form::Text(text)) => Ok(vec![Value::string(text)]),
             (MemberType::Union(both), _) => {
-                let all = [both[0].decode(json, explicit_sets, m)?, both[1].decode(json, explicit_sets, m)?];
-                Ok(Value::set(all.concat()).items().to_vec())
+                let decodings = [
+                    both[0].decode(json, explicit_sets, machine)?,
+                    both[1].decode(json, explicit_sets, machine)?,
+                ];
+                Ok(Value::set(decodings.concat()).items().to_vec())
             }
-            (MemberType::Subsets(base), Form::Array(all) | Form::Set(all)) => {
-                Ok(combinations(iter::repeat(&**base).zip(all), explicit_sets, m)?
+            (MemberType::Subsets(base), Form::Array(items) | Form::Set(items)) => {
+                Ok(combinations(iter::repeat(&**base).zip(items), explicit_sets, machine)?
                     .into_iter()
                     .map(Value::set)
                     .collect())
             }
-            (MemberType::Sequences(base), Form::Array(all) | Form::Tuple(all) | Form::Map(all)) => {
-                functions(&indices(all.len()), &mut iter::repeat(&**base), m)
+            (MemberType::Sequences(base), Form::Array(items) | Form::Tuple(items) | Form::Map(items)) => {
+                decode_functions(&sequence_domain(items.len()), &mut iter::repeat(&**base), machine)
             }
-            (MemberType::Sequences(base), Form::Object(all)) => {
-                functions(&indices(all.len()), &mut iter::repeat(&**base), m)
+            (MemberType::Sequences(base), Form::Object(items)) => {
+                decode_functions(&sequence_domain(items.len()), &mut iter::repeat(&**base), machine)
             }
-            (MemberType::Functions(keys, range), _) => {
-                functions(&finite_set(&explicit_sets[*keys], m)?, &mut iter::repeat(&**range), m)
-            }
-            (MemberType::Fields(keys, ranges), _) => functions(keys, &mut ranges.iter(), m),
+            (MemberType::Functions(keys, range), _) => decode_functions(
+                &finite_set(&explicit_sets[*keys], machine)?,
+                &mut iter::repeat(&**range),
+                machine,
+            ),
+            (MemberType::Fields(keys, ranges), _) => decode_functions(keys, &mut ranges.iter(), machine),
             _ => Ok(Vec::new()),
         }
     }
 }
 
-fn finite_set(code: &Code, m: &mut Machine) -> EvalResult<Value> {
-    let set = code.run(m)?;
+fn finite_set(code: &Code, machine: &mut Machine) -> EvalResult<Value> {
+    let set = code.run(machine)?;
     if matches!(set.view(), View::Set(_)) { Ok(set) } else { undefined(format!("{set} is not a set")) }
 }
 
-fn members(json: &Json, elements: &[Value]) -> Vec<Value> {
+fn matching_elements(json: &Json, elements: &[Value]) -> Vec<Value> {
     let atoms = match Form::of(json) {
         Form::Int(number) => vec![Value::int(number)],
         Form::Text(text) => vec![Value::string(text), Value::model(text)],
@@ -144,20 +157,22 @@ fn members(json: &Json, elements: &[Value]) -> Vec<Value> {
 fn combinations<'a, 'j>(
     parts: impl Iterator<Item = (&'a MemberType, &'j Json)>,
     explicit_sets: &[Code],
-    m: &mut Machine,
+    machine: &mut Machine,
 ) -> EvalResult<Vec<Vec<Value>>> {
     let mut rows = vec![Vec::new()];
     for (member_type, json) in parts {
-        match &member_type.decode(json, explicit_sets, m)?[..] {
+        match &member_type.decode(json, explicit_sets, machine)?[..] {
             [only] => rows.iter_mut().for_each(|row| row.push(only.clone())),
-            all if all.len() * rows.len() > MAX_DECODINGS => {
+            decodings if decodings.len() * rows.len() > MAX_DECODINGS => {
                 return undefined(
                     "a logged value has too many readings; write it with `#set` and `#tup`".into(),
                 );
             }
-            all => {
-                rows =
-                    rows.iter().flat_map(|row| all.chunks(1).map(|last| [&row[..], last].concat())).collect()
+            decodings => {
+                rows = rows
+                    .iter()
+                    .flat_map(|row| decodings.chunks(1).map(|last| [&row[..], last].concat()))
+                    .collect()
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values.
 //!
-//! Unlike the search, this graph keeps the edges that stay in a state, those with the same target, and those that leave the constraints.
+//! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the cfg's constraints.
 use std::{
     mem,
     ops::Range,
@@ -31,6 +31,7 @@ pub(super) struct Edge {
     pub(super) target: u32,
     /// Whether the constraints hold. The code may take any edge, but only these belong to the model.
     pub(super) is_within_constraints: bool,
+    /// Whether the test has seen the code take this edge.
     pub(super) is_taken: bool,
 }
 
@@ -39,18 +40,23 @@ pub(super) struct Graph<'a> {
     /// The edges of a state are adjacent, and sorted by label.
     pub(super) edges: Vec<Edge>,
     /// The edges of each state that has been expanded.
-    ranges: Vec<Option<Range<usize>>>,
+    edge_ranges: Vec<Option<Range<usize>>>,
     states: Rows,
     /// A label has the index of its name, and then the tuple of its arguments if they are known.
     labels: Rows,
+    /// Chooses the action that names a step, among the definitions that the step passes through.
     naming: Naming,
     evaluator: Evaluator<'a>,
     codec: Codec<'a>,
+    /// The compiled initial predicate and next-state relation.
     init: Relation,
     next: Relation,
+    /// The compiled formulas of the cfg's `CONSTRAINT` and `ACTION_CONSTRAINT`.
     constraints: Vec<Test>,
     action_constraints: Vec<Test>,
+    /// Counts memory against its limit, and reports progress.
     budget: Arc<Budget>,
+    /// The cfg's file name, for messages.
     pub(super) cfg: String,
 }
 
@@ -76,7 +82,7 @@ impl<'a> Graph<'a> {
         let mut graph = Graph {
             model,
             edges: Vec::new(),
-            ranges: vec![None],
+            edge_ranges: vec![None],
             states: Rows::default(),
             labels: Rows::default(),
             naming: Naming::new(model, &test.actions).map_err(|why| test.model_error(why))?,
@@ -89,6 +95,7 @@ impl<'a> Graph<'a> {
             budget,
             cfg,
         };
+        // The empty row gets the number `START`.
         graph.states.add(&[], hash_of(&[]));
         for (at, assumption) in &model.assumptions {
             if !graph.evaluator.holds(assumption).map_err(|stop| graph.error(*stop))? {
@@ -101,9 +108,9 @@ impl<'a> Graph<'a> {
     /// Explores breadth first, up to this number of edges or half of the memory. Returns whether that was the whole model.
     pub(super) fn explore(&mut self, max_edges: usize) -> Result<bool, TestError> {
         self.edges_of(START)?;
-        let (mut next, mut expanded) = (0, 1);
-        while let Some(&Edge { target, is_within_constraints, .. }) = self.edges.get(next) {
-            if is_within_constraints && self.ranges[target as usize].is_none() {
+        let (mut next_edge, mut expanded) = (0, 1);
+        while let Some(&Edge { target, is_within_constraints, .. }) = self.edges.get(next_edge) {
+            if is_within_constraints && self.edge_ranges[target as usize].is_none() {
                 if self.edges.len() > max_edges || self.budget.fits(self.budget.limits.memory / 2).is_err() {
                     return Ok(false);
                 }
@@ -111,14 +118,14 @@ impl<'a> Graph<'a> {
                 expanded += 1;
                 self.budget.set_progress(self.states.len() - 1, Some(self.states.len() - expanded));
             }
-            next += 1;
+            next_edge += 1;
         }
         Ok(true)
     }
 
     /// Returns the indices of a state's edges, and expands the state first if necessary.
     pub(super) fn edges_of(&mut self, state: u32) -> Result<Range<usize>, TestError> {
-        if let Some(range) = &self.ranges[state as usize] {
+        if let Some(range) = &self.edge_ranges[state as usize] {
             return Ok(range.clone());
         }
         let mut edges = self.expand(state).map_err(|stop| self.error(*stop))?;
@@ -126,8 +133,8 @@ impl<'a> Graph<'a> {
         edges.dedup();
         let range = self.edges.len()..self.edges.len() + edges.len();
         self.edges.extend(edges);
-        self.ranges.resize(self.states.len(), None);
-        self.ranges[state as usize] = Some(range.clone());
+        self.edge_ranges.resize(self.states.len(), None);
+        self.edge_ranges[state as usize] = Some(range.clone());
         let value_bytes = mem::take(&mut self.codec.added_bytes);
         self.take_memory(
             value_bytes + 2 * (range.len() * size_of::<Edge>() + size_of::<Option<Range<usize>>>()),
@@ -137,27 +144,32 @@ impl<'a> Graph<'a> {
 
     /// Returns the edges with this label of a state that has been expanded.
     pub(super) fn edges_with_label(&self, state: u32, label: u32) -> Range<usize> {
-        let all = self.ranges[state as usize].clone().unwrap_or_default();
+        let all = self.edge_ranges[state as usize].clone().unwrap_or_default();
         let first = |label| all.start + self.edges[all.clone()].partition_point(|it| it.label < label);
         first(label)..first(label + 1)
     }
 
+    /// Evaluates the spec to list the edges that leave a state.
     fn expand(&mut self, state: u32) -> EvalResult<Vec<Edge>> {
         if state == START {
             let all = self.evaluator.states(&self.init, None)?;
-            return all.iter().map(|it| self.edge(None, self.naming.init(), Some(Vec::new()), it)).collect();
+            return all
+                .iter()
+                .map(|it| self.intern_edge(None, self.naming.init(), Some(Vec::new()), it))
+                .collect();
         }
         let from = self.codec.decode_row(self.states.get(state as usize));
         let mut edges = Vec::new();
         for step in self.evaluator.steps(&self.next, &from)? {
             let call = self.naming.call(&step);
             let arguments = call.map_or(Some(Vec::new()), |it| it.arguments.clone());
-            edges.push(self.edge(Some(&from), self.naming.index(call), arguments, &step.state)?);
+            edges.push(self.intern_edge(Some(&from), self.naming.index(call), arguments, &step.state)?);
         }
         Ok(edges)
     }
 
-    fn edge(
+    /// Numbers the label and the target of a step, and evaluates the constraints. `from` is `None` for an initial state.
+    fn intern_edge(
         &mut self,
         from: Option<&[Value]>,
         name: usize,
@@ -183,11 +195,13 @@ impl<'a> Graph<'a> {
         Ok(Edge { label, target, is_within_constraints, is_taken: false })
     }
 
+    /// Counts these bytes as used, and fails if that exceeds the memory limit.
     pub(super) fn take_memory(&self, bytes: usize) -> Result<(), TestError> {
         self.budget.used_bytes.fetch_add(bytes, Relaxed);
         self.budget.fits(0).map_err(|stop| self.error(*stop))
     }
 
+    /// Converts the reason why the evaluator stopped to an error at the action that it was evaluating.
     fn error(&self, stop: Stop) -> TestError {
         let action = self.evaluator.failed_action().map(|it| &self.model.actions[it]);
         let at = action.map_or(&self.model.at, |it| &it.at);
@@ -210,9 +224,10 @@ impl<'a> Graph<'a> {
     /// Returns the place of a `CHOOSE` with several candidates in the initial predicate, or in a step from the target of one of these edges.
     pub(super) fn open_choice(&mut self, edges: impl Iterator<Item = usize>) -> Option<String> {
         let spec = &self.model.spec;
-        let host = Rc::new(LogQueries::new(spec));
+        // The steps are evaluated again with the hooks of log validation, which record such a `CHOOSE`.
+        let choice_recorder = Rc::new(LogQueries::new(spec));
         let mut evaluator = Evaluator::new(self.model, self.budget.clone());
-        evaluator.compiler.host = Some(host.clone());
+        evaluator.compiler.host = Some(choice_recorder.clone());
         let (init, next) = spec.init.as_ref().zip(spec.next.as_ref())?;
         let (init, next) =
             evaluator.compile(|it| (it.relation(init, Position::Init), it.relation(next, Position::Top)));
@@ -220,12 +235,12 @@ impl<'a> Graph<'a> {
         for edge in edges {
             evaluator.states(&next, Some(&self.step(edge).state)).ok()?;
         }
-        host.open_choice.take().map(|at| format!("{}:{}", at.file, at.line))
+        choice_recorder.open_choice.take().map(|at| format!("{}:{}", at.file, at.line))
     }
 
     /// Says whether the edge leads back to the state that it leaves.
     pub(super) fn is_loop(&self, edge: usize) -> bool {
-        self.ranges[self.edges[edge].target as usize].as_ref().is_some_and(|it| it.contains(&edge))
+        self.edge_ranges[self.edges[edge].target as usize].as_ref().is_some_and(|it| it.contains(&edge))
     }
 
     pub(super) fn action(&self, edge: usize) -> &Name {
@@ -237,6 +252,7 @@ impl<'a> Graph<'a> {
         self.codec.decode(self.states.get(self.edges[edge].target as usize)[var])
     }
 
+    /// Decodes an edge to the action, arguments and state that the driver of the test gets.
     pub(super) fn step(&mut self, edge: usize) -> Step {
         let Edge { label, target, .. } = self.edges[edge];
         let vars = self.model.spec.vars.clone();

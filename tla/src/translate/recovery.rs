@@ -1,8 +1,9 @@
-//! The parser's error recovery. It distinguishes a typo from unsupported TLA+, and skips the latter.
+//! The TLA+ parser's error recovery. It distinguishes a typo from unsupported TLA+, and skips the latter.
 //!
 //! A definition that is skipped stays defined, and any use of it is refused. Theorems and proofs say nothing to a model checker.
 //!
-//! A unit is a top-level declaration or definition, and a sign is an operator, bracket or keyword.
+//! The parser reads each top-level declaration or definition (a `Unit`) through `unit_or_skip`. For example, `Half == 0.5` is valid TLA+
+//! that the engine does not support, so it is skipped. `Inv == x != 2` is a typo, and fails the whole module.
 use super::{
     Location, SpecError, did_you_mean,
     syntax::{Definition, Form, Node, Parser, Unit, UnitKind},
@@ -18,6 +19,7 @@ const UNSUPPORTED: &str = r"\EE \AA \cdot -+-> :: _ MODULE INSTANCE ASSUME AXIOM
 const STARTS_A_UNIT: &str =
     "CONSTANT VARIABLE ASSUME AXIOM THEOREM INSTANCE LOCAL RECURSIVE USE HIDE ---- ====";
 
+/// Returns whether the token is one of these operators, brackets or keywords, which are separated by spaces.
 fn is_one_of(signs: &str, token: &Token) -> bool {
     token.kind == TokenKind::Sign && signs.split(' ').any(|sign| sign == token.text)
 }
@@ -27,8 +29,8 @@ impl Parser<'_> {
     pub(super) fn unexpected(&self, expected: &str) -> SpecError {
         let at = self.place();
         let token @ Token { text, column, kind, .. } = self.ahead(0);
-        let before = &self.tokens[self.next.saturating_sub(3)..self.next];
-        let follows = |sign| before.last().is_some_and(|it| is_one_of(sign, it));
+        let previous_tokens = &self.tokens[self.next.saturating_sub(3)..self.next];
+        let follows = |sign| previous_tokens.last().is_some_and(|it| is_one_of(sign, it));
         let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
         let is_operator = *kind == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
         if *kind == TokenKind::Unsupported {
@@ -55,7 +57,7 @@ impl Parser<'_> {
                 && it.line + 1 >= token.line
                 && it.text.chars().filter(char::is_ascii_uppercase).count() > 1
         };
-        let misspelled = before.iter().chain([token]).filter(is_like_a_keyword).find_map(|it| {
+        let misspelled = previous_tokens.iter().chain([token]).filter(is_like_a_keyword).find_map(|it| {
             misspelled_keyword(
                 &Location { line: it.line, ..at.clone() },
                 &it.text,
@@ -65,6 +67,7 @@ impl Parser<'_> {
         misspelled.unwrap_or_else(|| {
             let found = if text == END { "the end".into() } else { format!("`{text}` in column {column}") };
             let why = match expected {
+                // `peek` hides a token that is not indented beyond the bullet of the enclosing list.
                 _ if self.peek().is_none() && text != END => {
                     r", which is not to the right of its /\ or \/".into()
                 }
@@ -83,23 +86,19 @@ impl Parser<'_> {
         let start = self.next;
         let units_before = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
-        let read = self.unit(units).and_then(|()| match self.ahead(0) {
+        let parsed = self.unit(units).and_then(|()| match self.ahead(0) {
             next if next.kind == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
         });
         // After an error, the parser rewinds to the start of the unit and tries to skip it.
-        let Err(spec_error) = read else { return Ok(()) };
-        self.next = start;
-        self.bullet_column = 0;
-        self.depth = 0;
+        let Err(spec_error) = parsed else { return Ok(()) };
+        self.rewind_to_unit(start);
         units.truncate(units_before);
         let at = self.place();
         let is_local = self.take("LOCAL");
         let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
-        let end = self
-            .end_of_unit(is_proof)
-            .filter(|_| !spec_error.is_mistake)
-            .ok_or_else(|| spec_error.clone())?;
+        let is_typo = spec_error.is_mistake;
+        let end = self.end_of_unit(is_proof).filter(|_| !is_typo).ok_or_else(|| spec_error.clone())?;
         self.next += usize::from(is_proof);
         // The head of a definition is its name and parameters, up to the `==`.
         match self.head() {
@@ -114,6 +113,13 @@ impl Parser<'_> {
         }
         self.next = end;
         Ok(())
+    }
+
+    /// Moves back to the token at which a unit starts, which is outside any bulleted list or nested expression.
+    fn rewind_to_unit(&mut self, start: usize) {
+        self.next = start;
+        self.bullet_column = 0;
+        self.depth = 0;
     }
 
     /// Returns the index of the first token after the current unit. It returns `None` in doubt, because skipping too much could silently
@@ -131,15 +137,13 @@ impl Parser<'_> {
             self.next = index;
             let begins_a_line =
                 self.tokens[index - 1].line < token.line && (!is_proof || token.column <= column);
-            let continues = is_one_of("== THEOREM", &self.tokens[index - 1]);
+            let continues_previous_line = is_one_of("== THEOREM", &self.tokens[index - 1]);
             let starts_next_unit = token.text == END
                 || begins_a_line
                     && open_lets == 0
-                    && !continues
+                    && !continues_previous_line
                     && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
-            self.next = start;
-            self.bullet_column = 0;
-            self.depth = 0;
+            self.rewind_to_unit(start);
             match &*token.text {
                 _ if starts_next_unit && token.kind != TokenKind::Text => {
                     return (open_assumes == 0 && (is_proof || definitions == 1)).then_some(index);

@@ -1,10 +1,10 @@
 //! Checks the responses to the clients of a replicated key–value store, given the entries that its servers have committed.
 //!
-//! The spec says when a server may commit and when it may answer a read. This module takes the entries from the server's records,
-//! checks that all servers commit the same ones, and works out the result of each call.
+//! Trace validation of Raft, Multi-Paxos and chain replication uses this beside the TLA+ spec, which says only *when* a server may commit
+//! or answer a read. The caller reports what happens (`commit`, `stepped`, `crashed`), and `Executed` applies the committed entries to a
+//! reference store. The caller then has each response checked against that store (`answers_write`, `answers_read`, `denies`).
 //!
-//! Records are a server's writes to disk. A session holds a client's latest call number, so that a retry takes effect only once. Log
-//! indexes count from 1. Each error is a phrase that follows the server's name.
+//! All servers must commit the same entries. Log indexes count from 1. Each error is a phrase that follows the server's name.
 use std::collections::BTreeMap;
 
 use synod_kv::{Command, Key, Output, Store};
@@ -17,7 +17,7 @@ use super::audit::{Context, call, differs, shown};
 pub enum Entry {
     /// An entry that clients cannot observe, such as a no-op.
     Nothing,
-    /// A call. One without a command does not touch the store, but still uses up its number.
+    /// A client's call, with its number. One without a command does not touch the store, but still uses up its number.
     Call(ClientId, u64, Option<Command>),
     /// The sessions without a call since the last such entry expire.
     Expiry,
@@ -48,12 +48,12 @@ pub struct Executed {
 #[derive(Debug)]
 struct Committed {
     entry: Entry,
-    by: Committer,
+    committer: Committer,
     /// The committer lost one of its records. If it decides alone, no other node has seen the entry, and another may take its place.
     may_be_undone: bool,
 }
 
-/// The server that committed an entry first, and how many records it had written by then.
+/// The server that committed an entry first, and how many records it had written to disk by then.
 #[derive(Clone, Copy, Debug)]
 struct Committer {
     node: NodeId,
@@ -68,7 +68,7 @@ struct State {
     versions: BTreeMap<Key, Vec<(u64, Output)>>,
     /// The index at which each call took effect, and its result.
     results: BTreeMap<(ClientId, u64), (u64, Option<Output>)>,
-    /// The latest number of each session, now and at the last expiry.
+    /// Each client's latest call number, which keeps a retry from taking effect again; now and at the last expiry.
     sessions: BTreeMap<ClientId, u64>,
     sessions_at_expiry: BTreeMap<ClientId, u64>,
     /// The highest id of a client whose session has expired.
@@ -90,7 +90,7 @@ impl Executed {
         Ok(())
     }
 
-    fn commit_one(&mut self, index: u64, entry: Option<Entry>, by: Committer) -> Result<(), String> {
+    fn commit_one(&mut self, index: u64, entry: Option<Entry>, committer: Committer) -> Result<(), String> {
         let offset = index as usize - 1;
         let entry = match (entry, self.log.get(offset)) {
             (None, Some(_)) => return Ok(()),
@@ -99,7 +99,7 @@ impl Executed {
                 return Err(format!(
                     "commits {} at {index}, where {} committed {}",
                     entry.text(),
-                    committed.by.node,
+                    committed.committer.node,
                     committed.entry.text()
                 ));
             }
@@ -113,7 +113,7 @@ impl Executed {
             self.log.iter().zip(1..).for_each(|(kept, index)| self.state.apply(index, &kept.entry));
         }
         self.state.apply(index, &entry);
-        self.log.push(Committed { entry, by, may_be_undone: false });
+        self.log.push(Committed { entry, committer, may_be_undone: false });
         Ok(())
     }
 
@@ -125,10 +125,14 @@ impl Executed {
         }
     }
 
-    /// Notes a crash after which the node has only its first `survived` records.
-    pub fn crashed(&mut self, node: NodeId, survived: u64) {
+    /// Notes a crash after which the node has only its first `surviving_records` on disk.
+    pub fn crashed(&mut self, node: NodeId, surviving_records: u64) {
         self.commit_index.remove(&node);
-        for committed in self.log.iter_mut().filter(|it| it.by.node == node && it.by.records > survived) {
+        for committed in self
+            .log
+            .iter_mut()
+            .filter(|it| it.committer.node == node && it.committer.records > surviving_records)
+        {
             committed.may_be_undone = true;
         }
     }
@@ -165,8 +169,8 @@ impl Executed {
             .map_or(commit_index, |min_index| commit_index.min(*min_index));
         let mut verdict = Err(format!("answers {} with a value, but the call is not a read", call(caller)));
         for read in asked.filter(|command| Store::is_read_only(command)) {
-            let later = self.state.versions_between(read.key(), min_index, commit_index);
-            if later.iter().any(|(_, value)| value == reported) {
+            let later_versions = self.state.versions_between(read.key(), min_index, commit_index);
+            if later_versions.iter().any(|(_, value)| value == reported) {
                 return Ok(());
             }
             verdict = verdict.or(differs(caller, reported, &self.state.read(read.key(), min_index)));
@@ -175,12 +179,17 @@ impl Executed {
     }
 
     /// Returns the value that a read returns at a server that also applies these updates, which are not committed.
-    pub fn read_ahead<'c>(&self, node: NodeId, key: Key, ahead: impl Iterator<Item = &'c Command>) -> Output {
+    pub fn read_ahead<'c>(
+        &self,
+        node: NodeId,
+        key: Key,
+        uncommitted: impl Iterator<Item = &'c Command>,
+    ) -> Output {
         let mut store = Store::default();
         if let Output::Value(Some(value)) = self.state.read(key, self.commit_index(node)) {
             store.apply(&Command::Put { key, value });
         }
-        ahead.for_each(|command| drop(store.apply(command)));
+        uncommitted.for_each(|command| drop(store.apply(command)));
         store.query(&Command::Get { key })
     }
 

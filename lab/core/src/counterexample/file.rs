@@ -52,8 +52,8 @@ struct Header {
     violation: Violation,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     timed: Option<Box<Config>>,
-    /// Whether the timed run has the liveness phase that its algorithm and its settings ask for. Files without this key were recorded
-    /// with clients that give up and with a final deadline, and are replayed so.
+    /// Whether the timed run uses the liveness check that its algorithm and its settings ask for. Older files lack this key. They are
+    /// replayed with the check that they were recorded with, which requires progress by a deadline while the load goes on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     declared_liveness: bool,
 }
@@ -184,19 +184,19 @@ pub fn algorithm_of(line: &str) -> Result<String, ReplayFileError> {
         schema: String,
         algorithm: String,
     }
-    match read::<Trace>(line) {
+    match parse_json::<Trace>(line) {
         Ok(trace) if trace.schema == synod_telemetry::trace_file::SCHEMA => Ok(trace.algorithm),
-        _ => Ok(header(line)?.algorithm),
+        _ => Ok(parse_header(line)?.algorithm),
     }
 }
 
 /// Parses bytes and not a string, as it is done for traces and disks, so that the parser for the messages of an algorithm is
 /// compiled only once.
-fn read<T: DeserializeOwned>(line: &str) -> serde_json::Result<T> {
+fn parse_json<T: DeserializeOwned>(line: &str) -> serde_json::Result<T> {
     serde_json::from_slice(line.as_bytes())
 }
 
-fn header(line: &str) -> Result<Header, ReplayFileError> {
+fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
     #[derive(Deserialize)]
     struct Schema {
         schema: String,
@@ -212,7 +212,7 @@ fn header(line: &str) -> Result<Header, ReplayFileError> {
         false => ReplayFileError::NoHeader { why: why.to_string() },
     };
     // The version is checked first, because the header of another version may have other fields.
-    let Schema { schema } = read(line).map_err(no_header)?;
+    let Schema { schema } = parse_json(line).map_err(no_header)?;
     if schema == synod_telemetry::trace_file::SCHEMA {
         return Err(ReplayFileError::Trace);
     }
@@ -222,7 +222,7 @@ fn header(line: &str) -> Result<Header, ReplayFileError> {
     if schema != SCHEMA && schema != PREVIOUS_SCHEMA {
         return Err(ReplayFileError::OtherSchema { found: schema });
     }
-    read(line).map_err(|why| ReplayFileError::OtherHeader { why: why.to_string() })
+    parse_json(line).map_err(|why| ReplayFileError::OtherHeader { why: why.to_string() })
 }
 
 /// The largest cluster that a file may ask for.
@@ -241,11 +241,14 @@ impl Header {
         byzantine::plan_in(&self.node_config).and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
         (subject.validate)(&self.node_config, self.nodes).or_else(invalid)?;
         let Some(timed) = &self.timed else { return Ok(()) };
+        // If nodes change their settings during the run, the new settings must be valid too.
         subject.table().mixing.new_settings(timed, &self.node_config).map(drop).or_else(invalid)
     }
 }
 
 impl Counterexample {
+    /// Writes the replay file. `subject` is the algorithm that the counterexample is for.
+    ///
     /// # Errors
     /// Fails if the writer fails.
     pub fn write(&self, subject: &Subject, out: &mut dyn Write) -> io::Result<()> {
@@ -295,20 +298,20 @@ impl Counterexample {
             lines.push(line.map_err(|source| ReplayFileError::Read { line: number, source })?);
         }
         let header_line = lines.first().map_or("", String::as_str);
-        let mut header = header(header_line)?;
+        let mut header = parse_header(header_line)?;
         if header.algorithm != subject.name {
             return Err(ReplayFileError::OtherAlgorithm { found: header.algorithm });
         }
         let last_line = lines.len() as u64;
-        let mut actions = Vec::new();
+        let mut body_lines = Vec::new();
         let mut end = None;
         for (line, number) in lines.iter().zip(1..).skip(1) {
             if end.is_some() {
                 return Err(ReplayFileError::AfterTheEnd { line: number });
             }
-            match read(line) {
+            match parse_json(line) {
                 Ok(EndLine { end: this }) => end = Some(this),
-                Err(_) => actions.push(line.as_str()),
+                Err(_) => body_lines.push(line.as_str()),
             }
         }
         let bad_line = |(index, why): (usize, serde_json::Error)| {
@@ -318,24 +321,28 @@ impl Counterexample {
                 false => ReplayFileError::BadAction { line, why },
             }
         };
-        let found = actions.len() as u64;
-        let course = match &mut header.timed {
+        let found = body_lines.len() as u64;
+        let schedule = match &mut header.timed {
             Some(config) => {
+                // A file cannot store the function with which Byzantine nodes corrupt messages, so the algorithm supplies it again.
                 config.liars.plan.mutator = subject.table().byzantine.mutator;
                 if !header.declared_liveness {
                     require_progress_under_load(&mut config.load);
                 }
                 if let Some(deviations) = &mut config.deviations {
-                    for (line, index) in actions.iter().zip(0..) {
-                        deviations.push(read(line).map_err(|why| bad_line((index, why)))?);
+                    for (line, index) in body_lines.iter().zip(0..) {
+                        deviations.push(parse_json(line).map_err(|why| bad_line((index, why)))?);
                     }
                 }
                 Schedule::Timed(config.clone())
             }
-            None => Schedule::Actions((subject.actions)(&actions).map_err(bad_line)?),
+            None => {
+                let parse_actions = subject.actions;
+                Schedule::Actions(parse_actions(&body_lines).map_err(bad_line)?)
+            }
         };
         let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last_line }) };
-        if !edited && (end.actions != found || end.digest != digest(&actions)) {
+        if !edited && (end.actions != found || end.digest != digest(&body_lines)) {
             return Err(ReplayFileError::Edited { found, said: end.actions });
         }
         if !edited && end.header.is_some_and(|recorded| recorded != digest(&[header_line])) {
@@ -347,12 +354,13 @@ impl Counterexample {
             check_nodes_exist(config)?;
         }
         let Header { seed, nodes, violation, node_config: node, .. } = header;
-        Ok(Counterexample { seed, nodes, node, violation, course })
+        Ok(Counterexample { seed, nodes, node, violation, course: schedule })
     }
 }
 
 /// Refuses deviations about nodes that the cluster does not have: they would be listed, and have no effect. (Faults skip such nodes.)
 pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> {
+    // The count includes the second copies of Byzantine nodes, which have ids of their own.
     let nodes = config.places();
     for (deviation, line) in config.deviations.iter().flatten().zip(2..) {
         let named = match deviation {

@@ -2,7 +2,7 @@
 //!
 //! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is described by its
 //! deviations (its calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless
-//! Byzantine behaviour. A parameter `node` holds the nodes' settings, and `config` the simulator's.
+//! Byzantine behaviour. Functions that are not generic reach the algorithm through the function pointers of its `Subject`.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -34,43 +34,46 @@ pub(crate) const SHRINK_BUDGET: u64 = 20_000_000;
 const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
-pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
-    match (subject.shrink_run)(config, node) {
+pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
+    match (subject.shrink_run)(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(with_fewer_lies(subject, *found)),
-        // A requirement is about one cluster under one scenario. With fewer nodes or other delays, even a correct algorithm could miss it.
+        // A scenario requires these two properties of one particular cluster. With fewer nodes or other delays, even a correct algorithm
+        // could violate them, so the run is not shrunk.
         Shrunk::NeedsTimes(violation) if [AVAILABILITY, STABLE_LEADER].contains(&&*violation.property) => {
-            let counterexample = Counterexample::timed(config.clone(), node.clone(), violation);
+            let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation);
             Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
         }
         // In a mixed run, nodes boot with either old or new settings, as in a rolling change.
         Shrunk::NeedsTimes(violation) if config.is_mixed() => {
-            Some(with_fewer_lies(subject, shrink_mixed(subject, config, node, &violation)))
+            Some(with_fewer_lies(subject, shrink_mixed(subject, config, node_config, &violation)))
         }
         Shrunk::NeedsTimes(violation) => {
-            Some(with_fewer_lies(subject, shrink_timed(subject, config, node, &violation)))
+            Some(with_fewer_lies(subject, shrink_timed(subject, config, node_config, &violation)))
         }
     }
 }
 
 /// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
 pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<Found> {
-    (subject.shrink_moves)(config).map(|found| with_fewer_lies(subject, found))
+    let shrink_untimed_runs = subject.shrink_moves;
+    shrink_untimed_runs(config).map(|found| with_fewer_lies(subject, found))
 }
 
 /// Makes a run, and shrinks the list of its actions.
-pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
-    let node = node_config_from_json::<A>(node);
-    let Ok((ended, _, extract)) = run::<A, _>(config, node.clone(), Extract::default()) else {
+pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> Shrunk {
+    let node_config = node_config_from_json::<A>(node_config);
+    let Ok((outcome, _, extract)) = run::<A, _>(config, node_config.clone(), Extract::default()) else {
         return Shrunk::Holds;
     };
-    let Some(violation) = ended.violation else { return Shrunk::Holds };
+    let Some(violation) = outcome.violation else { return Shrunk::Holds };
     // A list of actions has no times. It cannot show a lack of progress, and it would wrongly fail an algorithm whose safety rests on
     // timers.
     if A::TRUSTS_TIMERS || verdict::is_about_time(&violation) {
         return Shrunk::NeedsTimes(violation);
     }
-    // A list also gives all nodes the old settings. If it still fails, the new ones were not to blame, unless its timing is.
+    // A list also gives all nodes of a mixed run the old settings. If the list still fails, the new settings were not to blame. That
+    // argument does not hold for an algorithm that is correct only in timed runs.
     if config.is_mixed() && why_only_timed::<A>().is_some() {
         return Shrunk::NeedsTimes(violation);
     }
@@ -79,7 +82,7 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
         actions: extract.into_actions(),
         violation: violation.clone(),
     };
-    match shrink::<A>(list, Some(config.seed), node, &config.liars.plan, SHRINK_BUDGET) {
+    match shrink::<A>(list, Some(config.seed), node_config, &config.liars.plan, SHRINK_BUDGET) {
         Some(found) => Shrunk::Found(Box::new(found)),
         None => Shrunk::NeedsTimes(violation),
     }
@@ -91,13 +94,13 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     let list = actions::from_lines::<A::Node>(found.actions());
     let has_times = list.iter().any(|it| it.at_us.is_some());
     let actions = list.into_iter().map(|it| it.action).collect();
-    let recorded = Some(found.violation.clone());
+    let recorded_violation = Some(found.violation.clone());
     let shrunk = shrink_list::<A>(
         found.nodes,
         node_config_from_json::<A>(&found.node),
         found.liars(),
         actions,
-        recorded,
+        recorded_violation,
         found.seed,
     );
     if !has_times {
@@ -105,9 +108,10 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     }
     // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays as it is.
     let violation = super::replay::replay::<A>(found, super::replay::Until::default()).ok()?.violation?;
-    let same = shrunk.filter(|shrunk| untimed::is_same(&shrunk.counterexample.violation, &violation));
+    let same_violation =
+        shrunk.filter(|shrunk| untimed::is_same(&shrunk.counterexample.violation, &violation));
     let counterexample = Counterexample { violation, ..found.clone() };
-    same.or(Some(Found { counterexample, before: None, effort: Effort::default() }))
+    same_violation.or(Some(Found { counterexample, before: None, effort: Effort::default() }))
 }
 
 /// Reads a recorded run, and shrinks the list of its actions. A trace does not say what was violated: the actions are played once
@@ -126,33 +130,34 @@ pub(crate) fn shrink_trace<A: Simulated>(
         let step = from_json(&step?).map_err(|why| TraceFileError::BadStep { line: steps.line(), why })?;
         extract.read(step);
     }
-    let node = node_config_from_json::<A>(&header.node_config);
+    let node_config = node_config_from_json::<A>(&header.node_config);
     let actions = extract.into_actions();
-    Ok(shrink_list::<A>(header.members(), node, header.liars, actions, None, Some(header.seed)))
+    Ok(shrink_list::<A>(header.members(), node_config, header.liars, actions, None, Some(header.seed)))
 }
 
+/// Plays the actions to learn their violation, and shrinks them. `liars` is the plan of the Byzantine nodes.
 fn shrink_list<A: Simulated>(
     nodes: u32,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     liars: Liars,
     actions: Vec<Action<A::Node>>,
-    recorded: Option<Violation>,
+    recorded_violation: Option<Violation>,
     seed: Option<u64>,
 ) -> Option<Found> {
-    let has_liveness_phase = recorded.as_ref().is_some_and(verdict::is_about_time);
+    let has_liveness_phase = recorded_violation.as_ref().is_some_and(verdict::is_about_time);
     let checker = UntimedChecker::<A> {
         nodes,
-        config: node.clone(),
+        config: node_config.clone(),
         has_liveness_phase,
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
     // A failed assertion leaves no last step, and is found again while shrinking.
     let replayed = play(&checker, nodes, &actions, ()).0;
-    let violation = replayed.or(recorded)?;
+    let violation = replayed.or(recorded_violation)?;
     shrink::<A>(
         untimed::Counterexample { nodes, actions, violation },
         seed,
-        node,
+        node_config,
         &checker.liars,
         SHRINK_BUDGET,
     )
@@ -162,28 +167,34 @@ fn shrink_list<A: Simulated>(
 pub(crate) fn shrink<A: Simulated>(
     list: untimed::Counterexample<A::Node>,
     seed: Option<u64>,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     liars: &Liars,
     action_budget: u64,
 ) -> Option<Found> {
     let before = Some(list.actions.len());
     let has_liveness_phase = verdict::is_about_time(&list.violation);
-    let checker =
-        UntimedChecker::<A> { nodes: list.nodes, config: node, has_liveness_phase, liars: liars.untimed() };
+    let checker = UntimedChecker::<A> {
+        nodes: list.nodes,
+        config: node_config,
+        has_liveness_phase,
+        liars: liars.untimed(),
+    };
     let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
     let untimed::Counterexample { nodes, actions, violation } = list;
-    let node = byzantine::with_plan(to_json(&untimed::Judge::config(&checker, nodes)).ok()?, &checker.liars);
-    let course = Schedule::Actions(actions::to_lines(&actions));
-    let counterexample = Counterexample { seed, nodes, node, violation, course };
+    let node_config =
+        byzantine::with_plan(to_json(&untimed::Judge::config(&checker, nodes)).ok()?, &checker.liars);
+    let schedule = Schedule::Actions(actions::to_lines(&actions));
+    let counterexample = Counterexample { seed, nodes, node: node_config, violation, course: schedule };
     Some(Found { counterexample, before, effort: Effort { tries, is_cut_short } })
 }
 
 /// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
 /// the deviations alone do not lead to the violation, simpler configurations are tried instead.
-fn shrink_timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let quick_result = shrink_without_overtime(subject, config, node, violation);
-    let Some(found) = quick_result.or_else(|| shrink_deviations(subject, config, node, violation)) else {
-        return shrink_config(subject, config, node, violation);
+fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
+    let quick_result = shrink_without_overtime(subject, config, node_config, violation);
+    let Some(found) = quick_result.or_else(|| shrink_deviations(subject, config, node_config, violation))
+    else {
+        return shrink_config(subject, config, node_config, violation);
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
     match &found.counterexample.course {
@@ -196,15 +207,17 @@ fn shrink_timed(subject: &Subject, config: &Config, node: &Json, violation: &Vio
 }
 
 /// Shrinks the deviations of a mixed run, and the changes of its settings. Removing some of either may make more of the other needless.
-fn shrink_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let mut found = shrink_timed(subject, config, node, violation);
-    while let Counterexample { course: Schedule::Timed(config), node, violation, .. } = &found.counterexample
+fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
+    let mut found = shrink_timed(subject, config, node_config, violation);
+    while let Counterexample { course: Schedule::Timed(config), node: node_config, violation, .. } =
+        &found.counterexample
     {
-        let (simpler, violation, _) = simplify_greedily(subject, config, node, violation, &simpler_mixes);
+        let (simpler, violation, _) =
+            simplify_greedily(subject, config, node_config, violation, &simpler_mixes);
         if simpler == **config {
             break;
         }
-        found = Found { before: found.before, ..shrink_timed(subject, &simpler, node, &violation) };
+        found = Found { before: found.before, ..shrink_timed(subject, &simpler, node_config, &violation) };
     }
     found
 }
@@ -214,38 +227,40 @@ fn shrink_mixed(subject: &Subject, config: &Config, node: &Json, violation: &Vio
 fn shrink_without_overtime(
     subject: &Subject,
     config: &Config,
-    node: &Json,
+    node_config: &Json,
     violation: &Violation,
 ) -> Option<Found> {
     if violation.property != verdict::LIVENESS {
         return None;
     }
     let short = without_overtime(config)?;
-    let mut found = shrink_deviations(subject, &short, node, violation)?;
+    let mut found = shrink_deviations(subject, &short, node_config, violation)?;
     let Schedule::Timed(shrunk) = &mut found.counterexample.course else { return None };
     restore_overtime(shrunk, config)?;
-    let ended = (subject.run)(shrunk, &found.counterexample.node).ok()?;
-    found.counterexample.violation = ended.violation.filter(|again| untimed::is_same(again, violation))?;
+    let outcome = (subject.run)(shrunk, &found.counterexample.node).ok()?;
+    found.counterexample.violation = outcome.violation.filter(|again| untimed::is_same(again, violation))?;
     Some(found)
 }
 
+/// Removes as many deviations and nodes from a timed run as possible. Returns `None` if the deviations do not reproduce the violation.
 fn shrink_deviations(
     subject: &Subject,
     config: &Config,
-    node: &Json,
+    node_config: &Json,
     violation: &Violation,
 ) -> Option<Found> {
-    let described = match &config.deviations {
+    let config_with_deviations = match &config.deviations {
         Some(_) => config.clone(),
-        None => (subject.deviations)(config, node)?,
+        // This runs the seed once, and records its deviations.
+        None => (subject.deviations)(config, node_config)?,
     };
     let nodes = config.nodes;
     // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
     let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
-        match (subject.run)(config, &(subject.resized)(node, nodes, config.nodes)) {
-            Ok(ended) => {
-                let same = ended.violation.filter(|found| untimed::is_same(found, violation));
-                (same, ended.counts.steps)
+        match (subject.run)(config, &(subject.resized)(node_config, nodes, config.nodes)) {
+            Ok(outcome) => {
+                let same_violation = outcome.violation.filter(|found| untimed::is_same(found, violation));
+                (same_violation, outcome.counts.steps)
             }
             Err(_) => (None, 0),
         }
@@ -253,13 +268,13 @@ fn shrink_deviations(
     let smaller =
         |config: &Config| may_remove_node(subject, config).then(|| without_last_node(subject, config));
     let deviations::Minimised { config, before, tries, is_cut_short } =
-        deviations::minimise(described, TIMED_STEP_BUDGET, smaller, |config| {
-            let (same, steps) = run_candidate(config);
-            deviations::TrialResult { fails: same.is_some(), steps }
+        deviations::minimise(config_with_deviations, TIMED_STEP_BUDGET, smaller, |config| {
+            let (same_violation, steps) = run_candidate(config);
+            deviations::TrialResult { fails: same_violation.is_some(), steps }
         })?;
     let (Some(violation), _) = run_candidate(&config) else { return None };
-    let node = (subject.resized)(node, nodes, config.nodes);
-    let counterexample = Counterexample::timed(config, node, violation);
+    let node_config = (subject.resized)(node_config, nodes, config.nodes);
+    let counterexample = Counterexample::timed(config, node_config, violation);
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
 }
 
@@ -284,12 +299,12 @@ fn without_last_node(subject: &Subject, config: &Config) -> Config {
 
 /// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Draws are keyed, so removing one thing
 /// does not change the others.
-fn shrink_config(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
+fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let (config, violation, tries) =
-        simplify_greedily(subject, config, node, violation, &|it| simpler_configs(subject, it));
-    let node = (subject.resized)(node, nodes, config.nodes);
-    let counterexample = Counterexample::timed(config, node, violation);
+        simplify_greedily(subject, config, node_config, violation, &|it| simpler_configs(subject, it));
+    let node_config = (subject.resized)(node_config, nodes, config.nodes);
+    let counterexample = Counterexample::timed(config, node_config, violation);
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
 
@@ -297,7 +312,7 @@ fn shrink_config(subject: &Subject, config: &Config, node: &Json, violation: &Vi
 fn simplify_greedily(
     subject: &Subject,
     config: &Config,
-    node: &Json,
+    node_config: &Json,
     violation: &Violation,
     simpler: &dyn Fn(&Config) -> Vec<Config>,
 ) -> (Config, Violation, u64) {
@@ -313,11 +328,13 @@ fn simplify_greedily(
                 break 'again;
             }
             tries += 1;
-            let node = (subject.resized)(node, nodes, candidate.nodes);
-            let ended = (subject.run)(&candidate, &node).ok().and_then(|ended| ended.violation);
-            if let Some(same) = ended.filter(|same| untimed::is_same(same, &violation)) {
+            let node_config = (subject.resized)(node_config, nodes, candidate.nodes);
+            let violated = (subject.run)(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
+            if let Some(same_violation) =
+                violated.filter(|same_violation| untimed::is_same(same_violation, &violation))
+            {
                 config = candidate;
-                violation = same;
+                violation = same_violation;
                 continue 'again;
             }
         }

@@ -1,4 +1,5 @@
-//! Checks the clients' history against the state machine itself, which is its own sequential specification.
+//! Checks that the clients' history of a user's replicated state machine is linearizable. The machine is its own sequential
+//! specification: the checker searches for an order of the commands in which one copy of it returns the observed outputs.
 use std::{
     marker::PhantomData,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -14,9 +15,13 @@ use crate::{Promise, promise::Judged, readable};
 /// Each step copies the state, so the search gives up sooner than one over a register.
 const MAX_STEPS: u64 = 200_000;
 
-/// Promises that one copy of the machine, given the commands in an order that agrees with real time, would return the same outputs.
+/// Returns the consistency guarantee that is checked after each run: one copy of the machine, given the commands in an order that agrees
+/// with real time, would return the same outputs.
 pub fn linearizable<N: Replica>() -> Promise<N> {
-    Promise::own("linearizability", "Linearizability", judge::<N>, |call| {
+    let name = "linearizability";
+    let property = "Linearizability";
+    // The closure formats a call as a line of the history's file.
+    Promise::own(name, property, check_history::<N>, |call| {
         let returned = call.returned.as_ref();
         serde_json::json!({
             "client": call.client,
@@ -28,14 +33,17 @@ pub fn linearizable<N: Replica>() -> Promise<N> {
     })
 }
 
-fn judge<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
+/// Returns `Kept` if the calls are linearizable, and `Broken` if they are not or the machine panics. Requests that carry no command of
+/// the machine are left out.
+fn check_history<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
     // A call without an output stays open while its client goes on, so each call counts as a client of its own.
-    let convert = |(client, call): (u64, &&ClientCall<N>)| {
-        let returned = call.returned.as_ref().and_then(|(at, it)| Some((at.0, N::output_in(it)?.clone())));
+    let to_checker_call = |(client, call): (u64, &&ClientCall<N>)| {
+        let returned =
+            call.returned.as_ref().and_then(|(at, response)| Some((at.0, N::output_in(response)?.clone())));
         Some(Call { client, call: call.called.0, op: N::command_in(&call.request)?.clone(), returned })
     };
-    let calls = Vec::from_iter((0..).zip(calls).filter_map(convert));
-    let model = Sequential::<N::Machine> { panic: OnceLock::new(), machine: PhantomData };
+    let calls = Vec::from_iter((0..).zip(calls).filter_map(to_checker_call));
+    let model = SequentialSpec::<N::Machine> { panic: OnceLock::new(), machine: PhantomData };
     let verdict = check_model(&model, &calls, &Options::default().steps(MAX_STEPS));
     if let Some(panic) = model.panic.into_inner() {
         return Judged::Broken(panic);
@@ -50,13 +58,14 @@ fn judge<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
     }
 }
 
-struct Sequential<M> {
+/// Adapts a state machine to the linearizability checker.
+struct SequentialSpec<M> {
     /// Describes the first panic of `apply`. The search tries only orders that a cluster could have chosen too.
     panic: OnceLock<String>,
     machine: PhantomData<M>,
 }
 
-impl<M: StateMachine> Model for Sequential<M> {
+impl<M: StateMachine> Model for SequentialSpec<M> {
     type Op = M::Command;
     type Output = M::Output;
     type State = M;
@@ -65,13 +74,15 @@ impl<M: StateMachine> Model for Sequential<M> {
         M::default()
     }
 
-    fn step(&self, state: &M, command: &M::Command, seen: Option<&M::Output>, next: &mut Vec<M>) {
+    fn step(&self, state: &M, command: &M::Command, observed: Option<&M::Output>, next_states: &mut Vec<M>) {
         if self.panic.get().is_some() {
             return;
         }
         let mut after = state.clone();
         match catch_unwind(AssertUnwindSafe(|| after.apply(command))) {
-            Ok(output) => next.extend(seen.is_none_or(|seen| *seen == output).then_some(after)),
+            Ok(output) => {
+                next_states.extend(observed.is_none_or(|observed| *observed == output).then_some(after))
+            }
             Err(_) => {
                 _ = self.panic.set(format!(
                     "`apply` panics for {} in the state {}",

@@ -1,4 +1,5 @@
-//! Counts the anomalies that a [promise expects](crate::Promise::expecting), and fails on all others.
+//! Checks a history against a consistency guarantee (a `Promise`) that [expects some anomalies](crate::Promise::expecting), as that of a
+//! saga does. Expected anomalies are counted, and any other one fails the run.
 //!
 //! The isolation checker reports one anomaly of each kind. To count them, this module removes a transaction of the reported anomaly
 //! from the history and checks again, until no anomaly is left. That also uncovers anomalies which an expected one had hidden,
@@ -32,10 +33,10 @@ pub struct Anomalies {
 
 impl Anomalies {
     /// Adds the counts to the coverage goals of a run or a sweep, as `anomaly_G1a` and so on.
-    pub(crate) fn tally(&self, tally: &mut Tally) {
+    pub(crate) fn tally(&self, coverage: &mut Tally) {
         for (name, count) in &self.counts {
             let name = format!("anomaly_{name}");
-            (0..*count).for_each(|_| tally.reach(&name));
+            (0..*count).for_each(|_| coverage.reach(&name));
         }
     }
 
@@ -52,7 +53,7 @@ impl Anomalies {
         }
     }
 
-    fn in_words(&self) -> String {
+    fn counts_as_text(&self) -> String {
         let found = self.counts.iter().filter(|(_, count)| **count > 0);
         found.map(|(name, count)| format!("{count} × {name}")).collect::<Vec<_>>().join(", ")
     }
@@ -64,31 +65,32 @@ pub(crate) fn judge(
     history: &History,
     property: &str,
     expected: &[&'static str],
-    steps: u64,
+    max_search_steps: u64,
 ) -> (Judged, Anomalies) {
     let mut found = Anomalies { counts: expected.iter().map(|name| (*name, 0)).collect(), commits: None };
     if let History::Transactions(_, all) = history {
         let committed = all.transactions().iter().filter(|it| it.status == Status::Committed);
         found.commits = Some(committed.count() as u64);
     }
-    let result = history.judge(steps);
+    let result = history.judge(max_search_steps);
     if expected.is_empty() || !matches!(result, Judged::Broken(_)) {
         return (result, found);
     }
     let result = match (history, found.counts.get_mut(property)) {
         (History::Transactions(model, all), _) => {
-            let mut counter = Counter { model: *model, counts: &mut found.counts };
-            match counter.unexpected(all) {
+            let mut counter = AnomalyCounter { model: *model, counts: &mut found.counts };
+            match counter.count_and_find_unexpected(all) {
                 Some(message) => Judged::Broken(format!("not {model}: {message}")),
-                None => {
-                    Judged::Kept(format!("not {model}, with only expected anomalies: {}", found.in_words()))
-                }
+                None => Judged::Kept(format!(
+                    "not {model}, with only expected anomalies: {}",
+                    found.counts_as_text()
+                )),
             }
         }
         // The history has no transactions, and the violation of `property` is expected. It counts once for the run.
         (_, Some(count)) => {
             *count = 1;
-            Judged::Kept(format!("only expected anomalies: {}", found.in_words()))
+            Judged::Kept(format!("only expected anomalies: {}", found.counts_as_text()))
         }
         (_, None) => result,
     };
@@ -100,11 +102,12 @@ pub(crate) fn with_verdict(history: &History, result: Judged) -> Result<History,
     let mut file = Vec::new();
     history.write(&mut file).map_err(|error| error.to_string())?;
     let lines = serde_json::Deserializer::from_slice(&file).into_iter().collect::<Result<_, _>>();
+    // `Own` holds a finished verdict, and the JSON lines of the history's file.
     Ok(History::Own(result, lines.map_err(|error| error.to_string())?))
 }
 
 /// Counts the anomalies that an isolation model forbids. The keys of `counts` are the names of the expected ones.
-struct Counter<'a> {
+struct AnomalyCounter<'a> {
     model: Model,
     counts: &'a mut BTreeMap<&'static str, u64>,
 }
@@ -112,9 +115,9 @@ struct Counter<'a> {
 /// Transactions with their numbers in the whole history.
 type SubHistory = Vec<(usize, Transaction)>;
 
-impl Counter<'_> {
+impl AnomalyCounter<'_> {
     /// Counts the expected anomalies, and describes the first other one.
-    fn unexpected(&mut self, history: &TransactionHistory) -> Option<String> {
+    fn count_and_find_unexpected(&mut self, history: &TransactionHistory) -> Option<String> {
         let first_unexpected = |counter: &Self, part: &SubHistory| {
             let anomaly =
                 counter.anomalies(part).into_iter().find(|it| counter.expected_name(it.kind).is_none())?;
@@ -140,7 +143,7 @@ impl Counter<'_> {
     /// across the middle cost a check of the whole part.
     fn remove_expected(&mut self, part: &mut SubHistory) {
         if part.len() > MAX_UNSPLIT {
-            let middle = part[part.len() / 2].0;
+            let (middle, _) = part[part.len() / 2];
             let mut kept = HashSet::new();
             for is_first in [true, false] {
                 let mut half = restricted_to(part, &|number| (number < middle) == is_first);
@@ -153,7 +156,7 @@ impl Counter<'_> {
         }
         while let Some((name, index)) = self.next_expected(part) {
             *self.counts.entry(name).or_default() += 1;
-            let removed = part[index].0;
+            let (removed, _) = part[index];
             *part = restricted_to(part, &|number| number != removed);
         }
     }
@@ -165,7 +168,11 @@ impl Counter<'_> {
         anomalies.sort_by_key(|anomaly| anomaly.kind != AnomalyKind::G1a);
         // An aborted read lists its writer second. For any other anomaly, the first transaction is removed.
         anomalies.iter().find_map(|Anomaly { kind, transactions, .. }| {
-            Some((self.expected_name(*kind)?, *transactions.get(usize::from(*kind == AnomalyKind::G1a))?))
+            let position_to_remove = match kind {
+                AnomalyKind::G1a => 1,
+                _ => 0,
+            };
+            Some((self.expected_name(*kind)?, *transactions.get(position_to_remove)?))
         })
     }
 

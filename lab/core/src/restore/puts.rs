@@ -1,4 +1,4 @@
-//! Converts a store to the puts that rebuild it.
+//! Converts a key–value store from a backup to the puts that rebuild it. Raft, Multi-Paxos and the chains share this code.
 //!
 //! A backup is restored by writing these puts as the first log records of a new cluster. Keys of the key–value store are numbers, and a
 //! key may also have a textual name, which counts towards the store's size limit.
@@ -18,37 +18,43 @@ const RECORD_BYTES: usize = 1 << 20;
 /// Puts with their numbers, which count from 1. A put's number is also its index in the new log.
 pub type Batch = Vec<(u64, Command)>;
 
-/// Writes the batches as the first records of one node of a cluster with these settings.
+/// An algorithm's function that seeds the log of a new node. It takes the nodes' settings, the node's id and the batches of puts, and
+/// writes them as that node's first records.
 pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
-/// Packs a recovered store as puts, from which `write_records` writes the first records of a new cluster.
-pub fn salvaged(store: &Store, position: String, write_records: Seed) -> Salvaged {
+/// Prepares the restore of a recovered store: the result has its size and digest, and a closure that passes its puts to `write_records`.
+/// `log_position` tells an operator how far the old log went, as in `term 3, entry 120`.
+pub fn salvaged(store: &Store, log_position: String, write_records: Seed) -> Salvaged {
     // A store that was written by a version without names may exceed the size limit. Named puts would then be refused, so it is restored
     // with plain ones.
-    let pairs = store.snapshot();
+    let snapshot = store.snapshot();
     let keeps_names = store.bytes() <= Store::MOST_BYTES;
     let mut digest = Digest::new(0);
-    pairs.hash(&mut digest);
+    snapshot.hash(&mut digest);
     Salvaged {
         keys: store.len() as u64,
-        position,
+        position: log_position,
         digest: digest.finish(),
         seed: Box::new(move |settings, id, records| {
-            write_records(settings, id, &mut batches(puts(&pairs, keeps_names)), records);
+            write_records(settings, id, &mut batches(puts(&snapshot, keeps_names)), records);
         }),
     }
 }
 
-/// A key with a name comes twice among the pairs: with its name, and then with its value.
-fn puts(pairs: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
-    pairs.0.chunk_by(|one, next| one.0 == next.0).filter_map(move |pairs_of_key| match pairs_of_key {
-        [(_, Value::Text(name)), (_, value)] if keeps_names => {
-            Some(Command::named(name, Op::Put(value.clone())))
+/// Returns one put for each key. A key with a name comes twice among the pairs: with its name, and then with its value.
+fn puts(snapshot: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
+    let pairs = &snapshot.0;
+    pairs.chunk_by(|(key, _), (next_key, _)| key == next_key).filter_map(move |pairs_of_key| {
+        match pairs_of_key {
+            [(_, Value::Text(name)), (_, value)] if keeps_names => {
+                Some(Command::named(name, Op::Put(value.clone())))
+            }
+            _ => pairs_of_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
         }
-        _ => pairs_of_key.last().map(|(key, value)| Command::Put { key: *key, value: value.clone() }),
     })
 }
 
+/// Numbers the puts, and groups them into batches of about `RECORD_BYTES`.
 fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
     let mut numbered = (1..).zip(puts);
     std::iter::from_fn(move || {
@@ -64,7 +70,7 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
     })
 }
 
-/// Makes a read of any key, in the JSON of an algorithm's requests.
+/// Returns the JSON of a request that reads an arbitrary key. A backup begins with such a read. `R` is the algorithm's type of request.
 pub fn read<R: From<Command> + Serialize>() -> String {
     serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
 }

@@ -23,28 +23,33 @@ pub struct Changed {
 
 /// Lists the changed settings of the nodes, and then those of the Byzantine nodes.
 pub fn changed(subject: &Subject, run: &Counterexample) -> Vec<Changed> {
-    let defaults = json!({ "node": (subject.node)(&Config { nodes: run.nodes, ..Config::new(0) }) });
+    let default_node_config = subject.node;
+    let defaults = json!({ "node": default_node_config(&Config { nodes: run.nodes, ..Config::new(0) }) });
+    // A run stores the plan of its Byzantine nodes among the nodes' settings. That plan is listed separately.
     let given = json!({ "node": byzantine::without_plan(&run.node) });
-    let of_nodes = differences(&defaults, &given).into_iter().map(|it| Changed {
-        name: it.setting,
-        value: format_value(it.new),
-        default: format_value(it.old),
+    let node_settings = differences(&defaults, &given).into_iter().map(|difference| Changed {
+        name: difference.setting,
+        value: format_value(difference.new),
+        default: format_value(difference.old),
     });
-    of_nodes.chain(of_liars(&run.liars())).collect()
+    node_settings.chain(byzantine_settings(&run.liars())).collect()
 }
 
-/// A run keeps only the plan that was drawn from the Byzantine nodes' settings, so this derives them from the plan.
-fn of_liars(plan: &Liars) -> Vec<Changed> {
-    let count = |count: usize| (count > 0).then(|| count.to_string());
-    let mutating: BTreeSet<_> = plan.mutations.iter().map(|rule| rule.liar).collect();
-    let first = plan.twins.first().or(plan.mutations.first().map(|rule| &rule.liar));
-    let side =
+/// Derives the settings of the Byzantine nodes from the plan that was drawn from them, because a run keeps only the plan.
+///
+/// A node in `twins` runs as two copies with one identity, and `splits` says which peers talk to the second copy. A rule in `mutations`
+/// corrupts a node's messages.
+fn byzantine_settings(plan: &Liars) -> Vec<Changed> {
+    let unless_zero = |count: usize| (count > 0).then(|| count.to_string());
+    let corrupting_nodes: BTreeSet<_> = plan.mutations.iter().map(|rule| rule.liar).collect();
+    let first_byzantine_node = plan.twins.first().or(plan.mutations.first().map(|rule| &rule.liar));
+    let peers_of_twins =
         plan.splits.first().map(|split| split.side.iter().map(ToString::to_string).collect::<Vec<_>>());
     let settings = [
-        ("twins", count(plan.twins.len()), "0"),
-        ("mutations", count(mutating.len()), "0"),
-        ("first", first.map(|liar| liar.0.to_string()), "none"),
-        ("side", side.map(|side| side.join(" ")), "none"),
+        ("twins", unless_zero(plan.twins.len()), "0"),
+        ("mutations", unless_zero(corrupting_nodes.len()), "0"),
+        ("first", first_byzantine_node.map(|liar| liar.0.to_string()), "none"),
+        ("side", peers_of_twins.map(|peers| peers.join(" ")), "none"),
     ];
     let changed = settings.into_iter().filter_map(|(name, value, default)| {
         Some(Changed {

@@ -1,6 +1,8 @@
 //! Converts the beginning of a simulated run to a list of actions, so that the debugger can continue it.
 //!
-//! The actions are replayed in an untimed cluster, and each node's view is compared with the one that it had in the run.
+//! A simulated run has times, but the debugger executes a plain list of deliveries, timeouts and crashes. This module records that list,
+//! adds a `Drop` for each lost message, and replays it in an `UntimedCluster`. It then compares each node's observable state (its view)
+//! with the one in the run, and reports the first node that differs.
 use std::{cell::RefCell, collections::BTreeMap};
 
 use serde_json::Value as Json;
@@ -20,43 +22,46 @@ use crate::{
 };
 
 /// Returns the actions of the first `steps` steps of a run.
-pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u64) -> ConvertedSteps {
-    let node = node_config_from_json::<A>(node);
+pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, steps: u64) -> ConvertedSteps {
+    let node_config = node_config_from_json::<A>(node_config);
     let recorder = RefCell::new(PrefixRecorder {
         steps,
         extract: Extract::default(),
         losses: Losses::default(),
         views: vec![None; config.places() as usize],
     });
-    if let Ok(run) = simulation::<A>(config, node.clone(), &recorder) {
+    if let Ok(run) = simulation::<A>(config, node_config.clone(), &recorder) {
         run.run();
     }
     let PrefixRecorder { extract, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
     let random_choices = RandomChoices::of(extract.actions());
+    let byzantine_plan = config.liars.plan.untimed();
     let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
         config.nodes,
-        node,
-        &config.liars.plan.untimed(),
+        node_config,
+        &byzantine_plan,
         &no_observer,
         random_choices,
     );
-    let mut done = Vec::new();
+    let mut executed = Vec::new();
     let mut lost = losses.lost.into_iter().peekable();
-    let mut act = |mut action: Action<A::Node>| {
-        // The run names a message by a hash of its content, and a replay file names it by its age.
+    let mut execute = |mut action: Action<A::Node>| {
+        // The run names a message by a hash of its content, and a replay file names it by the number of newer ones of its kind.
         if let Action::Deliver(address) | Action::Drop(address) = &mut action {
             address.older = cluster.age(address).unwrap_or_default();
             address.digest = None;
         }
         if cluster.act(&action) {
-            done.push(action);
+            executed.push(action);
         }
     };
     for (index, action) in extract.into_actions().into_iter().enumerate() {
-        act(action);
-        while let Some((_, address)) = lost.next_if(|(after, _)| *after <= index + 1) {
-            act(Action::Drop(address));
+        execute(action);
+        while let Some((_, address)) =
+            lost.next_if(|(actions_before_loss, _)| *actions_before_loss <= index + 1)
+        {
+            execute(Action::Drop(address));
         }
     }
     let mut diverged = None;
@@ -65,12 +70,14 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node: &Json, steps: u
             diverged.get_or_insert(id);
         }
     }
-    ConvertedSteps { actions: actions::to_lines(&done), diverged }
+    ConvertedSteps { actions: actions::to_lines(&executed), diverged }
 }
 
 /// Records the first steps of a run, and then ends it.
 struct PrefixRecorder<N: Node> {
+    /// The number of steps to record.
     steps: u64,
+    /// The observer that converts steps to actions.
     extract: Extract<N>,
     losses: Losses,
     /// The view of each node after the last step; `None`: the node is down.

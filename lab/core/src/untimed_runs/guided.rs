@@ -1,7 +1,8 @@
-//! The guided search of a seed. The simulator's `Guide` chooses the walks, and this module makes and checks them.
+//! The coverage-guided search of a sweep, which continues random walks from states that earlier walks rarely reached.
 //!
-//! A plan is a walk to a rare state, and several branches from there. The branches continue in clones of the cluster. A hosted library
-//! cannot be cloned, so each of its branches begins at boot.
+//! The simulator's `Guide` remembers those states, and issues `Plan`s: a walk to one of them, and several branches from there. This
+//! module executes the plans, checks each branch, and reports its states and its cost back to the guide. Branches continue in clones of
+//! the cluster. Nodes that wrap a third-party library cannot be cloned, so each of their branches begins at boot.
 use std::cell::RefCell;
 
 use synod_simulator::{
@@ -15,27 +16,31 @@ use super::{
 };
 use crate::{simulated::Simulated, subject::table::SearchProgress};
 
-/// Without the setting `search.steps`, these seeds of each thousand search, each with its size of cluster. A search needs a large budget
+/// The seeds that run a search if `search.steps` is not set, as `(seed modulo 1,000, number of nodes)`. A search needs a large budget
 /// before it has rare states to continue from, so few long searches are better than many short ones.
 const DEFAULT_SEARCHES: [(u64, u32); 2] = [(400, 3), (900, 5)];
 const DEFAULT_STEPS: u64 = 1_000_000;
 
 /// The default of `search.memory`, in MiB.
-const DEFAULT_MEMORY: u64 = 64;
+const DEFAULT_MEMORY_MIB: u64 = 64;
 
 /// Cloning a cluster costs about as much as this many steps. The charge also ends the search of a cluster that takes no steps.
 const STEPS_PER_BRANCH: u64 = 100;
 
 /// Searches until a walk fails, the budget of steps is spent, or `progress` returns false.
-pub(super) fn search<A: Simulated>(run: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
-    let default_size =
-        DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == run.seed % 1_000).map(|(_, nodes)| *nodes);
-    let settings = run.extra();
-    let budget = settings.search_steps.or(default_size.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
-    let memory = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY).saturating_mul(1 << 20);
-    let setup =
-        Setup::<A>::for_search(run, default_size, &mut Draws::new(run.seed, Site::Swarm, SEARCH_KEY, 0));
-    let mut guide = Guide::new(run.seed, budget, memory);
+pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<FailingRun<A>> {
+    let default_nodes =
+        DEFAULT_SEARCHES.iter().find(|(seed, _)| *seed == config.seed % 1_000).map(|(_, nodes)| *nodes);
+    let settings = config.extra();
+    let step_budget =
+        settings.search_steps.or(default_nodes.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
+    let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
+    let setup = Setup::<A>::for_search(
+        config,
+        default_nodes,
+        &mut Draws::new(config.seed, Site::Swarm, SEARCH_KEY, 0),
+    );
+    let mut guide = Guide::new(config.seed, step_budget, memory_bytes);
     while let Some(Plan { start, branches }) = guide.plan() {
         let branches_per_boot = if A::CAN_BE_CLONED { branches.len() } else { 1 };
         let failing = branches
@@ -57,6 +62,7 @@ fn walk_branches<A: Simulated>(
 ) -> Option<FailingRun<A>> {
     let invariants = RefCell::new(setup.checker.watch());
     let mut cluster = setup.boot(&invariants);
+    // This walker records a summary of each state, from which the guide learns which states are rare.
     let mut walker = Walker::recording_features();
     setup.walk(&mut cluster, &mut walker, start);
     guide.spend(cluster.steps());
@@ -69,13 +75,14 @@ fn walk_branches<A: Simulated>(
         setup.walk(&mut cluster, &mut walker, &[*branch]);
         let steps_after_branch = cluster.steps();
         guide.spend(steps_after_branch - steps_at_start + STEPS_PER_BRANCH);
-        // Only a new state is worth the cost of the fault-free phase.
-        let is_new = guide.learn(start, *branch, &walker);
-        let checks = if is_new { Checks::SafetyAndLiveness } else { Checks::Safety };
+        // Only a new state is worth the cost of the liveness check.
+        let found_new_state = guide.learn(start, *branch, &walker);
+        let checks = if found_new_state { Checks::SafetyAndLiveness } else { Checks::Safety };
         let fails = setup.check(&mut cluster, Vec::new(), checks).is_some();
         guide.spend(cluster.steps() - steps_after_branch);
         if fails {
             match walk_from_boot(setup, &[start, &[*branch]].concat()) {
+                // A failure that only a clone shows is counted, and not reported as a violation.
                 None => guide.count_unrepeated(),
                 failing => return failing,
             }

@@ -1,7 +1,7 @@
-//! Tests a hosted `Service`, whose replies must be linearizable for its own `Model`: node 1 adds numbers up, and the others redirect to
-//! it.
+//! Tests the checks for a third-party library that implements `Service`, whose replies must be linearizable for a `Model` of its own.
 //!
-//! A redirect to `None` refuses a call without naming another node.
+//! In the toy service `Adder`, node 1 adds each request to a sum and returns that sum, and the other nodes redirect clients to it. A
+//! redirect to `None` refuses a call without naming another node.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -25,10 +25,22 @@ impl Model for Sum {
     }
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum Behaviour {
+    Correct,
+    // These three are planted bugs.
+    ExecutesRetriesAgain,
+    RepliesWithWrongType,
+    RefusesEveryCall,
+    // These three are correct, but make the service hard to reach.
+    AnswersOnlyRetries,
+    AnswersOnlyRetriesAndHidesLeader,
+    StartsLate,
+}
+
 struct Adder {
     id: u64,
-    /// Names a planted bug, or a legal way to be hard to reach.
-    behaviour: &'static str,
+    behaviour: Behaviour,
     disk: Disk,
     /// The sum after each executed call, from which a retry is answered.
     sums: BTreeMap<Call, u64>,
@@ -45,26 +57,32 @@ impl Service for Adder {
     fn call(&mut self, call: Call, number: u64, io: &mut Io) {
         let Adder { id, behaviour, disk, sums } = self;
         if *id != 1 {
-            return io.redirect(call, (!behaviour.starts_with("refuses")).then_some(1));
+            let hides_leader = matches!(
+                *behaviour,
+                Behaviour::RefusesEveryCall | Behaviour::AnswersOnlyRetriesAndHidesLeader
+            );
+            return io.redirect(call, (!hides_leader).then_some(1));
         }
         let is_new = !sums.contains_key(&call);
-        if is_new || *behaviour == "repeats" {
+        if is_new || *behaviour == Behaviour::ExecutesRetriesAgain {
             sums.insert(call, sums.values().max().unwrap_or(&0) + number);
             disk.save(sums);
             disk.sync();
         }
         match *behaviour {
-            "refuses" => io.redirect(call, None),
-            "answers a retry" | "refuses once" if is_new => io.redirect(call, None),
-            "starts late" if io.elapsed().as_secs() < 55 => {}
-            "replies in words" => io.reply(call, &"done"),
+            Behaviour::RefusesEveryCall => io.redirect(call, None),
+            Behaviour::AnswersOnlyRetries | Behaviour::AnswersOnlyRetriesAndHidesLeader if is_new => {
+                io.redirect(call, None)
+            }
+            Behaviour::StartsLate if io.elapsed().as_secs() < 55 => {}
+            Behaviour::RepliesWithWrongType => io.reply(call, &"done"),
             _ => io.reply(call, &sums[&call]),
         }
     }
 }
 
-/// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress, which "starts late" needs.
-fn cluster(behaviour: &'static str) -> Cluster {
+/// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress, which `StartsLate` needs.
+fn cluster(behaviour: Behaviour) -> Cluster {
     let boot = move |boot: &Boot| Adder {
         id: boot.id,
         behaviour,
@@ -77,18 +95,23 @@ fn cluster(behaviour: &'static str) -> Cluster {
 #[test]
 #[ignore = "slow"]
 fn a_service_is_checked_against_its_model() {
-    assert_seeds_pass(cluster("none"), 5);
-    assert_snapshot!(headline(&failure_report(cluster("repeats"))), @"✗ seed 0: Linearizability violated: 625 of c1 returned 15966, which the model allows in no order of the calls");
-    assert_snapshot!(headline(&failure_report(cluster("replies in words"))), @r#"✗ seed 0: Linearizability violated: the reply "done" is not an `Output` of the model: invalid type: string "done", expected u64 at line 1 column 6"#);
-    assert_violates(cluster("refuses"), "Liveness");
+    let seeds = 5;
+    assert_seeds_pass(cluster(Behaviour::Correct), seeds);
+    assert_snapshot!(headline(&failure_report(cluster(Behaviour::ExecutesRetriesAgain))), @"✗ seed 0: Linearizability violated: 625 of c1 returned 15966, which the model allows in no order of the calls");
+    assert_snapshot!(headline(&failure_report(cluster(Behaviour::RepliesWithWrongType))), @r#"✗ seed 0: Linearizability violated: the reply "done" is not an `Output` of the model: invalid type: string "done", expected u64 at line 1 column 6"#);
+    assert_violates(cluster(Behaviour::RefusesEveryCall), "Liveness");
 }
 
 #[test]
 #[ignore = "slow"]
 fn clients_reach_a_service_that_is_hard_to_reach() {
-    for (behaviour, nodes) in
-        [("answers a retry", 11), ("refuses once", 11), ("starts late", 2), ("none", 31)]
-    {
-        assert_seeds_pass(cluster(behaviour).nodes([nodes]), 1);
+    let seeds = 1;
+    for (behaviour, nodes) in [
+        (Behaviour::AnswersOnlyRetries, 11),
+        (Behaviour::AnswersOnlyRetriesAndHidesLeader, 11),
+        (Behaviour::StartsLate, 2),
+        (Behaviour::Correct, 31),
+    ] {
+        assert_seeds_pass(cluster(behaviour).nodes([nodes]), seeds);
     }
 }

@@ -11,10 +11,13 @@ use super::Extract;
 #[derive(Deserialize)]
 #[serde(bound = "")]
 pub struct RecordedStep<N: Node> {
+    /// The node or client at which the step happened.
     place: Place,
     what: Recorded<N>,
 }
 
+/// Mirrors `StepKind`, whose JSON a trace file holds. `Ended` means that a node's disk failed for good, `Wiped` that it was erased, and
+/// `Chose` lists the random choices of the node's next step.
 #[derive(Deserialize)]
 #[serde(bound = "", rename_all = "snake_case")]
 enum Recorded<N: Node> {
@@ -35,23 +38,25 @@ enum Recorded<N: Node> {
 }
 
 impl<N: Node> Extract<N> {
-    /// Processes a recorded step as if it were observed.
+    /// Passes a recorded step to the same handler that a step of a live run would reach.
     pub fn read(&mut self, RecordedStep { place, what }: RecordedStep<N>) {
-        let mut written = 0;
+        let mut records_written = 0;
         match (what, place) {
             (Recorded::Booted { effects }, Place::Node(id)) => {
                 self.booted(id);
-                written = count_records(&effects);
+                records_written = count_disk_writes(&effects);
             }
             (Recorded::Handled { packet, input, effects }, Place::Node(id)) => {
                 self.handled(id, packet, &input);
-                written = count_records(&effects);
+                records_written = count_disk_writes(&effects);
             }
-            (Recorded::Crashed { records }, Place::Node(id)) => self.crashed(id, records),
+            (Recorded::Crashed { records: surviving_records }, Place::Node(id)) => {
+                self.crashed(id, surviving_records)
+            }
             (Recorded::Ended(_), Place::Node(id)) => self.ended(id),
             (Recorded::Wiped, Place::Node(id)) => self.wiped(id),
             (Recorded::Chose { choices }, Place::Node(id)) => self.chose(id, &choices),
-            (Recorded::Duplicated { packet, twin }, _) => self.duplicated(packet, twin),
+            (Recorded::Duplicated { packet, twin: duplicate }, _) => self.duplicated(packet, duplicate),
             (Recorded::Called { caller, request }, _) => self.called(caller, &request),
             (Recorded::Returned { packet, caller, answer }, Place::Client(client)) => {
                 self.returned(client, packet, caller, &answer);
@@ -59,11 +64,11 @@ impl<N: Node> Extract<N> {
             _ => {}
         }
         if let Place::Node(id) = place {
-            self.wrote(id, written);
+            self.wrote(id, records_written);
         }
     }
 }
 
-fn count_records(effects: &[Value]) -> u64 {
+fn count_disk_writes(effects: &[Value]) -> u64 {
     effects.iter().filter(|effect| effect.get("Persist").is_some()).count() as u64
 }

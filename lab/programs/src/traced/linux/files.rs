@@ -1,7 +1,10 @@
-//! Reads and writes. A thread must never block in the kernel, because no other thread would run to release it.
+//! Handles the reads, writes and file locks of a program that runs under ptrace in virtual time.
+//!
+//! Only one traced thread runs at a time. That thread must never block in the kernel, because no other would run to release it.
 //!
 //! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the thread repeats its call, which
-//! now goes to the kernel. Otherwise the thread is parked until some file changes.
+//! now goes to the kernel. Otherwise the thread is parked until some file changes. `call.progress` keeps what earlier attempts
+//! at the same call have found and written.
 //!
 //! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so but delays a thread that
 //! busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park` suspends the thread.
@@ -40,6 +43,8 @@ enum FileKind {
 const ROOM_IN_PIPE: u64 = 4096;
 const ROOM_IN_SOCKET: u64 = 65536;
 
+const LOCK_RETRY_NS: u64 = 1_000_000;
+
 impl TracedProgram {
     /// Returns the path of the call's file descriptor in a folder of `/proc`.
     pub(super) fn path_in_proc(&self, call: &Syscall, folder: &str) -> String {
@@ -48,7 +53,7 @@ impl TracedProgram {
         format!("/proc/{owner}/{folder}/{}", call.arguments[0] as i32)
     }
 
-    fn kind(&self, call: &Syscall) -> FileKind {
+    fn file_kind(&self, call: &Syscall) -> FileKind {
         const RANDOM_DEVICES: [u64; 2] = [libc::makedev(1, 8), libc::makedev(1, 9)];
         let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else { return FileKind::NeverBlocks };
         match file.file_type() {
@@ -61,7 +66,7 @@ impl TracedProgram {
     }
 
     pub(super) fn read(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let kind = self.kind(call);
+        let kind = self.file_kind(call);
         match kind {
             FileKind::Standard(Stream::Input) if self.streams.has_input() => Ok(Decision::Pass),
             FileKind::Standard(Stream::Input) => {
@@ -90,11 +95,11 @@ impl TracedProgram {
     }
 
     pub(super) fn write(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        match self.kind(call) {
+        match self.file_kind(call) {
             FileKind::Standard(Stream::Input) | FileKind::Random | FileKind::NeverBlocks => {
                 Ok(Decision::Pass)
             }
-            FileKind::Standard(stream) => self.print(call, stream),
+            FileKind::Standard(stream) => self.capture_output(call, stream),
             FileKind::Pipe if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_PIPE),
             FileKind::Socket if self.blocks(call)? => self.write_in_pieces(call, ROOM_IN_SOCKET),
             FileKind::Pipe | FileKind::Socket | FileKind::Event => {
@@ -105,7 +110,7 @@ impl TracedProgram {
     }
 
     /// The driver copies stdout and stderr straight from the process's memory, so their pipes never fill.
-    fn print(&mut self, call: &Syscall, stream: Stream) -> TraceResult<Decision> {
+    fn capture_output(&mut self, call: &Syscall, stream: Stream) -> TraceResult<Decision> {
         // Output shows progress, so the count of consecutive polls, which detects a busy wait, starts again.
         self.thread(call.thread)?.polls = 0;
         let mut total = 0;
@@ -152,13 +157,14 @@ impl TracedProgram {
     fn await_ready(&mut self, call: &mut Syscall, events: i16) -> TraceResult<Decision> {
         // These are the bytes of a `struct pollfd`: the descriptor, the events, and an empty `revents`.
         let pollfd = u64::from(call.arguments[0] as u32) | ((events as u64) << 32);
+        // `execute_with` copies them to the program's scratch memory. The call polls that one descriptor, with a timeout of 0.
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
         call.progress.is_ready = ready > 0;
         Ok(if ready == 0 { Decision::Park(Wait::Files) } else { Decision::Again })
     }
 
-    /// The other end of a network connection would live in real time.
+    /// Allows only local sockets, because the other end of a network connection would live in real time.
     pub(super) fn connect(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let family = call.memory.u32(call.arguments[1], 0)? & 0xffff;
         if [libc::AF_INET, libc::AF_INET6].contains(&(family as i32)) {
@@ -171,13 +177,13 @@ impl TracedProgram {
     /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.
     pub(super) fn lock_file(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let operation = call.arguments[1];
-        let at_once = libc::LOCK_NB as u64;
-        let result = self.execute(call, call.number, call.arguments_with(1, operation | at_once))?;
-        if result != error(Errno::EWOULDBLOCK) || operation & at_once != 0 {
+        let non_blocking = libc::LOCK_NB as u64;
+        let result = self.execute(call, call.number, call.arguments_with(1, operation | non_blocking))?;
+        if result != error(Errno::EWOULDBLOCK) || operation & non_blocking != 0 {
             return Ok(Decision::Answer(result));
         }
-        // The timeout is in nanoseconds, and `false` makes it relative to now.
-        call.progress.deadline = self.deadline(Some(1_000_000), false);
+        let is_absolute = false;
+        call.progress.deadline = self.deadline(Some(LOCK_RETRY_NS), is_absolute);
         Ok(Decision::Park(Wait::Files))
     }
 
@@ -201,7 +207,7 @@ impl TracedProgram {
 fn buffers(call: &Syscall) -> nix::Result<Vec<(u64, u64)>> {
     let [_, address, length, ..] = call.arguments;
     let memory = &call.memory;
-    let (vector, count) = match call.number {
+    let (iovecs, count) = match call.number {
         libc::SYS_readv | libc::SYS_writev => (address, length),
         // These are the offsets of `msg_iov` and `msg_iovlen` in a `msghdr`.
         libc::SYS_recvmsg | libc::SYS_sendmsg => (memory.u64(address, 16)?, memory.u64(address, 24)?),
@@ -211,10 +217,11 @@ fn buffers(call: &Syscall) -> nix::Result<Vec<(u64, u64)>> {
         return Err(Errno::EINVAL);
     }
     (0..count)
-        .map(|index| Ok((memory.u64(vector, 16 * index)?, memory.u64(vector, 16 * index + 8)?)))
+        .map(|index| Ok((memory.u64(iovecs, 16 * index)?, memory.u64(iovecs, 16 * index + 8)?)))
         .collect()
 }
 
+/// Returns the address and length of the rest of the first buffer that is not fully written.
 fn first_unwritten(buffers: &[(u64, u64)], mut written: u64) -> Option<(u64, u64)> {
     for &(address, length) in buffers {
         if written < length {
