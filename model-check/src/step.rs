@@ -1,7 +1,9 @@
 //! Runs one step of one node in a state of the model, applies its effects, and shows it to the monitor of invariants.
 //!
-//! A node takes the same step in many states, so the results of steps and of the [`Watch`] are cached by digest. Each kind of key has its
-//! own arbitrary seed.
+//! A node takes the same step in many states, so the results of steps and of the monitor, a [`Watch`], are cached by digest.
+//!
+//! A step that makes random choices is first run without values for them, which only lists their combinations (`Choosing::Open`). The
+//! search then repeats the step with each combination (`Choosing::Dictated`).
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, atomic::Ordering},
@@ -21,6 +23,11 @@ use crate::{
     watch::Seen,
 };
 
+/// The seeds of the digests are arbitrary. They only keep the different kinds of cache keys apart.
+const INPUT_SEED: u64 = 5;
+const STEP_SEED: u64 = 6;
+const WATCH_SEED: u64 = 8;
+
 /// The result of a step of a server. It does not depend on the other servers, so that it can be reused in other states.
 #[derive(Debug)]
 pub(crate) struct StepResult<N: Node> {
@@ -30,7 +37,7 @@ pub(crate) struct StepResult<N: Node> {
     effects: Effects<N>,
     /// Each output with the number of unsynced records that it waits for, or `None` for an early send.
     outputs: Vec<(Arc<Packet<N>>, Option<u32>)>,
-    wrote: bool,
+    wrote_record: bool,
     /// Whether the node changed, or any timer other than the one that fired.
     is_changed: bool,
     /// The possible combinations of choices, if the step needs one.
@@ -48,13 +55,14 @@ pub(crate) struct WatchResult<W> {
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Handles an input, and returns whether that changed the node or another timer, or produced a record or an output.
     pub(crate) fn handle(&self, state: &mut State<N, W>, id: NodeId, input: &Input<N>) -> bool {
-        let mut digest = Digest::new(5);
+        let mut digest = Digest::new(INPUT_SEED);
         input.hash(&mut digest);
         self.step(state, id, Some(input), digest.finish())
     }
 
     pub(crate) fn boot(&self, state: &mut State<N, W>, id: NodeId) {
-        self.step(state, id, None, 0);
+        let (input, input_digest) = (None, 0);
+        self.step(state, id, input, input_digest);
     }
 
     /// Takes one step of a node, or boots it if there is no input. `input_digest` is a digest of the input. Returns whether the step had any
@@ -79,47 +87,47 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return false;
         }
         let may_crash = state.budget_left.crashes > 0;
-        let mut key = Digest::new(6);
+        let mut key = Digest::new(STEP_SEED);
         (id, &before, input_digest, may_crash).hash(&mut key);
         let now = crate::clock::reading(&self.scope, state.budget_left, id);
         now.inspect(|now| key.word(now.0));
         choice_values.iter().for_each(|value| key.word(u64::from(*value) + 1));
         let key = key.finish();
-        let stepped = self.step_cache.get_or_insert_with(key, || {
+        let result = self.step_cache.get_or_insert_with(key, || {
             Arc::new(StepResult::with_choices(id, input, choice_values, &|choice_values| {
                 let mut effects = Effects::default();
                 effects.dictate_choices(choice_values);
                 self.run_node(&before, id, input, may_crash, now, effects)
             }))
         });
-        if stepped.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
+        if result.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
             self.has_met_choice.store(true, Ordering::Relaxed);
         }
         if state.violation.is_none() {
-            state.choosing.clone_from(&stepped.open_choices);
-            state.violation.clone_from(&stepped.violation);
+            state.choosing.clone_from(&result.open_choices);
+            state.violation.clone_from(&result.violation);
         }
-        let Some(after) = &stepped.after else { return true };
+        let Some(after) = &result.after else { return true };
         let Some(node) = after.node() else { return true };
-        let moment = Moment {
+        let transition = Moment {
             node: id,
             input,
             before: before.node(),
             after: node,
-            effects: stepped.effects.as_slice(),
+            effects: result.effects.as_slice(),
             servers: &state.servers,
             liars: &self.scope.liars,
         };
-        let watched = self.run_watch(state, key, moment);
+        let watched = self.run_watch(state, key, transition);
         state.watch = watched.watch;
         state.reached_goals |= watched.reached_goals;
         if state.violation.is_none() {
             state.violation = watched.violation;
         }
-        let has_output = self.send_outputs(state, id, &stepped.outputs);
+        let has_output = self.send_outputs(state, id, &result.outputs);
         state.servers[index] = after.clone();
         let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
-        has_output || stepped.wrote || stepped.is_changed || has_ticked || state.violation.is_some()
+        has_output || result.wrote_record || result.is_changed || has_ticked || state.violation.is_some()
     }
 
     /// Lets the node handle the input, or boots it if there is none.
@@ -173,29 +181,29 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let timers = after.timers.clone();
         after.set_node(node);
-        let mut stepped = StepResult::of(after, id, effects, may_crash);
-        if let Some(after) = &stepped.after {
-            stepped.is_changed = after.digest() != before.digest()
+        let mut result = StepResult::of(after, id, effects, may_crash);
+        if let Some(after) = &result.after {
+            result.is_changed = after.digest() != before.digest()
                 || (after.timers != timers && after.timers != before.timers);
         }
-        stepped
+        result
     }
 
     /// Shows the step to the watch, or reuses what it found in an equal one. That depends only on the memory of the
     /// watch, on the step, and on the other nodes.
-    fn run_watch(&self, state: &State<N, W>, step_key: u64, moment: Moment<'_, N>) -> WatchResult<W> {
-        let mut key = Digest::new(8);
+    fn run_watch(&self, state: &State<N, W>, step_key: u64, transition: Moment<'_, N>) -> WatchResult<W> {
+        let mut key = Digest::new(WATCH_SEED);
         (&state.watch, step_key).hash(&mut key);
         state.servers.iter().for_each(|server| key.word(server.digest()));
         self.watch_cache.get_or_insert_with(key.finish(), || {
             // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, follow the checker's own.
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
-            let is_byzantine = moment.liars.is_liar(moment.node);
+            let is_byzantine = transition.liars.is_liar(transition.node);
             let violation = if is_byzantine {
                 None
             } else {
-                watch.watch(&moment, &mut reached_goals).err().map(Arc::new)
+                watch.watch(&transition, &mut reached_goals).err().map(Arc::new)
             };
             let watch = if watch == *state.watch { state.watch.clone() } else { Shared::new(watch) };
             WatchResult { watch, reached_goals: reached_goals.bits, violation }
@@ -254,7 +262,7 @@ impl<N: Node> StepResult<N> {
             violation,
             effects,
             outputs: Vec::new(),
-            wrote: false,
+            wrote_record: false,
             is_changed: true,
             open_choices: None,
         }
@@ -265,30 +273,31 @@ impl<N: Node> StepResult<N> {
         id: NodeId,
         input: Option<&Input<N>>,
         values: &[u32],
-        take: &dyn Fn(&[u32]) -> Self,
+        run_step: &dyn Fn(&[u32]) -> Self,
     ) -> Self {
-        let stepped = take(values);
-        if stepped.effects.choices().len() <= values.len() {
-            return stepped;
+        let result = run_step(values);
+        if result.effects.choices().len() <= values.len() {
+            return result;
         }
-        let all = if values.is_empty() {
-            combinations(&|values| take(values).effects.choices().to_vec())
+        let all_combinations = if values.is_empty() {
+            combinations(&|values| run_step(values).effects.choices().to_vec())
         } else {
             None
         };
-        let counted = if input.is_some() { "" } else { ", counting those of all first boots together" };
+        let boot_note = if input.is_some() { "" } else { ", counting those of all first boots together" };
         let message = format!(
-            "{id}, {}, makes random choices with more than {MAX_COMBINATIONS} combinations{counted}",
+            "{id}, {}, makes random choices with more than {MAX_COMBINATIONS} combinations{boot_note}",
             describe_step(input)
         );
-        let open_choices = all.map(|all| Arc::new(Choosing::Open(id, all)));
+        let open_choices =
+            all_combinations.map(|all_combinations| Arc::new(Choosing::Open(id, all_combinations)));
         StepResult { open_choices, ..StepResult::failed(violated(TOO_MANY_CHOICES, message)) }
     }
 
     /// Applies the effects: writes records, arms timers, and turns outputs into packets.
     fn of(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
         let mut outputs = Vec::new();
-        let mut wrote = false;
+        let mut wrote_record = false;
         for (index, effect) in effects.as_slice().iter().enumerate() {
             let (to, content) = match effect {
                 Effect::Send(to, message) => {
@@ -298,7 +307,7 @@ impl<N: Node> StepResult<N> {
                     (Place::Client(caller.client), Content::Answer(*caller, answer.clone()))
                 }
                 Effect::Persist(record) => {
-                    wrote = true;
+                    wrote_record = true;
                     if may_crash {
                         server.unsynced.push(record.clone());
                     }
@@ -320,6 +329,14 @@ impl<N: Node> StepResult<N> {
             outputs.push((Packet::new(Place::Node(id), to, content), awaited_records));
         }
         let after = Some(Shared::new(server));
-        StepResult { after, violation: None, effects, outputs, wrote, is_changed: false, open_choices: None }
+        StepResult {
+            after,
+            violation: None,
+            effects,
+            outputs,
+            wrote_record,
+            is_changed: false,
+            open_choices: None,
+        }
     }
 }

@@ -40,7 +40,7 @@ pub(crate) struct TypedCluster<N: Node, W, O> {
     /// The list into which a node writes the effects of its step. It is kept, so that a step allocates none.
     effects: Effects<N>,
     /// The effects of the last step that the engine has not taken yet.
-    pending: VecDeque<protocol::Effect<N>>,
+    pending_effects: VecDeque<protocol::Effect<N>>,
     /// The disk of each node.
     records: Vec<Records<N>>,
     /// The messages, requests and answers that are on their way.
@@ -63,9 +63,12 @@ pub(crate) struct Hooks<N: Node> {
     pub(crate) unfinished_work: fn(&N) -> Option<String>,
     /// The convergence check at the end of the run.
     pub(crate) disagreement: Option<Disagreement<N>>,
+    /// Whether a response counts as a success when availability is measured.
     pub(crate) takes_effect: fn(&N::Response) -> bool,
+    /// Whether the client needs a new session after this response.
     pub(crate) ends_session: fn(&N::Response) -> bool,
     pub(crate) is_write: fn(&ClientCall<N>) -> bool,
+    /// The named conditions that a scenario's rules can wait for.
     pub(crate) predicates: Predicates<N>,
 }
 
@@ -84,12 +87,14 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
         Nodes::new(&self.nodes).with_liars(self.liars)
     }
 
-    /// Shows the observer a step that was hashed. After a violation nothing is shown, because the run ends there.
+    /// Passes a step to the observer. The caller has already added it to the trace hash. After a violation this does nothing, because the
+    /// run ends there.
     #[inline]
-    fn show(&mut self, stream: &mut StepStream, step: &Step<'_, N>, fault_event: Option<&FaultEvent>) {
+    fn notify(&mut self, stream: &mut StepStream, step: &Step<'_, N>, fault_event: Option<&FaultEvent>) {
         if stream.has_failed() {
             return;
         }
+        // The stream counts the step, and now and then picks a node whose state goes into the trace hash.
         if let Some(index) = stream.advance(self.nodes.len()) {
             stream.hash_state(&self.nodes.get(index));
         }
@@ -101,18 +106,18 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
     /// Reports the random choices of the step that a node has just taken.
     #[cold]
-    fn show_choices(&mut self, context: &mut StepContext<'_>, effects: &Effects<N>) {
+    fn notify_choices(&mut self, context: &mut StepContext<'_>, effects: &Effects<N>) {
         *context.choice_seed = effects.choice_seed();
         let what = UntypedStep::Chose { choices: effects.choices() };
         context.stream.hash_untyped(context.now, Place::Node(context.id), what);
-        self.show_untyped(context.stream, context.now, Place::Node(context.id), what);
+        self.notify_untyped(context.stream, context.now, Place::Node(context.id), what);
     }
 
     #[inline]
-    fn show_untyped(&mut self, stream: &mut StepStream, at: Time, place: Place, what: UntypedStep<'_>) {
+    fn notify_untyped(&mut self, stream: &mut StepStream, at: Time, place: Place, what: UntypedStep<'_>) {
         // Everything in the step is borrowed, so there is nothing to drop. Checking that at run time would take time in each step.
         let step = ManuallyDrop::new(Step { number: stream.number(), at, place, what: what.to_step_kind() });
-        self.show(stream, &step, what.fault_event());
+        self.notify(stream, &step, what.fault_event());
     }
 }
 
@@ -150,7 +155,7 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
             observed: Observed { nodes, liars: run.liars.plan.bits(), observer },
             booted: None,
             effects,
-            pending: VecDeque::new(),
+            pending_effects: VecDeque::new(),
             records,
             payloads: Payloads::default(),
             timers: TimerIds::default(),
@@ -163,12 +168,13 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
     fn take_effects(&mut self) {
         // Unlike `drain`, this remembers which sends need not wait for an fsync, which the engine asks later with `is_early`.
         for effect in self.effects.drain_with_early().0 {
-            self.pending.push_back(effect);
+            self.pending_effects.push_back(effect);
         }
     }
 }
 
 impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> {
+    /// Lets a node handle an input. Returns the number of the step, or `None` if the node panicked.
     fn step(&mut self, mut context: StepContext<'_>, input: Input) -> Option<u64> {
         let id = context.id;
         let at = context.now;
@@ -195,13 +201,13 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             node.view()
         });
         if !effects.choices().is_empty() {
-            self.observed.show_choices(&mut context, effects);
+            self.observed.notify_choices(&mut context, effects);
         }
         let view = match view {
             Ok(view) => view,
-            Err(assertion) => {
+            Err(panic_message) => {
                 let input = describe_input(&self.observed.observer, input);
-                context.stream.fail(Failure::panic(id, Some(at), Some(&input), &assertion));
+                context.stream.fail(Failure::panic(id, Some(at), Some(&input), &panic_message));
                 return None;
             }
         };
@@ -217,7 +223,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let input = Cow::Borrowed(input);
         let effects = Cow::Borrowed(effects);
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
-        self.observed.show(context.stream, &Step { number, at, place: Place::Node(id), what }, None);
+        self.observed.notify(context.stream, &Step { number, at, place: Place::Node(id), what }, None);
         if let Some(packet) = packet {
             self.payloads.free(packet.payload);
         }
@@ -225,6 +231,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         Some(number)
     }
 
+    /// Boots a node from a disk that was replaced `wipes` times. Returns `false` if the node panicked.
     fn boot(&mut self, mut context: StepContext<'_>, wipes: u64, has_new_values: bool) -> bool {
         let id = context.id;
         let clock = context.clock;
@@ -246,11 +253,13 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             (node, view)
         });
         if !effects.choices().is_empty() {
-            self.observed.show_choices(&mut context, effects);
+            self.observed.notify_choices(&mut context, effects);
         }
         match booted {
             Ok(booted) => self.booted = Some(booted),
-            Err(assertion) => context.stream.fail(Failure::panic(id, Some(context.now), None, &assertion)),
+            Err(panic_message) => {
+                context.stream.fail(Failure::panic(id, Some(context.now), None, &panic_message));
+            }
         }
         self.booted.is_some()
     }
@@ -267,14 +276,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         let what =
             StepKind::Booted { clock, records, effects: effects.into(), view, durable: Some(disk.fold()) };
-        self.observed.show(stream, &Step { number, at, place: Place::Node(id), what }, None);
+        self.observed.notify(stream, &Step { number, at, place: Place::Node(id), what }, None);
         self.take_effects();
         number
     }
 
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect> {
         let hash = stream.hash();
-        Some(match self.pending.pop_front()? {
+        Some(match self.pending_effects.pop_front()? {
             protocol::Effect::Send(to, message) => {
                 hash.sends(to, &message);
                 Effect::Send(to, self.payloads.insert(Content::Input(protocol::Input::Message(id, message))))
@@ -307,10 +316,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.effects.is_early(effect as usize)
     }
 
+    /// Counts the messages and replies of the last step, or returns `None` if that step writes no record.
     fn outputs_if_it_writes(&self) -> Option<u64> {
         let mut outputs = 0;
         let mut writes = false;
-        for effect in &self.pending {
+        for effect in &self.pending_effects {
             outputs += u64::from(effect.is_output());
             writes |= matches!(effect, protocol::Effect::Persist(_));
         }
@@ -318,7 +328,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
     }
 
     fn emit(&mut self, stream: &mut StepStream, now: Time, place: Place, what: UntypedStep<'_>) {
-        self.observed.show_untyped(stream, now, place, what);
+        self.observed.notify_untyped(stream, now, place, what);
     }
 
     fn crash(&mut self, id: NodeId, records: u64) {
@@ -398,7 +408,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         let what = StepKind::Called { packet: id, caller, request: Cow::Borrowed(request) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.show(stream, &ManuallyDrop::new(step), None);
+        self.observed.notify(stream, &ManuallyDrop::new(step), None);
         let payload = self.payloads.insert(Content::Input(protocol::Input::Request(caller, request.clone())));
         Packet { id, payload }
     }
@@ -417,7 +427,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         }
         let what = StepKind::Returned { packet: packet.id, caller, answer: Cow::Borrowed(answer) };
         let step = Step { number: stream.number(), at, place: Place::Client(caller.client), what };
-        self.observed.show(stream, &ManuallyDrop::new(step), None);
+        self.observed.notify(stream, &ManuallyDrop::new(step), None);
         let answer = match answer {
             Answer::Done(response) => {
                 self.calls[call].returned = Some((at, response.clone()));
@@ -460,6 +470,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.hooks.disagreement?(self.observed.nodes().correct())
     }
 
+    /// Finds a node for which the named predicate holds. For an unknown name, the error lists the known ones.
     fn predicate(&self, name: &str) -> Result<Option<NodeId>, Vec<&'static str>> {
         match self.hooks.predicates.get(name) {
             Some(holds) => Ok(holds(self.observed.nodes())),

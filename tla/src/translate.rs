@@ -1,9 +1,8 @@
-//! Reads a module and its cfg, and translates them into the expressions of `expr`.
+//! The front end of the built-in TLA+ checker: parses a module and its cfg, and translates them into the `Expr` trees that the evaluator
+//! compiles.
 //!
-//! The reader accepts a list of constructs, and refuses everything else with its place. Where the evaluator is more lenient than TLC, the
-//! translation adds a guard that ends the check. So the engine finds TLC's verdict or none.
-//!
-//! A kind is an inferred type.
+//! The checker must never disagree with TLC. So an unsupported construct is refused, with its file and line. Where the evaluator would
+//! accept something that TLC rejects, the translation adds a run-time guard that ends the check without a verdict.
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 
 use crate::expr::{Expr, Name};
@@ -51,7 +50,7 @@ type Modules = BTreeMap<String, Arc<Module>>;
 pub(crate) enum Purpose<'a> {
     /// Model checking, which must fail wherever TLC fails.
     Model,
-    /// Trace validation. Numbers have 64 bits, and values of different kinds are unequal.
+    /// Trace validation. Numbers have 64 bits, and values of different types are unequal.
     Trace {
         /// The constants whose values the caller puts into the engine's environment.
         given: &'a [&'a str],
@@ -60,7 +59,8 @@ pub(crate) enum Purpose<'a> {
         /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
         keeps_source_text: bool,
     },
-    /// Validation of a log against an ordinary spec. Values are as in a trace, and every definition in the next-state relation has a label.
+    /// Validation of a program's log against an ordinary spec. Values behave as for `Trace`. Every definition in the next-state relation
+    /// keeps its name, so that a line of the log can refer to it.
     Log { keeps_source_text: bool },
 }
 
@@ -120,7 +120,7 @@ pub(crate) struct TranslatedModel {
     /// Problems with the cfg, which apply to both engines.
     pub(crate) warnings: Vec<String>,
     pub(crate) actions: Vec<Action>,
-    /// For [`Purpose::Log`], the bound of each name of an `\E` that generates states.
+    /// For [`Purpose::Log`], the set `S` of each `\E x \in S` that generates states, by the name `x`.
     pub(crate) bounds: BTreeMap<Name, Bound>,
     /// The names of the definitions that the actions of the specification use.
     pub(crate) used: Vec<String>,
@@ -130,7 +130,7 @@ pub(crate) struct TranslatedModel {
     pub(crate) places: BTreeMap<Arc<str>, Location>,
     /// TLC's order of strings and model values, which decides a `CHOOSE`.
     pub(crate) ranks: Ranks,
-    /// Whether values of different kinds may meet, so that the search must check each comparison.
+    /// Whether values of different types may meet, so that the search must check each comparison.
     pub(crate) mixes_kinds: bool,
     /// The place of the SPECIFICATION or INIT.
     pub(crate) at: Location,
@@ -225,26 +225,28 @@ fn read_module(
     }
     importers.push(name.clone());
     for unit in &module.units {
-        let (UnitKind::Extends(other) | UnitKind::Instance { module: other, .. }) = &unit.what else {
+        let (UnitKind::Extends(imported) | UnitKind::Instance { module: imported, .. }) = &unit.what else {
             continue;
         };
-        let sibling = path.with_file_name(format!("{other}.tla"));
-        match (scope::is_standard(other), sibling.is_file()) {
-            _ if importers.contains(other) => {
-                return Err(unit.at.invalid(format!("the module {other} extends or instantiates itself")));
+        let sibling = path.with_file_name(format!("{imported}.tla"));
+        let is_standard = scope::is_standard(imported);
+        let has_file = sibling.is_file();
+        match (is_standard, has_file) {
+            _ if importers.contains(imported) => {
+                return Err(unit.at.invalid(format!("the module {imported} extends or instantiates itself")));
             }
             (true, true) => {
                 return Err(unit
                     .at
-                    .unsupported(format!("a file in the place of the standard module {other}")));
+                    .unsupported(format!("a file in the place of the standard module {imported}")));
             }
-            _ if modules.contains_key(other) => {}
+            _ if modules.contains_key(imported) => {}
             (false, true) => drop(read_module(&sibling, read(&sibling)?, modules, importers)?),
-            (false, false) if other == "Bags" => {
+            (false, false) if imported == "Bags" => {
                 let bags = ("Bags".into(), include_str!("translate/bags.tla").into());
                 read_module(&sibling, bags, modules, importers)?;
             }
-            (false, false) => return Err(unknown::module(&unit.at, other, path)),
+            (false, false) => return Err(unknown::module(&unit.at, imported, path)),
             _ => {}
         }
     }

@@ -71,7 +71,7 @@ pub struct Ended {
     pub trace_hash: u64,
     /// The virtual time at which the run ended.
     pub end: Time,
-    /// The anomalies that the promise expects, with their counts.
+    /// The anomalies that the consistency guarantee permits, with their counts.
     pub anomalies: Anomalies,
 }
 
@@ -132,7 +132,7 @@ pub(crate) enum HistoryVerdict {
 }
 
 impl HistoryVerdict {
-    /// Converts this to the form of verdict that reports use.
+    /// Converts this to the form that reports use, in which the guarantee is `Kept` or `Broken`, with an explanation.
     pub(crate) fn result(&self) -> Judged {
         match self {
             HistoryVerdict::Consistent => Judged::Kept(String::new()),
@@ -142,7 +142,7 @@ impl HistoryVerdict {
     }
 }
 
-/// Checks the clients' history against the algorithm's promise.
+/// Checks the clients' history against the algorithm's consistency guarantee, such as linearizability.
 #[inline(never)]
 pub(crate) fn history_verdict<A: Simulated>(calls: &[ClientCall<A::Node>]) -> HistoryVerdict {
     check_history::<A>(calls, &mut Anomalies::default())
@@ -151,8 +151,8 @@ pub(crate) fn history_verdict<A: Simulated>(calls: &[ClientCall<A::Node>]) -> Hi
 /// Checks as [`history_verdict`] does, and keeps the counts of the expected anomalies.
 #[inline(never)]
 fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut Anomalies) -> HistoryVerdict {
-    let promise = A::promise();
-    let result = promise.judge(calls, CHECKER_STEPS).map(|(result, found)| {
+    let guarantee = A::promise();
+    let result = guarantee.judge(calls, CHECKER_STEPS).map(|(result, found)| {
         *anomalies = found;
         result
     });
@@ -162,7 +162,7 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
             // The first line of the message says what is wrong. The others illustrate it.
             let first = message.lines().next().unwrap_or_default();
             HistoryVerdict::Violated(Violation::new(
-                promise.property(),
+                guarantee.property(),
                 compat::without_line_and_times(first),
             ))
         }
@@ -178,7 +178,8 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
         return config.clone();
     }
     let resized = A::resized(config, to);
-    if A::losing_disks(config.clone()) == *config { A::losing_disks(resized) } else { resized }
+    let tolerates_lost_disks = A::losing_disks(config.clone()) == *config;
+    if tolerates_lost_disks { A::losing_disks(resized) } else { resized }
 }
 
 /// Returns whether a cluster of this size tolerates the loss of this node's disk.
@@ -190,8 +191,9 @@ pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: Nod
 /// Returns whether the algorithm survives the loss of this node's disk while all other nodes are healthy.
 pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
     let already_lost = [];
+    let is_irreplaceable = || A::comes_back(node);
     A::FAULTS.contains(&Fault::Wipe)
-        && !A::comes_back(node)
+        && !is_irreplaceable()
         && A::needed(config).is_none_or(|needed| needed < nodes)
         && tolerance_allows_wipe(&A::tolerance_under(&WorkloadParams::new(), nodes), nodes, node)
         && A::groups(config).iter().all(|group| group.can_spare(node, &already_lost))
@@ -204,6 +206,7 @@ pub(crate) struct UntimedChecker<A: Simulated> {
     pub(crate) config: ConfigOf<A>,
     /// Whether the run continues after the last action and must make progress, because the violated property is about time.
     pub(crate) has_liveness_phase: bool,
+    /// The Byzantine nodes, and how they misbehave.
     pub(crate) liars: Liars,
 }
 
@@ -217,8 +220,8 @@ pub(crate) const CLIENTS: u32 = 3;
 
 impl<A: Simulated> UntimedChecker<A> {
     /// Creates a checker of safety for the settings of a counterexample, which may hold a plan of Byzantine nodes.
-    pub(crate) fn of(nodes: u32, config: ConfigOf<A>, node: &serde_json::Value) -> Self {
-        let liars = byzantine::with_mutator::<A>(byzantine::plan_in(node).unwrap_or_default());
+    pub(crate) fn of(nodes: u32, config: ConfigOf<A>, settings_json: &serde_json::Value) -> Self {
+        let liars = byzantine::with_mutator::<A>(byzantine::plan_in(settings_json).unwrap_or_default());
         UntimedChecker { nodes, config, has_liveness_phase: false, liars }
     }
 
@@ -246,6 +249,7 @@ impl<A: Simulated> UntimedChecker<A> {
 impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     type Watch = Box<dyn Invariants<A::Node>>;
 
+    /// Returns the smallest cluster that the shrinker may try.
     fn least_nodes(&self) -> u32 {
         // A plan is made for one size, and a smaller cluster would tolerate fewer Byzantine nodes.
         if self.liars.is_empty() && !chooses_size(A::drawn_load, self.nodes) {
@@ -271,10 +275,12 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         cluster
     }
 
+    /// Returns whether a client's requests depend on its earlier ones, so that the shrinker may remove only its last calls.
     fn asks_in_order(&self) -> bool {
         A::ASKS_IN_ORDER
     }
 
+    /// Returns the two timers of a node that counts ticks and flushes its inputs a little later.
     fn tick_and_flush(&self) -> Option<[<A::Node as Node>::Timer; 2]> {
         A::TICK_AND_FLUSH
     }
@@ -291,6 +297,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         resized::<A>(&self.config, self.nodes, nodes)
     }
 
+    /// Returns the function that updates a request which quotes an earlier response, because shrinking changes the responses.
     fn repeats(&self) -> Option<Repeat<A::Node>> {
         A::repeats()
     }

@@ -1,11 +1,14 @@
 //! Ties a node's monotonic clock to the wall clock of its machine, and compares it with the clocks of the peers.
+//!
+//! Some algorithms are safe only if each clock is within a bound of the true time. Their nodes stop serving when the comparison shows
+//! that their own clock is the wrong one. Other algorithms only log a warning.
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use synod_protocol::{NodeId, Time};
 
 use crate::warn;
 
-/// The answer to a peer's report has this node's clock in this metadata, in nanoseconds since 1970.
+/// The key of the gRPC metadata in which a node tells a peer its time, in nanoseconds since 1970.
 pub(super) const CLOCK: &str = "synod-clock";
 /// An algorithm without a bound on clocks gets a warning from this offset on, because logs and spans no longer line up.
 const WARNING_OFFSET: Duration = Duration::from_secs(1);
@@ -19,26 +22,27 @@ pub(super) struct Clock {
     pub(super) at_boot: Time,
 }
 
-fn wall() -> Time {
+fn wall_time() -> Time {
     Time::ZERO.after(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
 impl Clock {
-    /// The thread may be preempted between its readings of the two clocks, so this takes the closest of a few pairs.
+    /// Reads the monotonic clock and the wall clock together. The thread may be preempted between the two, so this keeps the quickest of
+    /// five attempts.
     pub(super) fn start(bound: Option<Duration>) -> Clock {
-        let pair = || {
+        let read_both = || {
             let moment = Instant::now();
-            let wall = wall();
-            (moment.elapsed(), moment, wall)
+            let wall_time = wall_time();
+            (moment.elapsed(), moment, wall_time)
         };
-        let (_, booted, at_boot) = (0..4).map(|_| pair()).fold(pair(), Ord::min);
+        let (_, booted, at_boot) = (0..4).map(|_| read_both()).fold(read_both(), Ord::min);
         Clock { bound, booted, at_boot }
     }
 
     /// Returns the time to compare with peers, in nanoseconds since 1970. An algorithm with a bound never sees a jump of the wall clock,
     /// so the comparison must not see one either.
     pub(super) fn read(&self) -> u64 {
-        self.bound.map_or_else(wall, |_| self.at_boot.after(self.booted.elapsed())).0
+        self.bound.map_or_else(wall_time, |_| self.at_boot.after(self.booted.elapsed())).0
     }
 
     /// Returns how often the clocks are compared.
@@ -46,7 +50,8 @@ impl Clock {
         Duration::from_secs(if self.bound.is_some() { 1 } else { 10 })
     }
 
-    /// Returns by how many seconds a peer's clock is certainly ahead, if it was read between `before` and now.
+    /// Returns by how many seconds a peer's clock is certainly ahead, or a negative number if it is behind. The peer read `theirs` during
+    /// a round trip that began at `before`, so a reading within that round trip gives 0.
     pub(super) fn offset(&self, before: u64, theirs: u64) -> f64 {
         (i128::from(theirs) - i128::from(theirs.clamp(before, self.read().max(before)))) as f64 / 1e9
     }
@@ -58,22 +63,22 @@ impl Clock {
     pub(super) fn reason_to_pause(&self, offsets: &[(NodeId, Option<f64>)]) -> Option<String> {
         let limit = self.bound.map_or(WARNING_OFFSET, |bound| 2 * bound);
         let compared = offsets.iter().filter_map(|(peer, offset)| Some((peer, (*offset)?)));
-        let near = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
-        let far: Vec<_> = compared.clone().filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();
-        for (peer, offset) in &far {
+        let near_count = compared.clone().filter(|(_, it)| it.abs() <= limit.as_secs_f64()).count();
+        let far_peers: Vec<_> = compared.clone().filter(|(_, it)| it.abs() > limit.as_secs_f64()).collect();
+        for (peer, offset) in &far_peers {
             let direction = if *offset > 0.0 { "ahead of" } else { "behind" };
             warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
         }
-        let far = far.len();
+        let far_count = far_peers.len();
         let required_peers = (offsets.len() / 2).max(1);
         if self.bound.is_none() || offsets.is_empty() {
             None
-        } else if near < far {
+        } else if near_count < far_count {
             Some(format!(
-                "its clock is more than {limit:?} from those of {far} of its peers; correct it, and restart the node"
+                "its clock is more than {limit:?} from those of {far_count} of its peers; correct it, and restart the node"
             ))
         } else {
-            (compared.count() - far < required_peers)
+            (compared.count() - far_count < required_peers)
                 .then(|| format!("it has to compare its clock with those of {required_peers} peers first"))
         }
     }

@@ -45,10 +45,10 @@ impl Operator<'_> {
     pub(super) async fn make_mistake(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let config = self.config;
-        let data = &*config.nodes[id.0 as usize - 1].data;
-        let original = data.with_extension("right");
-        let copy = data.with_extension("copy");
-        let file_error = Error::file(data);
+        let data_folder = &*config.nodes[id.0 as usize - 1].data;
+        let original = data_folder.with_extension("right");
+        let copy = data_folder.with_extension("copy");
+        let file_error = Error::file(data_folder);
         if fault == Fault::OtherCluster {
             return self.call_from_other_cluster().await;
         }
@@ -57,31 +57,36 @@ impl Operator<'_> {
         }
         let what = match fault {
             Fault::LostFolder => {
-                fs::rename(data, &original).map_err(&file_error)?;
+                fs::rename(data_folder, &original).map_err(&file_error)?;
                 self.must_exit(EXIT_FAILED, "without its data folder").await;
                 "an empty data folder"
             }
             Fault::OldCopy => {
                 self.kill();
-                copy_folder(data, &copy).map_err(&file_error)?;
+                copy_folder(data_folder, &copy).map_err(&file_error)?;
                 self.local.restart(id)?;
                 if !self.wait_until_peers_know_boot().await {
                     return fs::remove_dir_all(&copy).map(|()| None).map_err(file_error);
                 }
                 self.kill();
-                fs::rename(data, &original).and_then(|()| fs::rename(&copy, data)).map_err(&file_error)?;
+                fs::rename(data_folder, &original)
+                    .and_then(|()| fs::rename(&copy, data_folder))
+                    .map_err(&file_error)?;
                 "an old copy of its data folder"
             }
-            Fault::LostDisk => return self.lose_disk(data, &original).await,
+            Fault::LostDisk => return self.lose_disk(data_folder, &original).await,
             _ => return self.replace_sound_disk().await,
         };
         self.local.restart(id)?;
         self.must_exit(EXIT_REFUSED, &format!("with {what}")).await;
-        fs::remove_dir_all(data).and_then(|()| fs::rename(&original, data)).map_err(file_error)?;
+        fs::remove_dir_all(data_folder)
+            .and_then(|()| fs::rename(&original, data_folder))
+            .map_err(file_error)?;
         Ok(Some(format!("{id} was started with {what}")))
     }
 
-    /// The node may refuse the option. If it starts, it must have kept its folder.
+    /// Restarts the node with `--replaced-disk` although its folder is intact. The node may refuse the option. If it starts, it must have
+    /// kept its folder.
     async fn replace_sound_disk(&mut self) -> Result<Option<String>, Error> {
         let id = self.id;
         let disk = next_disk(self.config, self.id);
@@ -99,20 +104,20 @@ impl Operator<'_> {
         }
         // `next_disk` grows only if the node has really replaced its folder.
         if next_disk(self.config, id) != disk {
-            self.report.missing.push(format!("{id} has set a sound data folder aside"));
+            self.report_failure(format!("{id} has set a sound data folder aside"));
         }
         Ok(Some(format!("{id} was started with --replaced-disk and a sound data folder")))
     }
 
     /// Restarts the node without its folder and with `--replaced-disk`, and expects it to rejoin.
-    async fn lose_disk(&mut self, data: &Path, original: &Path) -> Result<Option<String>, Error> {
+    async fn lose_disk(&mut self, data_folder: &Path, original: &Path) -> Result<Option<String>, Error> {
         let id = self.id;
         // The other nodes need all the data, so none of them may still be joining.
         if !self.wait_until_caught_up().await {
             return Ok(None);
         }
         self.kill();
-        let Some(disk) = self.start_replacement(data, original).await? else {
+        let Some(disk) = self.start_replacement(data_folder, original).await? else {
             return Ok(Some(self.kept_disk_message()));
         };
         fs::remove_dir_all(original).map_err(Error::file(original))?;
@@ -124,19 +129,19 @@ impl Operator<'_> {
     /// gets the folder back if it refuses the option, as a chain's master does.
     pub(super) async fn start_replacement(
         &mut self,
-        data: &Path,
+        data_folder: &Path,
         aside: &Path,
     ) -> Result<Option<u64>, Error> {
         let disk = next_disk(self.config, self.id);
-        let file_error = Error::file(data);
-        fs::rename(data, aside).map_err(&file_error)?;
+        let file_error = Error::file(data_folder);
+        fs::rename(data_folder, aside).map_err(&file_error)?;
         self.local.restart_with_disk(self.id, Some(disk))?;
         let began = Instant::now();
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
             match self.local.exit_status(self.id) {
                 Some(status) if status.code() == Some(EXIT_REFUSED) => {
-                    let _ = fs::remove_dir_all(data);
-                    return fs::rename(aside, data).map(|()| None).map_err(file_error);
+                    let _ = fs::remove_dir_all(data_folder);
+                    return fs::rename(aside, data_folder).map(|()| None).map_err(file_error);
                 }
                 Some(_) => break,
                 None => sleep(POLL_INTERVAL).await,
@@ -149,14 +154,13 @@ impl Operator<'_> {
         format!("{} lost its disk, refused --replaced-disk, and got the disk back", self.id)
     }
 
+    /// Fails the test unless the node catches up with its replaced disk.
     pub(super) async fn must_rejoin(&mut self) {
         // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
         // was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
             let last_error = self.local.last_words(self.id);
-            self.report
-                .missing
-                .push(format!("{} does not rejoin with a replaced disk: {last_error}", self.id));
+            self.report_failure(format!("{} does not rejoin with a replaced disk: {last_error}", self.id));
         }
     }
 
@@ -186,6 +190,8 @@ impl Operator<'_> {
         false
     }
 
+    /// Starts nodes that were only added to the config, and checks that they do not begin a second cluster. Every second time, they can
+    /// reach the old nodes.
     pub(super) async fn add_nodes(
         &mut self,
         ports: Option<std::ops::Range<u16>>,
@@ -218,13 +224,18 @@ impl Operator<'_> {
             match connections.call(session, &call, tokio::time::Instant::now() + TIMEOUT / 6).await {
                 Err(error) if compat::is_refused_by_other_cluster(&error) => {}
                 Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
-                _ => self.report.missing.push("a client of another cluster is served".into()),
+                _ => self.report_failure("a client of another cluster is served".into()),
             }
         }
         Ok(Some("a client called with the config of another cluster".into()))
     }
 
-    /// `None`: the node does not answer.
+    /// Records a wrong reaction of the cluster, which fails the test.
+    fn report_failure(&mut self, message: String) {
+        self.report.missing.push(message);
+    }
+
+    /// Returns the status of the node, or `None` if it does not answer.
     pub(super) async fn status(&self) -> Option<StatusResponse> {
         self.connections.statuses().await.swap_remove(self.id.0 as usize - 1).ok()
     }
@@ -247,19 +258,23 @@ impl Operator<'_> {
         self.local.kill(&[self.id]);
     }
 
-    pub(super) async fn must_exit(&mut self, code: i32, how: &str) {
+    /// Waits for the node to exit with this code, and otherwise kills it and fails the test. `circumstances` completes the message, as in
+    /// "without its data folder".
+    pub(super) async fn must_exit(&mut self, code: i32, circumstances: &str) {
         let id = self.id;
         let began = Instant::now();
         let failure_message = loop {
             match self.local.exit_status(id) {
                 Some(status) if status.code() == Some(code) => return,
-                Some(status) => break format!("{id} ended {how} ({status}): {}", self.local.last_words(id)),
-                None if began.elapsed() > TIMEOUT => break format!("{id} goes on {how}"),
+                Some(status) => {
+                    break format!("{id} ended {circumstances} ({status}): {}", self.local.last_words(id));
+                }
+                None if began.elapsed() > TIMEOUT => break format!("{id} goes on {circumstances}"),
                 None => sleep(POLL_INTERVAL).await,
             }
         };
         self.local.kill(&[id]);
-        self.report.missing.push(failure_message);
+        self.report_failure(failure_message);
     }
 }
 

@@ -1,8 +1,7 @@
 //! A node refuses calls that it has no room for, and the client knows whether its call may have taken effect.
 //!
-//! The first test runs a real node, which sums its requests, never answers `u64::MAX`, and takes 1,024 open calls. `assert_still_serves`
-//! asserts that it still answers, with its sum intact. The others run the real client against two mock nodes. Their `script` maps the
-//! number of a try, from 1, to its error. A client *starts over* when it takes a new session.
+//! The first test runs a real node, which sums its requests and has room for 1,024 open calls. The others run the real client against two
+//! mock nodes, which fail its tries as a script says. They check which node gets each try, and in which session.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, mpsc},
@@ -34,6 +33,9 @@ use crate::{
     served::{assert_still_serves, channel, plaintext_config, start_node},
 };
 
+/// The real node never answers this request, so its call stays open.
+const NEVER_ANSWERED: u64 = u64::MAX;
+
 pub(crate) fn refusal(code: Code, reason: &str, facts: &[(&str, &str)]) -> Status {
     let facts: HashMap<_, _> = facts.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
     Status::with_error_details(code, "no", ErrorDetails::with_error_info(reason, "synod", facts))
@@ -54,7 +56,7 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
         for _ in 0..5 {
             let calls = CallsClient::new(channel(&config, None));
             for mut calls in vec![calls; 205] {
-                open.spawn(async move { calls.call(request(&u64::MAX.to_string(), None, &[])).await });
+                open.spawn(async move { calls.call(request(&NEVER_ANSWERED.to_string(), None, &[])).await });
             }
         }
         let refused = (Code::ResourceExhausted, "OVERLOADED".to_owned());
@@ -68,13 +70,14 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
         let pushback = |it: &Status| it.metadata().get("grpc-retry-pushback-ms")?.to_str().ok()?.parse().ok();
         assert!(added.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms)));
         assert_eq!(added.map(drop).map_err(code_and_reason), Err(refused));
-        assert!(refused_undecoded(channel(&config, None)).await > 0);
+        assert!(count_refusals_before_decoding(channel(&config, None)).await > 0);
     });
+    // The sum must be intact, so none of the refused calls has added its 100.
     assert_still_serves(&mut client);
 }
 
 /// Sends a full node ten requests that it cannot decode, each a round trip after its headers, and counts the refusals for overload.
-async fn refused_undecoded(channel: Channel) -> usize {
+async fn count_refusals_before_decoding(channel: Channel) -> usize {
     let mut refusals = 0;
     for _ in 0..10 {
         let (sent, was_sent) = mpsc::channel();
@@ -96,13 +99,16 @@ async fn refused_undecoded(channel: Channel) -> usize {
     refusals
 }
 
-/// The node that got each try, and the number of the try's session.
-type Tries = Arc<Mutex<Vec<(usize, u64)>>>;
+/// Maps the number of a try, from 1, to its error, or to `None` for a success.
+type Script = fn(usize) -> Option<Status>;
+/// The node that got a try, and the number of the try's session. A session is numbered after its first try.
+type NodeAndSession = (usize, u64);
+type Tries = Arc<Mutex<Vec<NodeAndSession>>>;
 
 /// One of two nodes that name n2 as their leader, and answer the tries of both as the script says.
 struct MockNode {
     id: usize,
-    script: fn(usize) -> Option<Status>,
+    script: Script,
     tries: Tries,
 }
 
@@ -136,18 +142,14 @@ impl Calls for MockNode {
     }
 }
 
-type OutcomeAndTries = (Result<Outcome, CallError>, Vec<(usize, u64)>);
+type OutcomeAndTries = (Result<Outcome, CallError>, Vec<NodeAndSession>);
 
-fn call(test: &str, timeout_secs: u64, script: fn(usize) -> Option<Status>) -> OutcomeAndTries {
+fn call(test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
     call_at(None, test, timeout_secs, script)
 }
 
-fn call_at(
-    node: Option<NodeId>,
-    test: &str,
-    timeout_secs: u64,
-    script: fn(usize) -> Option<Status>,
-) -> OutcomeAndTries {
+/// Starts the mock nodes, and makes one call, through `node` if one is given.
+fn call_at(node: Option<NodeId>, test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
     let config = plaintext_config(test);
     let tries = Tries::default();
     for (member, id) in config.nodes.iter().zip(1..) {
@@ -172,7 +174,8 @@ fn call_at(
 #[test]
 #[ignore = "slow"]
 fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
-    let (result, tries) = call("starts-over", 60, |tries| match tries {
+    // To start over is to take a new session, which is safe only while no try can have taken effect.
+    let (result, tries) = call("starts-over", 60, |nth_try| match nth_try {
         1 | 2 | 4 => Some(overloaded()),
         3 => Some(refusal(Code::FailedPrecondition, "NOT_LEADER", &[("leader_id", "1")])),
         5 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[])),
@@ -186,7 +189,7 @@ fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
 #[test]
 #[ignore = "slow"]
 fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
-    let (result, tries) = call_at(Some(NodeId(1)), "passed-on", 60, |tries| match tries {
+    let (result, tries) = call_at(Some(NodeId(1)), "passed-on", 60, |nth_try| match nth_try {
         1 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "1")])),
         2 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "2")])),
         _ => None,
@@ -208,7 +211,7 @@ fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
 #[ignore = "slow"]
 fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
     let forwarded = |_| Some(refusal(Code::ResourceExhausted, "LEADER_OVERLOADED", &[]));
-    let lost = |tries| Some(if tries == 1 { Status::unavailable("no") } else { overloaded() });
+    let lost = |nth_try| Some(if nth_try == 1 { Status::unavailable("no") } else { overloaded() });
     for script in [forwarded, lost] {
         let (result, tries) = call("unknown", 1, script);
         assert!(matches!(result, Err(CallError::Unknown(_) | CallError::Unreachable(_))), "{result:?}");
@@ -219,7 +222,7 @@ fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
 #[test]
 #[ignore = "slow"]
 fn a_long_election_fails_no_call() {
-    let leaderless = |tries| (tries <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
+    let leaderless = |nth_try| (nth_try <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
     let (result, tries) = call("election", 60, leaderless);
     assert_eq!((result, tries.len()), (Ok(Outcome::Json("1".into())), 21));
 }

@@ -12,15 +12,15 @@ use super::links::Links;
 use crate::hash::TraceHash;
 use crate::sorted_map::SortedMap;
 
-/// Messages, requests and answers that have not arrived. What is searched and sorted has no type of an algorithm, so that this is
-/// compiled once for all of them.
+/// The messages, requests and answers that have not arrived. Their contents are stored apart from the index `list`, so that the code
+/// which searches the index is not generic, and is compiled once.
 #[derive(Clone)]
 pub(super) struct Flights<N: Node> {
     pub(super) list: FlightIndex,
-    /// The contents of the flights. Each flight has the index of its own. `None`: the index is free.
+    /// The contents, by `Flight::content_index`. `None` marks a free slot.
     contents: Vec<Option<Content<N>>>,
     /// The free slots, which later packets reuse.
-    free: Vec<u32>,
+    free_indices: Vec<u32>,
 }
 
 /// The flights of each link, in the order of their sending.
@@ -36,9 +36,11 @@ pub(super) type Link = (Place, Place);
 
 #[derive(Clone, Copy)]
 pub(super) struct Flight {
-    /// Ascending numbers, by which flights are found.
+    /// The id of the flight. Tickets ascend in the order of sending, across all links.
     pub(super) ticket: u64,
+    /// The name of the message's type.
     pub(super) kind: &'static str,
+    /// A hash of the content.
     pub(super) digest: u64,
     /// The packet's id, or `None` while it waits for its sender's records.
     pub(super) packet: Option<PacketId>,
@@ -46,7 +48,7 @@ pub(super) struct Flight {
     pub(super) is_early: bool,
     /// The number of the disk from which its sender had booted.
     pub(super) disk: u64,
-    content: u32,
+    content_index: u32,
 }
 
 impl Flight {
@@ -70,9 +72,10 @@ pub(super) fn digest(content: &impl Hash) -> u64 {
 
 impl<N: Node> Flights<N> {
     pub(super) fn new() -> Self {
-        Flights { list: FlightIndex::default(), contents: Vec::new(), free: Vec::new() }
+        Flights { list: FlightIndex::default(), contents: Vec::new(), free_indices: Vec::new() }
     }
 
+    /// Puts a packet in flight, and returns its ticket.
     pub(super) fn add(
         &mut self,
         link: Link,
@@ -81,13 +84,15 @@ impl<N: Node> Flights<N> {
         packet: Option<PacketId>,
         content: Content<N>,
     ) -> u64 {
-        let index = self.free.pop().unwrap_or(self.contents.len() as u32);
+        let index = self.free_indices.pop().unwrap_or(self.contents.len() as u32);
         if index as usize == self.contents.len() {
             self.contents.push(None);
         }
         self.contents[index as usize] = Some(content);
-        self.list
-            .add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, disk: 0, content: index })
+        self.list.add(
+            link,
+            Flight { ticket: 0, kind, digest, packet, is_early: false, disk: 0, content_index: index },
+        )
     }
 
     /// Adds a message that has left without waiting for records.
@@ -105,7 +110,7 @@ impl<N: Node> Flights<N> {
     }
 
     pub(super) fn content(&self, flight: &Flight) -> Option<&Content<N>> {
-        self.contents[flight.content as usize].as_ref()
+        self.contents[flight.content_index as usize].as_ref()
     }
 
     /// Returns everything in flight to this node, the newest of each link first.
@@ -116,8 +121,8 @@ impl<N: Node> Flights<N> {
 
     pub(super) fn take(&mut self, link: Link, ticket: u64) -> Option<(Flight, Content<N>)> {
         let flight = self.list.take(link, ticket)?;
-        self.free.push(flight.content);
-        Some((flight, self.contents[flight.content as usize].take()?))
+        self.free_indices.push(flight.content_index);
+        Some((flight, self.contents[flight.content_index as usize].take()?))
     }
 }
 
@@ -148,8 +153,10 @@ impl FlightIndex {
         ticket
     }
 
-    /// Finds what an address names: one with the same content, or else by its age. Of several with the same content, it is the
-    /// one that relies on the fewest records: the oldest, or an early one if the oldest still waits.
+    /// Finds the flight with the digest of the address. If there is none, `address.older` selects by age, with 0 for the newest.
+    ///
+    /// Among flights with equal digests, this prefers the one that needs the fewest records to be durable. That is the oldest, unless it
+    /// still waits for its records and another was sent early.
     pub(super) fn find(&self, address: &Address) -> Option<&Flight> {
         if let Some(digest) = address.digest
             && let Some(flight) = self

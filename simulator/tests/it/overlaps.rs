@@ -1,9 +1,8 @@
-//! Overlapping faults. Each takes effect when it is announced, also on nodes that are down, and ends with the last one of its class.
+//! Tests faults that overlap in time. Each takes effect when the trace announces it, also on a node that is down, and lasts until the
+//! last overlapping fault of its class ends.
 //!
-//! A strike is one injection of a fault. The nodes run `Ledger`, a toy set that stores each value on a majority. `busy_config(seed,
-//! think_ms)` keeps its clients calling, and `trace_of` returns a run's trace. `handled_messages` lists the handled messages as `(time,
-//! sender, receiver, message)`. `clock_errors` lists the time of each step of a node, with its clock's error in nanoseconds. Ranges of time
-//! are in milliseconds.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. Its clients call all the time, so a healthy node is never
+//! idle, and the gaps between its steps show whether it is stopped or slow. Ranges of time are in milliseconds.
 use std::ops::Range;
 
 use synod_protocol::{NodeId, Place, Step, StepKind, Time};
@@ -24,7 +23,9 @@ fn with_faults(faults: &[TimedFault]) -> Config {
         let lasts = MS(when.end - when.start);
         scenario.at(Moment::After(MS(when.start)), [Action::new(*fault, lasts..lasts).who(Who::Node(*who))])
     });
-    let mut config = Config { safety: MS(10_000), ..busy_config(1, 10) };
+    let (seed, think_ms) = (1, 10);
+    let fault_phase = MS(10_000);
+    let mut config = Config { safety: fault_phase, ..busy_config(seed, think_ms) };
     config.liveness.operations = 0;
     config.process.may_wipe = true;
     config.with_scenario(scenario)
@@ -57,7 +58,7 @@ use State::{Healthy, Slow, Stopped};
 
 /// Injects these faults at n1, and asserts its state in each range of time.
 #[track_caller]
-fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
+fn assert_states(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
     let faults: Vec<TimedFault> = faults.iter().map(|(fault, when)| (*fault, N1, when.clone())).collect();
     let steps = trace_of(with_faults(&faults));
     for (window, expected_state) in expected {
@@ -65,7 +66,7 @@ fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
         let shortest = times.windows(2).map(|pair| pair[1] - pair[0]).min();
         let seen = match shortest {
             None => Stopped,
-            Some(pause) if pause >= MS(2) => Slow,
+            Some(gap) if gap >= MS(2) => Slow,
             Some(_) => Healthy,
         };
         assert_eq!(seen, *expected_state, "{faults:?}: {} steps in {window:?}", times.len());
@@ -73,18 +74,18 @@ fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
 }
 
 #[test]
-fn a_node_that_is_down_when_a_pause_strikes_stays_away_until_it_is_over() {
-    check(
+fn a_node_that_is_down_when_a_pause_begins_stays_stopped_until_it_is_over() {
+    assert_states(
         &[(Fault::Crash, 1_000..2_000), (Fault::Pause, 1_500..6_000)],
         &[(0..1_000, Healthy), (1_000..6_000, Stopped), (6_000..9_000, Healthy)],
     );
     // The crash lasts longer than the pause.
-    check(
+    assert_states(
         &[(Fault::Crash, 1_000..5_000), (Fault::Pause, 1_500..2_000)],
         &[(1_000..5_000, Stopped), (5_000..9_000, Healthy)],
     );
     // The node crashes while it is paused.
-    check(
+    assert_states(
         &[(Fault::Pause, 1_000..5_000), (Fault::Crash, 2_000..3_000)],
         &[(1_000..5_000, Stopped), (5_000..9_000, Healthy)],
     );
@@ -92,11 +93,11 @@ fn a_node_that_is_down_when_a_pause_strikes_stays_away_until_it_is_over() {
 
 #[test]
 fn a_slow_node_is_slow_after_a_restart() {
-    check(
+    assert_states(
         &[(Fault::Crash, 1_000..2_000), (Fault::SlowNode, 1_500..6_000)],
         &[(1_000..2_000, Stopped), (2_001..6_000, Slow), (6_100..9_000, Healthy)],
     );
-    check(
+    assert_states(
         &[(Fault::SlowNode, 1_000..6_000), (Fault::Crash, 2_000..3_000)],
         &[(1_000..2_000, Slow), (2_000..3_000, Stopped), (3_001..6_000, Slow), (6_100..9_000, Healthy)],
     );
@@ -104,27 +105,27 @@ fn a_slow_node_is_slow_after_a_restart() {
 
 #[test]
 fn a_slow_node_may_be_paused_and_a_paused_one_slow() {
-    check(
+    assert_states(
         &[(Fault::SlowNode, 1_000..6_000), (Fault::Pause, 2_000..3_000)],
         &[(1_000..2_000, Slow), (2_000..3_000, Stopped), (3_000..6_000, Slow), (6_100..9_000, Healthy)],
     );
-    check(
+    assert_states(
         &[(Fault::Pause, 1_000..6_000), (Fault::SlowNode, 2_000..3_000)],
         &[(1_000..6_000, Stopped), (6_100..9_000, Healthy)],
     );
-    check(
+    assert_states(
         &[(Fault::Pause, 1_000..3_000), (Fault::SlowNode, 2_000..6_000)],
         &[(1_000..3_000, Stopped), (3_000..6_000, Slow), (6_100..9_000, Healthy)],
     );
 }
 
 #[test]
-fn the_end_of_a_strike_does_not_end_a_longer_one_of_its_kind() {
+fn the_end_of_a_fault_does_not_end_a_longer_one_of_its_kind() {
     for (fault, expected_state) in [(Fault::Pause, Stopped), (Fault::SlowNode, Slow), (Fault::Crash, Stopped)]
     {
         for inner in [2_000..3_000, 3_000..7_000] {
             let end = inner.end.max(5_000);
-            check(
+            assert_states(
                 &[(fault, 1_000..5_000), (fault, inner)],
                 &[(1_001..end, expected_state), (end + 100..9_000, Healthy)],
             );
@@ -135,49 +136,53 @@ fn the_end_of_a_strike_does_not_end_a_longer_one_of_its_kind() {
 #[test]
 fn a_node_boots_when_its_last_crash_is_over() {
     // A node in a crash loop boots soon after each crash, but not while a longer crash keeps it down.
-    check(&[(Fault::CrashLoop, 1_000..8_000), (Fault::Crash, 2_000..6_000)], &[(2_000..6_000, Stopped)]);
-    check(&[(Fault::Crash, 2_000..6_000), (Fault::CrashLoop, 3_000..4_000)], &[(2_000..6_000, Stopped)]);
+    assert_states(
+        &[(Fault::CrashLoop, 1_000..8_000), (Fault::Crash, 2_000..6_000)],
+        &[(2_000..6_000, Stopped)],
+    );
+    assert_states(
+        &[(Fault::Crash, 2_000..6_000), (Fault::CrashLoop, 3_000..4_000)],
+        &[(2_000..6_000, Stopped)],
+    );
     // Damage to the disk restarts the node, which also has to wait for the longer crash.
-    check(&[(Fault::Crash, 2_000..6_000), (Fault::BitRot, 3_000..4_000)], &[(2_000..6_000, Stopped)]);
+    assert_states(&[(Fault::Crash, 2_000..6_000), (Fault::BitRot, 3_000..4_000)], &[(2_000..6_000, Stopped)]);
 }
 
 /// Returns how many fsyncs of n1 ended.
-fn syncs(steps: &[Step<'static, Ledger>], window: Range<u64>) -> usize {
+fn count_syncs(steps: &[Step<'static, Ledger>], window: Range<u64>) -> usize {
     let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && is_within(step.at, &window);
     steps.iter().filter(is_at_node).filter(|step| matches!(step.what, StepKind::Synced { .. })).count()
 }
 
 #[test]
-fn a_slow_disk_stays_slow_until_its_last_strike_is_over() {
-    for second_fault in
+fn a_slow_disk_stays_slow_until_its_last_injection_is_over() {
+    for (second_fault, when) in
         [(Fault::Disk, 2_000..3_000), (Fault::Crash, 2_000..3_000), (Fault::Wipe, 2_000..3_000)]
     {
-        let steps =
-            trace_of(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (second_fault.0, N1, second_fault.1)]));
-        let slow = syncs(&steps, 3_100..7_000);
-        let fast = syncs(&steps, 7_500..9_500);
+        let steps = trace_of(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (second_fault, N1, when)]));
+        let slow = count_syncs(&steps, 3_100..7_000);
+        let fast = count_syncs(&steps, 7_500..9_500);
         // A slow fsync takes at least 50 ms, so at most 78 fit into 3.9 s.
         assert!(
             (5..=78).contains(&slow) && fast > 200,
-            "{}: {slow} slow syncs, {fast} fast ones",
-            second_fault.0
+            "{second_fault}: {slow} slow syncs, {fast} fast ones"
         );
     }
 }
 
 #[test]
-fn a_full_disk_stays_full_until_its_last_strike_is_over() {
+fn a_full_disk_stays_full_until_its_last_injection_is_over() {
     for inner in [2_000..3_000, 3_000..7_000] {
         let end = inner.end.max(6_000);
         let steps =
             trace_of(with_faults(&[(Fault::FullDisk, N1, 1_000..6_000), (Fault::FullDisk, N1, inner)]));
-        assert_eq!(syncs(&steps, 1_050..end), 0, "nothing can be written until {end} ms");
-        assert!(syncs(&steps, end..9_500) > 100);
+        assert_eq!(count_syncs(&steps, 1_050..end), 0, "nothing can be written until {end} ms");
+        assert!(count_syncs(&steps, end..9_500) > 100);
     }
 }
 
 #[test]
-fn a_crash_loop_goes_on_until_its_last_strike_is_over() {
+fn a_crash_loop_goes_on_until_its_last_injection_is_over() {
     let steps =
         trace_of(with_faults(&[(Fault::CrashLoop, N1, 1_000..8_000), (Fault::CrashLoop, N1, 2_000..3_000)]));
     let is_crash = |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Crashed { .. });
@@ -190,9 +195,9 @@ fn a_crash_loop_goes_on_until_its_last_strike_is_over() {
 fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
     let n2 = NodeId(2);
     let steps = trace_of(with_faults(&[(Fault::Clog, N1, 1_000..6_000), (Fault::Clog, n2, 2_000..3_000)]));
-    let mut heard = handled_messages(&steps);
-    heard.retain(|&(_, from, to, _)| [(N1, n2), (n2, N1)].contains(&(from, to)));
-    let count = |window| heard.iter().filter(|(at, ..)| is_within(*at, &window)).count();
+    let mut deliveries = handled_messages(&steps);
+    deliveries.retain(|&(_, from, to, _)| [(N1, n2), (n2, N1)].contains(&(from, to)));
+    let count = |window| deliveries.iter().filter(|(at, ..)| is_within(*at, &window)).count();
     let early = count(1_010..6_000);
     let late = count(6_000..9_000);
     assert!(early == 0 && late > 100, "{early} arrived on the clogged link, and {late} later");
@@ -202,8 +207,11 @@ fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
 #[test]
 fn what_a_clogged_link_holds_arrives_when_it_is_free() {
     let arrivals = |config: Config, window: Range<u64>| {
-        let heard = handled_messages(&trace_of(config));
-        heard.iter().filter(|&&(at, from, to, _)| from != N1 && to == N1 && is_within(at, &window)).count()
+        let deliveries = handled_messages(&trace_of(config));
+        deliveries
+            .iter()
+            .filter(|&&(at, from, to, _)| from != N1 && to == N1 && is_within(at, &window))
+            .count()
     };
     let twice = || with_faults(&[(Fault::Clog, N1, 1_000..3_000), (Fault::Clog, N1, 2_000..7_000)]);
     assert_eq!(arrivals(twice(), 1_020..7_000), 0);
@@ -229,42 +237,46 @@ fn a_fault_is_announced_as_healed_only_when_it_is_over() {
 fn a_clock_that_jumps_while_its_node_is_down_is_ahead_when_it_is_back() {
     let steps =
         trace_of(with_faults(&[(Fault::Crash, N1, 1_000..3_000), (Fault::ClockJump, N1, 2_000..2_100)]));
-    let ahead = clock_errors(&steps, Place::Node(N1));
-    assert!(ahead.iter().all(|&(at, ahead)| (ahead > 0) == is_within(at, &(2_999..20_000))), "{ahead:?}");
+    let errors_ns: Vec<(Time, i64)> = clock_errors(&steps, Place::Node(N1));
+    assert!(
+        errors_ns.iter().all(|&(at, error_ns)| (error_ns > 0) == is_within(at, &(2_999..20_000))),
+        "{errors_ns:?}"
+    );
 }
 
 #[test]
 fn a_clock_that_was_set_forward_is_so_after_a_restart() {
     let steps =
         trace_of(with_faults(&[(Fault::ClockJump, N1, 1_000..1_100), (Fault::Crash, N1, 2_000..3_000)]));
-    let ahead = clock_errors(&steps, Place::Node(N1));
-    let after: Vec<i64> =
-        ahead.iter().filter(|(at, _)| is_within(*at, &(1_000..20_000))).map(|(_, ahead)| *ahead).collect();
-    assert!(after.len() > 100 && after[0] > 0 && after.iter().all(|ahead| *ahead == after[0]), "{after:?}");
+    let errors_ns: Vec<(Time, i64)> = clock_errors(&steps, Place::Node(N1));
+    let after: Vec<i64> = errors_ns
+        .iter()
+        .filter(|(at, _)| is_within(*at, &(1_000..20_000)))
+        .map(|(_, error_ns)| *error_ns)
+        .collect();
+    assert!(
+        after.len() > 100 && after[0] > 0 && after.iter().all(|error_ns| *error_ns == after[0]),
+        "{after:?}"
+    );
 }
 
 #[test]
-fn a_clock_is_strobed_until_its_last_strike_is_over_and_after_a_restart() {
-    for second_fault in [(Fault::ClockStrobe, 2_000..3_000), (Fault::Crash, 2_000..3_000)] {
-        let mut config =
-            with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (second_fault.0, N1, second_fault.1)]);
+fn a_clock_is_strobed_until_its_last_injection_is_over_and_after_a_restart() {
+    for (second_fault, when) in [(Fault::ClockStrobe, 2_000..3_000), (Fault::Crash, 2_000..3_000)] {
+        let mut config = with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (second_fault, N1, when)]);
         config.clock.strobe = MS(4_500)..MS(4_500);
-        let ahead = clock_errors(&trace_of(config), Place::Node(N1));
+        let errors_ns: Vec<(Time, i64)> = clock_errors(&trace_of(config), Place::Node(N1));
         // A strobed clock runs too fast or too slow, so its error changes between any two steps.
-        let is_wrong = |pair: &&[(Time, i64)]| pair[0].1 != pair[1].1;
+        let error_changes = |pair: &&[(Time, i64)]| pair[0].1 != pair[1].1;
         let pairs = |window: Range<u64>| {
-            ahead
+            errors_ns
                 .windows(2)
                 .filter(move |pair| is_within(pair[0].0, &window) && is_within(pair[1].0, &window))
         };
         let error_always_changes =
-            |window| pairs(window).filter(|pair| pair[0].0 != pair[1].0).all(|pair| is_wrong(&pair));
-        assert!(
-            error_always_changes(3_001..8_000) && pairs(3_001..8_000).count() > 100,
-            "{}",
-            second_fault.0
-        );
-        assert!(!error_always_changes(8_001..10_000), "{}", second_fault.0);
+            |window| pairs(window).filter(|pair| pair[0].0 != pair[1].0).all(|pair| error_changes(&pair));
+        assert!(error_always_changes(3_001..8_000) && pairs(3_001..8_000).count() > 100, "{second_fault}");
+        assert!(!error_always_changes(8_001..10_000), "{second_fault}");
     }
 }
 

@@ -1,8 +1,8 @@
-//! Lists of actions: extracted from runs, executed under the contract, and shrunk.
+//! Tests untimed runs, which are lists of actions: how a list is extracted from a timed run, executed, and shrunk.
 //!
-//! `act` returns whether an action was enabled. `minimise` shrinks a failing list to the counterexample in its field `tale`. The nodes run
-//! `Ledger`, a toy set that stores each value on a majority. It replicates with `Store` and `Stored`. `Checker` verifies the contract: the
-//! rules of `Node` for disks, timers and links.
+//! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and answers once a majority has it,
+//! which they report with `Stored`. The invariant `MajorityHoldsAcked` fails if an acknowledged value is lost. `Checker` verifies the
+//! contract of `Node` for disks, timers and links. `UntimedCluster::act` returns `false` if it skips an action that is not enabled.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
@@ -21,7 +21,7 @@ const SHRINK_BUDGET: u64 = 2_000_000;
 /// The classes that lists of actions can express: they have no clocks, and no disks that fail permanently.
 const UNTIMED_FAULTS: &[Fault] = Fault::DEFAULT.split_at(8).0;
 
-/// Checks a ledger that may have a bug.
+/// Returns the `Judge` with which `play` and `minimise` build a cluster of ledgers with this bug, and check its invariant.
 fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
     ObserverJudge {
         least_nodes: 1,
@@ -42,9 +42,9 @@ fn extract_actions(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Op
     (extract.into_actions(), outcome.violation)
 }
 
-/// Returns a failing run among the seeds below this one.
-fn first_counterexample(bug: Bug, below: u64) -> Counterexample<Ledger> {
-    let found = (0..below).find_map(|seed| {
+/// Returns the first failing run among `0..seeds`.
+fn first_counterexample(bug: Bug, seeds: u64) -> Counterexample<Ledger> {
+    let found = (0..seeds).find_map(|seed| {
         let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), Some(bug));
         violation.map(|violation| Counterexample { nodes: 5, actions, violation })
     });
@@ -54,24 +54,27 @@ fn first_counterexample(bug: Bug, below: u64) -> Counterexample<Ledger> {
 #[test]
 #[ignore = "slow"]
 fn an_untimed_cluster_keeps_the_contract_whatever_the_list_says() {
-    let mut carried_out = 0;
-    let mut lost = 0;
+    let mut executed = 0;
+    let mut lossy_crashes = 0;
     for seed in 0..30 {
         let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), None);
         assert_eq!(violation, None);
         // As it was, and with every third action left out.
         let kept = actions.iter().enumerate().filter(|(at, _)| at % 3 != 1);
-        let gaps: Vec<_> = kept.map(|(_, action)| action.clone()).collect();
-        for list in [&actions, &gaps] {
+        let with_gaps: Vec<_> = kept.map(|(_, action)| action.clone()).collect();
+        for list in [&actions, &with_gaps] {
             let mut cluster = checked_cluster(5, MajorityHoldsAcked::default());
             for action in list {
-                carried_out += u64::from(cluster.act(action));
-                lost += u64::from(matches!(action, Action::Crash { lose, .. } if *lose > 0));
+                executed += u64::from(cluster.act(action));
+                lossy_crashes += u64::from(matches!(action, Action::Crash { lose, .. } if *lose > 0));
             }
             assert_eq!(cluster.violation(), None, "seed {seed}");
         }
     }
-    assert!(carried_out > 10_000 && lost > 5, "{carried_out} actions, {lost} crashes that lose something");
+    assert!(
+        executed > 10_000 && lossy_crashes > 5,
+        "{executed} actions, {lossy_crashes} crashes that lose something"
+    );
 }
 
 /// The list does what the run did: each node gets the same inputs in the same order, and has the same disk.
@@ -103,7 +106,7 @@ fn a_list_repeats_its_run() {
                 .filter(|(_, what, _)| !what.starts_with("Request"))
                 .collect()
         };
-        // Clients bear other numbers, so requests are compared by what they changed.
+        // The two runs number their clients differently, so requests are compared only by their effect on later steps.
         assert_eq!(at_nodes(&timed), at_nodes(&untimed), "seed {seed}");
     }
 }
@@ -120,18 +123,19 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
         "it does not fail without the bug"
     );
     let minimised = minimise(&judge, found.clone(), SHRINK_BUDGET).expect("it fails without its times");
-    assert!(is_same(&minimised.tale.violation, &violation));
+    let shrunk = &minimised.tale;
+    assert!(is_same(&shrunk.violation, &violation));
     assert!(!minimised.is_cut_short);
     // A call, an acknowledgement, the answer, a crash that loses the record, and a boot to see it.
-    let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
-    assert!(lines.len() <= 8 && minimised.tale.nodes <= 3, "{} nodes: {lines:#?}", minimised.tale.nodes);
+    let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
+    assert!(lines.len() <= 8 && shrunk.nodes <= 3, "{} nodes: {lines:#?}", shrunk.nodes);
     assert!(lines.iter().any(|line| line.contains("loses 1 record")), "{lines:#?}");
     // The same list fails again.
-    let (again, ()) = play(&judge, minimised.tale.nodes, &minimised.tale.actions, ());
-    assert_eq!(again, Some(minimised.tale.violation.clone()));
+    let (replayed_violation, ()) = play(&judge, shrunk.nodes, &shrunk.actions, ());
+    assert_eq!(replayed_violation, Some(shrunk.violation.clone()));
     // The list is written and read back.
-    let json = serde_json::to_string(&minimised.tale.actions).expect("json");
-    assert_eq!(serde_json::from_str::<Vec<Action<Ledger>>>(&json).expect("a list"), minimised.tale.actions);
+    let json = serde_json::to_string(&shrunk.actions).expect("json");
+    assert_eq!(serde_json::from_str::<Vec<Action<Ledger>>>(&json).expect("a list"), shrunk.actions);
     // The same list shrinks to the same bytes.
     assert_eq!(minimise(&judge, found, SHRINK_BUDGET), Some(minimised));
 }
@@ -147,8 +151,9 @@ fn an_assertion_shrinks_to_one_call() {
     let found = Counterexample { nodes: 5, actions: extract.into_actions(), violation };
     let minimised =
         minimise(&ledger_judge(Some(bug)), found, SHRINK_BUDGET).expect("it fails without its times");
-    let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
-    assert_eq!((minimised.tale.nodes, lines), (1, vec!["c1 asks n1: 13".to_owned()]));
+    let shrunk = &minimised.tale;
+    let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
+    assert_eq!((shrunk.nodes, lines), (1, vec!["c1 asks n1: 13".to_owned()]));
 }
 
 #[test]
@@ -157,10 +162,11 @@ fn a_spent_budget_ends_shrinking_with_the_best_list_so_far() {
     let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let length = found.actions.len();
     let minimised = minimise(&judge, found, length as u64).expect("it fails without its times");
+    let shrunk = &minimised.tale;
     assert!(minimised.is_cut_short);
-    assert!((9..=length).contains(&minimised.tale.actions.len()), "{}", minimised.tale.actions.len());
-    let (again, ()) = play(&judge, minimised.tale.nodes, &minimised.tale.actions, ());
-    assert_eq!(again, Some(minimised.tale.violation));
+    assert!((9..=length).contains(&shrunk.actions.len()), "{}", shrunk.actions.len());
+    let (replayed_violation, ()) = play(&judge, shrunk.nodes, &shrunk.actions, ());
+    assert_eq!(replayed_violation, Some(shrunk.violation.clone()));
 }
 
 fn request(client: u32, via: u32, value: u64) -> Action<Ledger> {
@@ -186,7 +192,7 @@ fn checked_cluster<O: Observer<Ledger>>(
 }
 
 #[test]
-fn what_cannot_happen_is_skipped() {
+fn actions_that_are_not_enabled_are_skipped() {
     let mut cluster = checked_cluster(3, ());
     let boot = Action::Boot { node: NodeId(1) };
     let fire = Action::Fire { node: NodeId(1), timer: LedgerTimer::Resend };
@@ -225,7 +231,7 @@ fn boot_of(node: u32) -> Action<Ledger> {
 }
 
 #[test]
-fn a_crash_loses_what_nobody_relied_on_and_no_more() {
+fn a_crash_loses_only_records_that_no_delivered_message_waited_for() {
     let mut cluster = checked_cluster(3, ());
     cluster.act(&request(1, 1, 7));
     // Its Store to n2 arrives, so its record is durable, whatever the crash is to lose.
@@ -248,7 +254,7 @@ fn a_crash_loses_what_nobody_relied_on_and_no_more() {
 }
 
 #[test]
-fn what_is_lost_left_its_node_and_never_arrives() {
+fn a_dropped_message_makes_its_record_durable_and_never_arrives() {
     let mut cluster = checked_cluster(3, Recording::default());
     cluster.act(&request(1, 1, 7));
     let lose = Action::Drop(Address::new(Place::Node(NodeId(1)), Place::Node(NodeId(2)), "Store"));
@@ -266,16 +272,17 @@ fn what_is_lost_left_its_node_and_never_arrives() {
 }
 
 #[test]
-fn addresses_go_by_age_and_copies_stay() {
+fn an_address_selects_by_age_and_can_leave_a_copy_in_flight() {
     let mut cluster = checked_cluster(3, ());
     cluster.act(&request(1, 1, 7));
     cluster.act(&request(2, 1, 8));
-    let older = |older| {
+    // `older` is the age among the messages in flight, with 0 for the newest. `again` leaves a copy in flight.
+    let deliver_and_copy = |older| {
         let at = |id| Place::Node(NodeId(id));
         Action::Deliver(Address { older, again: true, ..Address::new(at(1), at(2), "Store") })
     };
-    assert!(!cluster.act(&older(2)), "two are on their way");
-    assert!(cluster.act(&older(1)), "the one before the newest, and a copy of it stays");
+    assert!(!cluster.act(&deliver_and_copy(2)), "two are on their way");
+    assert!(cluster.act(&deliver_and_copy(1)), "the one before the newest, and a copy of it stays");
     let values = |cluster: &UntimedCluster<Ledger, _>| {
         cluster.nodes().get(NodeId(2)).map(|node| node.values.0.clone())
     };
@@ -341,7 +348,8 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let found =
             Counterexample { nodes: 5, actions, violation: violation.expect("the counts are balanced") };
         let minimised = minimise(&judge, found, SHRINK_BUDGET).expect("it fails");
-        let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
+        let shrunk = &minimised.tale;
+        let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
         // The first call remains, with its two stores and two answers, and so does the call for 100.
         assert_eq!(lines.len(), 6, "{lines:#?}");
     }

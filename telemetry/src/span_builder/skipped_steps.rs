@@ -18,6 +18,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub fn leave_out(&mut self, step: &Step<'_, N>) {
         self.number = step.number;
         self.now = step.at;
+        // The narrator, which names the algorithm's traces, keeps state and so must see skipped steps too.
         self.narrator.watch(step);
         match self.summary_input.skipped_intervals.last_mut().filter(|_| self.is_skipping) {
             Some((_, until)) => *until = step.at,
@@ -27,7 +28,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         if let Place::Node(node) = step.place {
             step.what.effects().iter().for_each(|effect| {
                 if let Effect::Event(event) = effect {
-                    self.record_roles_and_tasks(node, None, event);
+                    let step_span = None;
+                    self.record_roles_and_tasks(node, step_span, event);
                 }
             });
         }
@@ -36,7 +38,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         {
             self.record_response(trace, answer);
         }
-        let (arrived, fate) = match &step.what {
+        let (packet_id, fate) = match &step.what {
             StepKind::Handled { packet: Some(packet), .. } | StepKind::Returned { packet, .. } => {
                 (packet, "delivered")
             }
@@ -48,9 +50,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             StepKind::Fault { what } => return self.summary_input.record_fault(self.now, what),
             _ => return,
         };
-        if let Some(packet) = self.packets.remove(arrived) {
-            self.traces.extend(packet.producer, self.now);
-            self.traces.span_mut(packet.producer).attributes.push(Attribute::new(key::FATE, fate));
+        if let Some(packet) = self.packets.remove(packet_id) {
+            let send_span = packet.producer;
+            self.traces.extend(send_span, self.now);
+            self.traces.span_mut(send_span).attributes.push(Attribute::new(key::FATE, fate));
         }
     }
 
@@ -58,7 +61,13 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     fn skip_boot_or_crash(&mut self, step: &Step<'_, N>) {
         let Place::Node(node) = step.place else { return };
         if !matches!(step.what, StepKind::Booted { .. }) {
-            self.summary_input.record_role_change(self.now, node, None, Turn::GoesDown { how: "crashed" });
+            let step_span = None;
+            self.summary_input.record_role_change(
+                self.now,
+                node,
+                step_span,
+                Turn::GoesDown { how: "crashed" },
+            );
         }
         let (incarnation, trace) = self.incarnations.entry(node).or_default();
         *incarnation += u32::from(matches!(step.what, StepKind::Booted { .. }));
@@ -75,7 +84,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Some(SpanIndex::root_of(self.find_or_begin_trace(trace_key)))
     }
 
-    /// Returns a placeholder for an output of a skipped step.
+    /// Returns a placeholder for a message or response that a skipped step produced, and that leaves its node only now.
     pub(super) fn placeholder_output(&mut self) -> Option<Output> {
         let cause = self.skipped_steps_root()?;
         Some(Output {

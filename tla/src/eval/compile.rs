@@ -1,6 +1,8 @@
 //! Compiles expressions into closures: names, arithmetic and conditionals here, and the other operators in the neighbouring files.
 //!
-//! Each name becomes the number of a slot. The compiler also finds the slots that each expression reads, by which `memo` caches its value.
+//! The closures run on a `Machine`, which holds the value of each name in a numbered slot. With n variables, the slots `0..n` have the
+//! current state, `n..2n` the next state, and later ones the other names. The compiler also finds the slots that each expression reads,
+//! so that its value can be cached while those are unchanged.
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     mem,
@@ -59,7 +61,7 @@ impl Code {
             Code::Constant(value) => Ok(value),
             Code::Slot(slot, name) => match &m.slots[*slot] {
                 Some(value) => Ok(value),
-                None => Err(without_value(*slot, name, m)),
+                None => Err(empty_slot_error(*slot, name, m)),
             },
             Code::Computed(_) => unreachable!("the caller has asked `is_computed`"),
         }
@@ -72,8 +74,10 @@ impl Code {
     }
 }
 
+/// Returns the error for reading an empty slot. If the slot is a parameter whose argument failed to evaluate, that deferred error is
+/// raised now.
 #[cold]
-fn without_value(slot: usize, name: &Name, m: &Machine) -> Box<Stop> {
+fn empty_slot_error(slot: usize, name: &Name, m: &Machine) -> Box<Stop> {
     m.deferred.get(&slot).cloned().unwrap_or_else(|| Stop::Unassigned(name.clone())).into()
 }
 
@@ -151,6 +155,7 @@ impl Compiler {
         self.slots - 1
     }
 
+    /// Returns the slot of a name, and records that the current expression reads it. An unknown name gets a new slot.
     pub(super) fn slot(&mut self, name: &str) -> usize {
         let slot = self.names.get(name).copied().unwrap_or_else(|| self.declare(name));
         self.inputs.push(Input::Slot(slot));
@@ -215,6 +220,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles an expression to code that returns a `Value`. Its counterpart `test` compiles to code that returns a `bool`.
     pub(crate) fn value(&mut self, expr: &Expr) -> Code {
         self.size += 1;
         match expr {
@@ -225,12 +231,13 @@ impl Compiler {
                 let written = name.split('$').next().unwrap_or(name);
                 Code::Slot(self.next_slot(name), format!("{written}'").into())
             }
+            // These wrappers only annotate an expression, and do not change its value.
             Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => self.value(inner),
             Expr::Shared(number, inner) => self.shared(*number, inner),
             _ => {
                 let (code, inputs) = self.with_inputs(|it| match it.connective(expr) {
                     Some(test) => Code::new(move |m| Ok(Value::bool(test(m)?))),
-                    None => it.computed(expr),
+                    None => it.compile_operator(expr),
                 });
                 self.inputs.extend(&inputs);
                 self.cached(expr, code, &inputs)
@@ -243,7 +250,7 @@ impl Compiler {
     }
 
     /// Compiles an expression that is not a Boolean connective.
-    fn computed(&mut self, expr: &Expr) -> Code {
+    fn compile_operator(&mut self, expr: &Expr) -> Code {
         match expr {
             Expr::Add(a, b) => self.arithmetic(a, "+", b, i64::checked_add),
             Expr::Sub(a, b) => self.arithmetic(a, "-", b, i64::checked_sub),
@@ -285,7 +292,7 @@ impl Compiler {
             Expr::Assert(at, condition, message) => self.assertion(at.clone(), condition, message),
             Expr::Print(shown, result) => {
                 self.inputs.push(Input::Effect);
-                let shown = self.message(shown);
+                let shown = self.compile_message(shown);
                 let result = self.value(result);
                 Code::new(move |m| {
                     let shown = shown.run(m)?;
@@ -355,7 +362,7 @@ impl Compiler {
     }
 
     fn assertion(&mut self, at: Location, condition: &Expr, message: &Expr) -> Code {
-        let message = self.mode.has_tlc_order.then(|| self.message(message));
+        let message = self.mode.has_tlc_order.then(|| self.compile_message(message));
         let condition = self.test(condition);
         Code::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::bool(true)),
@@ -364,7 +371,8 @@ impl Compiler {
         })
     }
 
-    fn message(&mut self, expr: &Expr) -> Code {
+    /// Compiles the text of a `Print` or an `Assert`, in which `ToString` may take any value.
+    fn compile_message(&mut self, expr: &Expr) -> Code {
         self.in_mode(Mode { is_message: true, ..self.mode }, |it| it.value(expr))
     }
 }
@@ -377,6 +385,7 @@ pub(super) fn run_all(codes: &[Code], m: &mut Machine) -> EvalResult<Vec<Value>>
     Ok(values)
 }
 
+/// Returns the first arm of a `CASE` whose guard holds.
 pub(super) fn first_true<'a, T>(arms: &'a [(Test, T)], m: &mut Machine) -> EvalResult<&'a T> {
     for (guard, arm) in arms {
         if guard(m)? {

@@ -20,7 +20,9 @@ use crate::{
     value::{Value, View, mix},
 };
 
-/// A value in a form whose derived order is that of TLC, wherever [`doubt`] has no objection.
+/// A value in a form whose derived order is that of TLC, wherever `disagreement` returns `None`.
+///
+/// The first field decides first: it is the rank of a string or model value, and the size of a set, record or function.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum SortKey<'a> {
     Model(Option<u32>, &'a str),
@@ -36,9 +38,11 @@ enum SortKey<'a> {
 
 /// Why the order of two keys may not be that of TLC. The worse reason is the greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Doubt {
-    Order,
-    Kinds,
+enum Disagreement {
+    /// TLC may sort the two the other way round.
+    UncertainOrder,
+    /// TLC may stop with an error, because it compares values of different types.
+    DifferentKinds,
 }
 
 impl<'a> SortKey<'a> {
@@ -69,16 +73,19 @@ impl<'a> SortKey<'a> {
     }
 }
 
+/// Returns the position of a string or model value in the order in which TLC first reads them, or `None` if that is uncertain.
 fn rank(value: &Value, ranks: &Ranks) -> Option<u32> {
     value.rank(|text| ranks.get(text).map(|rank| rank as u32))
 }
 
 /// Returns why TLC may not order two keys as we do: their order is uncertain, or their kinds differ. `None` means that it agrees.
-fn doubt(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Doubt> {
+fn disagreement(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Disagreement> {
     use SortKey::{Bool, Empty, Function, Int, Model, Record, Set, Str};
     match (one, other) {
         _ if one == other => None,
-        (Model(a, _), Model(b, _)) | (Str(a, _), Str(b, _)) => a.and(*b).is_none().then_some(Doubt::Order),
+        (Model(a, _), Model(b, _)) | (Str(a, _), Str(b, _)) => {
+            a.and(*b).is_none().then_some(Disagreement::UncertainOrder)
+        }
         (Model(..), _) | (_, Model(..)) | (Bool(_), Bool(_)) | (Int(_), Int(_)) => None,
         (Empty, Record(..) | Function(..)) | (Record(..) | Function(..), Empty) => None,
         (Set(a, _), Set(b, _)) | (Record(a, _), Record(b, _)) | (Function(a, _), Function(b, _))
@@ -86,35 +93,43 @@ fn doubt(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Doubt> {
         {
             None
         }
-        (Set(_, a), Set(_, b)) => doubt_in_parts(
+        (Set(_, a), Set(_, b)) => disagreement_in_parts(
             iter::zip(a, b).collect(),
             has_certain_order(a.iter()) && has_certain_order(b.iter()),
         ),
         (Record(_, a), Record(_, b)) | (Function(_, a), Function(_, b)) => {
-            let [own, others] = [a, b].map(|pairs| pairs.iter().map(|(from, _)| from));
-            let are_sorted = has_certain_order(own.clone()) && has_certain_order(others.clone());
+            let [domain_a, domain_b] = [a, b].map(|pairs| pairs.iter().map(|(from, _)| from));
+            let are_sorted = has_certain_order(domain_a.clone()) && has_certain_order(domain_b.clone());
             let parts = iter::zip(a, b).flat_map(|(a, b)| [(&a.0, &b.0), (&a.1, &b.1)]);
             // TLC 2.15 compares each key with its value, and later versions compare all keys first.
-            let versions_differ = own.clone().cmp(others.clone()) == one.cmp(other).reverse();
-            let by_keys = doubt_in_parts(iter::zip(own, others).collect(), true);
-            doubt_in_parts(parts.collect(), are_sorted)
+            let versions_differ = domain_a.clone().cmp(domain_b.clone()) == one.cmp(other).reverse();
+            let assume_sorted = true;
+            let by_keys = disagreement_in_parts(iter::zip(domain_a, domain_b).collect(), assume_sorted);
+            disagreement_in_parts(parts.collect(), are_sorted)
                 .max(by_keys)
-                .max(versions_differ.then_some(Doubt::Order))
+                .max(versions_differ.then_some(Disagreement::UncertainOrder))
         }
-        _ => Some(Doubt::Kinds),
+        _ => Some(Disagreement::DifferentKinds),
     }
 }
 
 /// The first pair that differs decides. If TLC may have the parts in another order, any pair may be that one.
-fn doubt_in_parts(mut pairs: Vec<(&SortKey<'_>, &SortKey<'_>)>, are_sorted: bool) -> Option<Doubt> {
+fn disagreement_in_parts(
+    mut pairs: Vec<(&SortKey<'_>, &SortKey<'_>)>,
+    are_sorted: bool,
+) -> Option<Disagreement> {
     pairs.retain(|(one, other)| one != other);
-    let mut doubts = pairs.into_iter().map(|(one, other)| doubt(one, other));
-    if are_sorted { doubts.next()? } else { doubts.max()?.or(Some(Doubt::Order)) }
+    let mut disagreements = pairs.into_iter().map(|(one, other)| disagreement(one, other));
+    if are_sorted {
+        disagreements.next()?
+    } else {
+        disagreements.max()?.or(Some(Disagreement::UncertainOrder))
+    }
 }
 
 /// Returns whether TLC is certain to have these sorted keys in the same order.
 fn has_certain_order<'a>(keys: impl Iterator<Item = &'a SortKey<'a>> + Clone) -> bool {
-    iter::zip(keys.clone(), keys.skip(1)).all(|(one, next)| doubt(one, next).is_none())
+    iter::zip(keys.clone(), keys.skip(1)).all(|(one, next)| disagreement(one, next).is_none())
 }
 
 /// The numbers of entries in the two caches of an [`Order`].
@@ -127,6 +142,7 @@ const MAX_PAIRS: usize = 1_000;
 /// A small set with the result of [`Order::sorted`].
 type SortedSet = (Value, Option<Elements>);
 
+/// Sorts and compares the values of one model as TLC would, and caches the results.
 pub(super) struct Order {
     ranks: Ranks,
     /// Whether values of different kinds may meet, so that each comparison has to be checked.
@@ -186,7 +202,7 @@ impl Order {
     pub(super) fn least(&self, candidates: &[Value]) -> Option<Value> {
         let keys = self.sorted_keys(candidates);
         let (min, value) = keys.first()?;
-        keys.iter().all(|(other, _)| doubt(min, other).is_none()).then(|| (*value).clone())
+        keys.iter().all(|(other, _)| disagreement(min, other).is_none()).then(|| (*value).clone())
     }
 
     /// Fails if TLC may be unable to compare two of these values.
@@ -207,6 +223,7 @@ impl Order {
         some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.check_kinds(one, other)))
     }
 
+    /// Fails if TLC may be unable to compare the two values. A pair that passes is cached by its hash.
     fn check_kinds(&self, one: &Value, other: &Value) -> EvalResult<()> {
         if one.as_int().is_some() && other.as_int().is_some() {
             return Ok(());
@@ -225,7 +242,7 @@ impl Order {
         match self
             .sorted_keys(values)
             .windows(2)
-            .find(|pair| doubt(&pair[0].0, &pair[1].0) == Some(Doubt::Kinds))
+            .find(|pair| disagreement(&pair[0].0, &pair[1].0) == Some(Disagreement::DifferentKinds))
         {
             Some(pair) => incomparable(pair[0].1, &pair[1].1.to_string()),
             None => Ok(()),

@@ -1,9 +1,7 @@
-//! Takes the states of a trace spec from one event of a trace to the next.
+//! Validates a recorded run against a trace spec, one event at a time.
 //!
-//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of events, and the variable `l`
-//! the position in it. An event may leave the spec a choice, so all states that fit the events so far are kept. `msgs` is the spec's set
-//! of sent messages. An event's `m` is the message that it handles, and one with a `breach` reports an error that was found when it was
-//! recorded.
+//! The spec reads the events from its constant `Trace`, at the position in its variable `l`. An event may leave the spec a choice, so
+//! `Stepper` keeps all states that fit the events so far. The run is rejected when none is left.
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use serde_json::Value as Json;
@@ -35,8 +33,8 @@ pub(super) struct Stepper<'a> {
     invariants: Vec<(Name, Test)>,
     trace: Value,
     trace_slot: usize,
-    /// The index of `msgs` among the variables, if old messages may be forgotten.
-    messages: Option<usize>,
+    /// The index of the variable `msgs`, the spec's set of sent messages, if old messages may be forgotten.
+    msgs_variable: Option<usize>,
     /// The index of the last event that handles each message.
     pub(super) last_handled: HashMap<Value, usize>,
 }
@@ -85,10 +83,15 @@ impl<'a> Stepper<'a> {
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
+        // By defining `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
         let may_forget = model.wanted.contains_key(ONLY_RECEIVED);
-        let messages = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
-        let handled =
-            trace.items().iter().zip(0..).filter_map(|(event, at)| Some((event.field("m")?.clone(), at)));
+        let msgs_variable = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
+        // An event's field `m` is the message that it handles.
+        let handled = trace
+            .items()
+            .iter()
+            .zip(0..)
+            .filter_map(|(event, event_index)| Some((event.field("m")?.clone(), event_index)));
         Ok(Stepper {
             spec,
             next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
@@ -97,11 +100,11 @@ impl<'a> Stepper<'a> {
             invariants: invariants
                 .map(|(name, body)| (name.clone(), evaluator.compile(|it| it.cached_test(body))))
                 .collect(),
-            last_handled: handled.filter(|_| messages.is_some()).collect(),
+            last_handled: handled.filter(|_| msgs_variable.is_some()).collect(),
             evaluator,
             trace,
             trace_slot,
-            messages,
+            msgs_variable,
         })
     }
 
@@ -124,36 +127,36 @@ impl<'a> Stepper<'a> {
         from: usize,
         on_states: &mut dyn FnMut(usize, &[State]),
     ) -> Result<ValidationEnd, TlaError> {
-        let mut states = fitting.len();
-        for at in from..self.trace.items().len() {
-            on_states(at, &fitting);
-            fitting = match self.step(&fitting, at)? {
+        let mut state_count = fitting.len();
+        for event_index in from..self.trace.items().len() {
+            on_states(event_index, &fitting);
+            fitting = match self.step(&fitting, event_index)? {
                 StepOutcome::To(next) if !next.is_empty() => next,
-                _ => return Ok(ValidationEnd::Stuck { matched: at, before: fitting }),
+                _ => return Ok(ValidationEnd::Stuck { matched: event_index, before: fitting }),
             };
-            states += fitting.len();
-            if states > STATES_PER_EVENT * self.trace.items().len() + EXTRA_STATES {
+            state_count += fitting.len();
+            if state_count > STATES_PER_EVENT * self.trace.items().len() + EXTRA_STATES {
                 return Err(self.limit_error(
                     "the trace matches over 100 states per action; validate fewer steps",
-                    states,
+                    state_count,
                 ));
             }
-            if at.is_multiple_of(FORGET_EVERY) {
+            if event_index.is_multiple_of(FORGET_EVERY) {
                 for state in &mut fitting {
-                    self.forget_old_messages(state, at);
+                    self.forget_old_messages(state, event_index);
                     self.tidy(state)?;
                 }
             }
         }
         on_states(self.trace.items().len(), &fitting);
-        Ok(ValidationEnd::Reached { states: states as u64 })
+        Ok(ValidationEnd::Reached { states: state_count as u64 })
     }
 
     /// Applies the event at this index. A state that violates a property does not fit, since the code may be in another one.
-    pub(super) fn step(&mut self, before: &[State], at: usize) -> Result<StepOutcome, TlaError> {
+    pub(super) fn step(&mut self, before: &[State], event_index: usize) -> Result<StepOutcome, TlaError> {
         let mut all = Vec::new();
         for state in before {
-            all.append(&mut self.successors(state, at)?);
+            all.append(&mut self.successors(state, event_index)?);
         }
         let mut fitting = Vec::new();
         let mut broken = None;
@@ -170,14 +173,15 @@ impl<'a> Stepper<'a> {
     pub(super) fn try_instead<'s>(
         &mut self,
         before: &'s [State],
-        at: usize,
+        event_index: usize,
         event: &Json,
     ) -> Result<Option<(&'s State, State)>, TlaError> {
         let event = value(event).ok_or_else(|| self.spec.spec_error("a null in the trace"))?;
         let original = self.trace.clone();
-        self.set_trace(original.with_item(at, event));
-        let mut steps =
-            before.iter().map(|state| Ok(self.successors(state, at)?.pop().map(|next| (state, next))));
+        self.set_trace(original.with_item(event_index, event));
+        let mut steps = before
+            .iter()
+            .map(|state| Ok(self.successors(state, event_index)?.pop().map(|next| (state, next))));
         let step = steps.find_map(Result::transpose).transpose();
         self.set_trace(original);
         step
@@ -203,15 +207,17 @@ impl<'a> Stepper<'a> {
     }
 
     pub(super) fn drops_messages(&self) -> bool {
-        self.messages.is_some()
+        self.msgs_variable.is_some()
     }
 
-    fn successors(&mut self, state: &State, at: usize) -> Result<Vec<State>, TlaError> {
-        let event = &self.trace.items()[at];
+    fn successors(&mut self, state: &State, event_index: usize) -> Result<Vec<State>, TlaError> {
+        let event = &self.trace.items()[event_index];
+        // The field `breach` reports an error that was found while the run was recorded, so no step fits such an event.
         let (Some(action), None) = (event.field("action").and_then(Value::as_str), event.field("breach"))
         else {
             return Ok(Vec::new());
         };
+        // The relation is compiled once for each action, without the disjuncts of other actions.
         if !self.next_by_action.contains_key(action) {
             let next = self.evaluator.compile(|it| it.relation(&narrowed(self.next, action), Position::Top));
             self.next_by_action.insert(action.into(), next);
@@ -233,10 +239,11 @@ impl<'a> Stepper<'a> {
     }
 
     /// Drops the messages that no event after this index handles.
-    fn forget_old_messages(&self, state: &mut State, at: usize) {
-        let Some(index) = self.messages else { return };
+    fn forget_old_messages(&self, state: &mut State, event_index: usize) {
+        let Some(index) = self.msgs_variable else { return };
         let View::Set(messages) = state[index].view() else { return };
-        let is_needed = |message: &&Value| self.last_handled.get(message).is_some_and(|last| *last > at);
+        let is_needed =
+            |message: &&Value| self.last_handled.get(message).is_some_and(|last| *last > event_index);
         state[index] = Value::sorted_set(messages.iter().filter(is_needed).cloned().collect());
     }
 

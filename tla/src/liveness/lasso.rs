@@ -17,25 +17,28 @@ pub(super) fn cycle<B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<Vec<usize>, B::Error> {
     let mut walk: Vec<Move> = Vec::new();
+    // A node of the product pairs a state with a location of the tableau, which lists the formulas that still have to hold.
     let fulfils = |eventuality, step: &Move| !product.location(step.target).obligations.contains(eventuality);
     loop {
         // Obligations are listed anew for each leg, because even the way back can pass a new trigger.
         let occurs = |atom| walk.iter().any(|step| product.holds(atom, step));
-        let unanswered: Vec<_> = product
+        let unmet_fairness: Vec<_> = product
             .conditions
             .iter()
-            .filter(|pair| (pair.trigger == TRUE || occurs(&pair.trigger)) && !occurs(&pair.response))
+            .filter(|condition| {
+                (condition.trigger == TRUE || occurs(&condition.trigger)) && !occurs(&condition.response)
+            })
             .collect();
         let mut eventualities: Vec<_> = product.location(entry).eventualities().collect();
         eventualities.retain(|&eventuality| !walk.iter().any(|step| fulfils(eventuality, step)));
-        let is_returning = unanswered.is_empty() && eventualities.is_empty();
+        let is_returning = unmet_fairness.is_empty() && eventualities.is_empty();
         let end = walk.last().map(|step| step.target);
         if is_returning && end == Some(entry) {
             return Ok(walk.iter().map(|step| step.state).collect());
         }
         let is_goal = |step: &Move| {
             (is_returning && step.target == entry)
-                || unanswered.iter().any(|pair| product.holds(&pair.response, step))
+                || unmet_fairness.iter().any(|condition| product.holds(&condition.response, step))
                 || eventualities.iter().any(|&eventuality| fulfils(eventuality, step))
         };
         for step in shortest_path_to_goal(product, component, end.unwrap_or(entry), is_goal, meter)? {
@@ -52,14 +55,17 @@ fn shortest_path_to_goal<B: Budget>(
     is_goal: impl Fn(&Move) -> bool,
     meter: &mut Meter<'_, B>,
 ) -> Result<Vec<Move>, B::Error> {
-    // Nodes outside the component have no flag.
+    // The entry of a node outside the component stays `None`. Vectors are allocated and freed through `meter`, which enforces the limits
+    // on memory and work.
     let mut seen = meter.filled(None, product.size())?;
     component.nodes.iter().for_each(|&node| seen[node] = Some(node == start));
+    // Each entry of this breadth-first queue has a move, and the index of the entry that precedes it on its path.
     let mut queue: Vec<(Move, Option<usize>)> = Vec::new();
     let (mut node, mut parent) = (start, None);
     loop {
         meter.tick(1)?;
         let mut cursor = Cursor::default();
+        // A move that satisfies a formula in `banned` is not part of the component.
         let mut steps: Vec<_> = product.moves(node, &component.banned, &mut cursor).collect();
         // Stuttering comes first, because it adds no state to the counterexample.
         steps.sort_by_key(|step| step.target != node);
@@ -105,6 +111,7 @@ impl Lasso {
         Self { states, repeats_from }
     }
 
+    /// Returns whether the behaviour ends by staying in one state forever.
     pub(super) fn stutters(&self) -> bool {
         self.repeats_from + 1 == self.states.len()
     }

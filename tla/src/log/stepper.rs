@@ -1,4 +1,7 @@
-//! Takes the possible states of a spec from one line of a log to the next. No earlier state is kept.
+//! Validates a program's log against a TLA+ spec, one line at a time, for `synod conform`.
+//!
+//! A line names an action, and perhaps its arguments and some variables, so several states may fit it. `Stepper` computes the states that
+//! are possible after a line from those before it, and keeps no earlier ones.
 //!
 //! A state that violates a property stays possible and remembers that, because a later line may show that the program went through it.
 use std::{
@@ -77,7 +80,9 @@ pub(super) struct Stepper<'a> {
     /// The next-state relation, narrowed to each action. The key `None` has the initial predicate.
     relations: BTreeMap<Option<String>, Relation>,
     properties: Vec<(&'a Name, Test, PropertyKind)>,
+    /// The limit on the states that are possible at once.
     max_states: usize,
+    /// The highest number of possible states so far.
     pub(super) most_states: usize,
     /// For each action of the translation, whether a step that fits a line went through it.
     is_taken: Vec<bool>,
@@ -86,7 +91,7 @@ pub(super) struct Stepper<'a> {
     /// The latest line whose action may have depended on a `CHOOSE`, and the place of that. Possible states may be missing after it too.
     pub(super) open_choice: Option<(u64, Location)>,
     /// The first such place in each action. A cached `CHOOSE` is not reported again, so it counts for all later steps of its action.
-    choices: BTreeMap<Option<String>, Location>,
+    first_choose_by_action: BTreeMap<Option<String>, Location>,
     /// The properties that could not be evaluated, each with the reason.
     pub(super) unchecked: BTreeMap<&'a Name, String>,
 }
@@ -123,7 +128,7 @@ impl<'a> Stepper<'a> {
             is_taken: vec![false; model.actions.len()],
             evaluation_error: None,
             open_choice: None,
-            choices: BTreeMap::new(),
+            first_choose_by_action: BTreeMap::new(),
             unchecked: BTreeMap::new(),
         })
     }
@@ -157,27 +162,28 @@ impl<'a> Stepper<'a> {
         let lines: Vec<_> = actions.iter().map(line).collect();
         let mut found = StateSet::default();
         states.into_iter().for_each(|it| found.add(it));
-        let mut done = 0;
-        while let Some(from) = found.all.get(done).cloned() {
+        let mut expanded = 0;
+        while let Some(from) = found.all.get(expanded).cloned() {
             lines.iter().try_for_each(|line| self.step(line, Some(&from), &mut found))?;
-            done += 1;
+            expanded += 1;
         }
         Ok(found.all)
     }
 
     /// Returns the actions of the spec that no logged step can have taken.
     pub(super) fn never_taken(&self) -> Vec<String> {
-        // A site is one use of an action in the next-state relation.
-        // The sites of the narrowed actions are only a part of the spec's, so the whole relation is compiled apart from them.
         let model = self.evaluator.model;
-        let mut whole = Evaluator::new(model, self.evaluator.machine.meter.budget.clone()).compiler;
+        // The relations so far cover only the logged actions. Compiling the whole next-state relation lists every use of an action, in
+        // `sites`.
+        let mut full_compiler = Evaluator::new(model, self.evaluator.machine.meter.budget.clone()).compiler;
         if let Some(next) = &model.spec.next {
-            whole.relation(next, Position::Top);
+            full_compiler.relation(next, Position::Top);
         }
-        let has_fired: Vec<_> = whole.sites.iter().map(|it| self.is_taken[it.action]).collect();
-        never_fired(&whole.sites, &has_fired, &model.actions)
+        let has_fired: Vec<_> = full_compiler.sites.iter().map(|it| self.is_taken[it.action]).collect();
+        never_fired(&full_compiler.sites, &has_fired, &model.actions)
     }
 
+    /// Adds the successors of `from` that fit the line to `found`, or the initial states if `from` is `None`. Fails if they are too many.
     fn step(
         &mut self,
         line: &Rc<LogLine>,
@@ -215,15 +221,16 @@ impl<'a> Stepper<'a> {
             let state: State = m.generated().cloned().collect();
             // Each variable that the line logs must have the logged value.
             if line.state.iter().all(|(index, json)| stands_for(json, &state[*index])) {
+                // `entered` lists the uses of actions that this step went through.
                 m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
                 all.insert(state);
             }
             if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
         });
         if let Some(at) = self.queries.open_choice.take() {
-            self.choices.entry(line.action.clone()).or_insert(at);
+            self.first_choose_by_action.entry(line.action.clone()).or_insert(at);
         }
-        if let Some(at) = self.choices.get(&line.action) {
+        if let Some(at) = self.first_choose_by_action.get(&line.action) {
             self.open_choice = Some((line.number, at.clone()));
         }
         match result.map_err(|stop| *stop) {
@@ -236,6 +243,7 @@ impl<'a> Stepper<'a> {
                 return Err(LogError::Limit { line: line.number, why });
             }
             Err(stop) => {
+                // More detail in the log can help with a construct that the engine cannot evaluate, but not with a mistake in the spec.
                 let remedy = match &stop {
                     Stop::Failed(spec_error) if !spec_error.is_mistake && from.is_none() => LOG_INIT_REMEDY,
                     Stop::Failed(spec_error) if !spec_error.is_mistake => {

@@ -2,6 +2,8 @@
 //!
 //! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which all threads evaluate in every
 //! state or on every edge. An atom's truth values form its table, and the liveness checker sees only the tables.
+//!
+//! For example, `\A n \in {1, 2} : <>Done(n)` becomes `<>table[0] /\ <>table[1]`, where each table has one Boolean for each state.
 use std::{
     collections::BTreeMap,
     mem,
@@ -25,13 +27,15 @@ use crate::{
 struct Atom<'a> {
     expr: &'a Expr,
     /// The names that enclosing quantifiers bind, with the numbers of their values in the store.
-    bound: Vec<(&'a Name, u32)>,
+    bindings: Vec<(&'a Name, u32)>,
     kind: AtomKind,
 }
 
 #[derive(Clone, Copy, PartialEq)]
 enum AtomKind {
+    /// A state predicate, whose table has an entry for each state.
     State,
+    /// An action, whose table has an entry for each edge.
     Step,
     /// The action of a fairness condition. The atom before it is its `ENABLED`, without which it is false.
     EnabledStep,
@@ -44,7 +48,7 @@ pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Test)>);
 /// Turns temporal formulas into formulas over the numbers of tables.
 struct Expansion<'w, 'a> {
     worker: &'w mut Worker<'a>,
-    bound: Vec<(&'a Name, u32)>,
+    bindings: Vec<(&'a Name, u32)>,
     atoms: Vec<Atom<'a>>,
     /// The number of the table of the first atom.
     first_table: usize,
@@ -53,13 +57,15 @@ struct Expansion<'w, 'a> {
 }
 
 impl<'a> Search<'_, 'a> {
-    /// Adds each violated property with a behaviour that violates it, so that a later limit does not lose it.
+    /// Checks each liveness property on the finished state graph. Violations go into `violated` with their counterexamples, so that they
+    /// are kept if a later property reaches a limit.
     pub(super) fn liveness(&mut self, violated: &mut Vec<(Name, Lasso)>) -> Result<(), Cause> {
         let spec = &self.shared.model.spec;
         if spec.liveness.is_empty() {
             return Ok(());
         }
-        self.shared.budget.set_progress(self.parents.len(), None);
+        let state_count = self.parents.len();
+        self.shared.budget.set_progress(state_count, None);
         let empty = Graph { initial: 0, starts: Vec::new(), targets: Vec::new() };
         let graph = Arc::new(mem::replace(&mut self.graph, empty));
         let mut tables = Vec::new();
@@ -94,7 +100,7 @@ impl<'a> Search<'_, 'a> {
         let first_table = tables.len();
         let worker = &mut self.pool.own;
         let mut expansion =
-            Expansion { worker, bound: Vec::new(), atoms: Vec::new(), first_table, fairness: Vec::new() };
+            Expansion { worker, bindings: Vec::new(), atoms: Vec::new(), first_table, fairness: Vec::new() };
         let conjuncts = formulas.iter().map(|it| expansion.expand(it)).collect::<EvalResult<_>>()?;
         let Expansion { atoms, fairness, .. } = expansion;
         let states = self.parents.len();
@@ -164,9 +170,9 @@ impl<'a> Expansion<'_, 'a> {
         let View::Set(elements) = set.view() else { return undefined(format!("{set} is not a finite set")) };
         let instance = |element: &Value| {
             self.worker.evaluator.define(name, element.clone());
-            self.bound.push((name, self.worker.codec.encode(element)?));
+            self.bindings.push((name, self.worker.codec.encode(element)?));
             let formula = self.expand(body);
-            self.bound.pop();
+            self.bindings.pop();
             formula
         };
         elements.iter().map(instance).collect()
@@ -174,7 +180,7 @@ impl<'a> Expansion<'_, 'a> {
 
     /// Returns the number of the table for a new atom.
     fn atom(&mut self, expr: &'a Expr, kind: AtomKind) -> usize {
-        self.atoms.push(Atom { expr, bound: self.bound.clone(), kind });
+        self.atoms.push(Atom { expr, bindings: self.bindings.clone(), kind });
         self.first_table + self.atoms.len() - 1
     }
 }
@@ -193,27 +199,30 @@ impl Worker<'_> {
         let sources: Vec<State> = chunk.clone().map(&mut state).collect();
         let has_steps = atoms.iter().any(|it| it.kind != AtomKind::State);
         let edges = |from: usize| {
-            graph.targets[graph.starts[from]..graph.starts[from + 1]].iter().filter(|_| has_steps)
+            let outgoing = graph.starts[from]..graph.starts[from + 1];
+            graph.targets[outgoing].iter().filter(|_| has_steps)
         };
         let targets: Vec<Vec<State>> =
             chunk.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
         let mut tables: Vec<Vec<bool>> = Vec::new();
-        for Atom { expr, bound, kind } in atoms {
+        for Atom { expr, bindings, kind } in atoms {
             let (slots, test) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
-                    bound.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
+                    bindings.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
                 (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.test(expr))))
             });
             let machine = &mut evaluator.machine;
-            for (slot, (_, value)) in slots.iter().zip(bound) {
+            for (slot, (_, value)) in slots.iter().zip(bindings) {
                 machine.slots[*slot] = Some(codec.decode(*value));
             }
             let mut table = Vec::new();
             for (index, (source, targets)) in sources.iter().zip(&targets).enumerate() {
                 machine.load(source);
+                // For an `EnabledStep`, the previous table is that of its `ENABLED`.
+                let is_enabled = || tables[tables.len() - 1][index];
                 match kind {
                     AtomKind::State => table.push(test(machine)?),
-                    AtomKind::EnabledStep if !tables[tables.len() - 1][index] => {
+                    AtomKind::EnabledStep if !is_enabled() => {
                         table.resize(table.len() + targets.len(), false)
                     }
                     _ => {

@@ -1,10 +1,11 @@
 //! Chooses the paths of a model-based test, so that together they take every transition, or a sample of them.
 //!
-//! A `Walk` runs the paths on the subject, which is the code under test. A node is the set of the model's states that the subject may be
-//! in. Each step plans an edge, but the subject may take another result of the same action, which is a miss.
+//! The code under test need not show all its variables, so the search is over nodes that each stand for the set of model states which the
+//! code may be in. Every path begins at the node `ROOT`, before an initial state is chosen. In each step, `Cover` plans an edge of the
+//! model, and `Walk` applies its action to the code. The code misses the plan if it produces another result that the action allows.
 //!
 //! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
-//! the subject has taken, so no path depends on a result that the code never chooses.
+//! the code has taken, so no path depends on a result that the code never chooses.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter,
@@ -27,39 +28,45 @@ const MAX_MISSES: usize = 16;
 /// A path may search one node for a detour for each this many steps of its route. Paths through shallow models thus stay short.
 const STEPS_PER_DETOUR_NODE: usize = 8;
 
+/// An index into `Cover::nodes`.
+type NodeIndex = usize;
+/// An index into the edges of the model's state graph.
+type EdgeIndex = usize;
+
 /// Nodes, each with the edge to plan there. The last step comes first.
-type Route = Vec<(usize, usize)>;
+type Route = Vec<(NodeIndex, EdgeIndex)>;
 
 #[derive(Default)]
 struct Node {
     /// The edges still to plan, the next one last. `None` before the first look at them.
-    untried: Option<Vec<usize>>,
-    /// The edges that were planned from here, each with the node that the subject went to.
-    exits: BTreeSet<(usize, usize)>,
+    untried: Option<Vec<EdgeIndex>>,
+    /// The edges that were planned from here, each with the node that the code went to.
+    exits: BTreeSet<(EdgeIndex, NodeIndex)>,
     /// The node before this one on its route, and the edge to plan there.
-    parent: Option<(usize, usize)>,
+    parent: Option<(NodeIndex, EdgeIndex)>,
     /// Whether the breadth-first search is done with this node.
     is_finished: bool,
 }
 
+/// The state of the breadth-first search for untried edges.
 #[derive(Default)]
 struct Cover {
     nodes: Vec<Node>,
     /// The nodes with a route, in breadth-first order.
-    queue: Vec<usize>,
-    /// For a node and a label, how often a subject that ignores the plan took another result.
-    misses: BTreeMap<(usize, u32), usize>,
+    queue: Vec<NodeIndex>,
+    /// The number of misses for each node and label. A label identifies an action with its arguments.
+    misses: BTreeMap<(NodeIndex, u32), usize>,
     max_steps: usize,
     /// The greatest number of untried edges in a path.
     depth: usize,
     /// The start of the test, and the time from then to the next progress line.
-    clock: Option<(Instant, Duration)>,
+    progress_timer: Option<(Instant, Duration)>,
 }
 
 impl Walk<'_, '_> {
     pub(super) fn cover(&mut self) -> Result<Coverage, Halt> {
         let test = self.test;
-        let clock = test.options.progress.map(|(after, _)| (Instant::now(), after));
+        let progress_timer = test.options.progress.map(|(after, _)| (Instant::now(), after));
         // The transitions are counted only if the whole model fits within this limit.
         let is_counted = self.graph.explore(test.max_steps.saturating_mul(EDGES_PER_STEP))?;
         if self.candidate_edges(ROOT)?.is_empty() {
@@ -77,7 +84,7 @@ impl Walk<'_, '_> {
             queue: vec![ROOT],
             max_steps,
             depth,
-            clock,
+            progress_timer,
             ..Cover::default()
         };
         // The first step of each path only chooses an initial state, so an action was taken if there are more steps than paths.
@@ -102,8 +109,8 @@ impl Walk<'_, '_> {
     }
 
     /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
-    fn walk_randomly(&mut self, initial: &[usize]) -> Result<(), Halt> {
-        self.take(initial[self.random(0) % initial.len()])?;
+    fn walk_randomly(&mut self, initial_edges: &[usize]) -> Result<(), Halt> {
+        self.take(initial_edges[self.random(0) % initial_edges.len()])?;
         while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
             let rank = |walk: &Self, edge: usize| {
                 let action = walk.graph.action(edge).bytes().fold(0, |hash, it| mix(hash, it.into()));
@@ -125,10 +132,10 @@ impl Walk<'_, '_> {
     }
 
     fn count_coverage(&mut self) -> Result<Coverage, TestError> {
-        let initial = self.graph.edges_of(START)?;
+        let initial_edges = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
         for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_within_constraints) {
-            if !initial.contains(&number) {
+            if !initial_edges.contains(&number) {
                 coverage.transitions += 1;
                 coverage.taken += usize::from(edge.is_taken);
             }
@@ -146,15 +153,15 @@ impl Cover {
         if self.run(walk)? {
             return Ok(false);
         }
-        let initial = walk.candidate_edges(ROOT)?;
+        let initial_edges = walk.candidate_edges(ROOT)?;
         while walk.coverage.steps < walk.test.max_steps {
-            walk.run_path(|walk| walk.walk_randomly(&initial))?;
+            walk.run_path(|walk| walk.walk_randomly(&initial_edges))?;
             self.report_progress(walk);
         }
         Ok(true)
     }
 
-    /// Returns whether the steps sufficed.
+    /// Tries the edges of each node in breadth-first order. Returns `false` if the limit of steps was reached first.
     fn run(&mut self, walk: &mut Walk<'_, '_>) -> Result<bool, Halt> {
         let mut next = 0;
         while let Some(&node) = self.queue.get(next) {
@@ -175,7 +182,7 @@ impl Cover {
         Ok(true)
     }
 
-    /// Returns whether the subject followed the route to the node.
+    /// Runs one path: the route to the node, and then untried edges. Returns whether the code followed the route.
     fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<bool, Halt> {
         let route: Vec<_> =
             iter::successors(self.nodes[node].parent, |&(parent, _)| self.nodes[parent].parent).collect();
@@ -191,6 +198,7 @@ impl Cover {
             let from = walk.at;
             let Some(planned_edge) = self.untried(walk, from)?.pop() else { break };
             let matching = self.take(walk, planned_edge)?;
+            // A driver that reads the planned target state can steer towards it, so misses count only for one that does not.
             if !matching.has_read_target && matching.edges != [planned_edge] {
                 self.note_miss(walk, from, planned_edge);
             }
@@ -246,6 +254,7 @@ impl Cover {
         }
     }
 
+    /// Counts a miss. After `MAX_MISSES`, the other results of this action are no longer planned at this node.
     fn note_miss(&mut self, walk: &Walk<'_, '_>, node: usize, planned_edge: usize) {
         let label = |edge: usize| walk.graph.edges[edge].label;
         let misses = self.misses.entry((node, label(planned_edge))).or_default();
@@ -269,7 +278,8 @@ impl Cover {
     }
 
     fn report_progress(&mut self, walk: &Walk<'_, '_>) {
-        let (Some((began, due)), Some((_, on_progress))) = (&mut self.clock, walk.test.options.progress)
+        let (Some((began, due)), Some((_, on_progress))) =
+            (&mut self.progress_timer, walk.test.options.progress)
         else {
             return;
         };

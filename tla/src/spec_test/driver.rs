@@ -38,26 +38,26 @@ pub trait Driver {
 
 pub(super) struct DriverSubject<'a, D, F> {
     /// Creates the driver from the initial state of a path.
-    new: F,
+    new_driver: F,
     /// The driver of the current path, or `None` before its first step.
-    object: Option<D>,
+    driver: Option<D>,
     vars: &'a [Name],
     /// The number of states that the driver showed, and for each variable the number of those that had it.
-    states: usize,
-    observations: Vec<usize>,
+    states_shown: usize,
+    times_observed: Vec<usize>,
 }
 
 impl<'a, D, F> DriverSubject<'a, D, F> {
-    pub(super) fn new(new: F, vars: &'a [Name]) -> Self {
-        DriverSubject { new, object: None, vars, states: 0, observations: vec![0; vars.len()] }
+    pub(super) fn new(new_driver: F, vars: &'a [Name]) -> Self {
+        DriverSubject { new_driver, driver: None, vars, states_shown: 0, times_observed: vec![0; vars.len()] }
     }
 
     /// Adds the variables that were not always compared.
     pub(super) fn with_unobserved_variables(&self, mut coverage: Coverage) -> Coverage {
-        for (name, &count) in iter::zip(self.vars, &self.observations) {
+        for (name, &count) in iter::zip(self.vars, &self.times_observed) {
             if count == 0 {
                 coverage.unobserved.push(name.to_string());
-            } else if count < self.states {
+            } else if count < self.states_shown {
                 coverage.partly_observed.push(name.to_string());
             }
         }
@@ -66,12 +66,12 @@ impl<'a, D, F> DriverSubject<'a, D, F> {
 
     /// Returns the members of a state with the indices of their variables.
     fn observe(&mut self, state: Json) -> Result<Vec<(usize, Json)>, String> {
-        self.states += 1;
+        self.states_shown += 1;
         match state {
             Json::Object(members) if !members.is_empty() => {
                 let member = |(name, json): (String, Json)| {
                     let index = variable(self.vars, &name)?;
-                    self.observations[index] += 1;
+                    self.times_observed[index] += 1;
                     Ok((index, json))
                 };
                 members.into_iter().map(member).collect()
@@ -85,6 +85,8 @@ impl<'a, D, F> DriverSubject<'a, D, F> {
 }
 
 impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for DriverSubject<'_, D, F> {
+    /// Applies the action of the planned edge, or creates the driver in the first step of a path. Returns the allowed edges whose target
+    /// matches the state of the code. If none does, the error has the differences from the closest one.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
@@ -92,46 +94,50 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         allowed: &AllowedEdges,
     ) -> Result<MatchingEdges, Halt> {
         let step = graph.step(planned_edge);
-        let is_first = self.object.is_none();
-        let state = catch_failure(|| match &mut self.object {
-            Some(object) => object.apply(&step).and_then(|()| object.state()),
-            None => self.object.insert((self.new)(&step)?).state(),
+        let is_first = self.driver.is_none();
+        let state = catch_failure(|| match &mut self.driver {
+            Some(driver) => driver.apply(&step).and_then(|()| driver.state()),
+            None => self.driver.insert((self.new_driver)(&step)?).state(),
         })?;
-        let seen = self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
+        let observed =
+            self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
         // `was_read` says which variables of the planned target state the driver has looked at.
         let has_read_target = step.was_read.iter().any(Cell::get);
-        let fits_plan = seen.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
-        // An object is in the initial state that it was made from, also where `state` does not show that.
-        let is_given = |var: usize| is_first && fits_plan && step.was_read[var].get();
-        let is_known = |var: usize| is_given(var) || seen.iter().any(|it| it.0 == var);
+        let fits_plan = observed.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
+        // A new driver is assumed to have the initial values that it read when it was created, even if `state` omits those variables.
+        let is_from_initial_state = |var: usize| is_first && fits_plan && step.was_read[var].get();
+        let is_known =
+            |var: usize| is_from_initial_state(var) || observed.iter().any(|(index, _)| *index == var);
         // `allowed` has the edges with the planned action, as one range for each state that the code may be in.
         if fits_plan && allowed.len() == 1 && (allowed[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
             return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
         let allowed_edges = || allowed.iter().cloned().flatten();
         let fits = |edge: &usize| {
-            (0..self.vars.len()).all(|var| !is_given(var) || graph.value(*edge, var) == step.state[var])
-                && seen.iter().all(|(var, json)| stands_for(json, &graph.value(*edge, *var)))
+            (0..self.vars.len())
+                .all(|var| !is_from_initial_state(var) || graph.value(*edge, var) == step.state[var])
+                && observed.iter().all(|(var, json)| stands_for(json, &graph.value(*edge, *var)))
         };
         let edges: Vec<_> = allowed_edges().filter(fits).collect();
         if !edges.is_empty() {
             return Ok(MatchingEdges { edges, has_read_target });
         }
-        let each =
-            iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &seen));
-        let differences = each.min_by_key(Vec::len).unwrap_or_default();
+        let differences_by_edge =
+            iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &observed));
+        let differences = differences_by_edge.min_by_key(Vec::len).unwrap_or_default();
         Err(Halt::Deviation(Deviation { differences, results: allowed_edges().count(), error: None }))
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {
         catch_failure(|| {
-            drop(self.object.take());
+            drop(self.driver.take());
             Ok(())
         })
     }
 }
 
-fn differences(graph: &mut Graph<'_>, edge: usize, seen: &[(usize, Json)]) -> Vec<Difference> {
+/// Lists the observed variables whose values differ from those in the edge's target state.
+fn differences(graph: &mut Graph<'_>, edge: usize, observed: &[(usize, Json)]) -> Vec<Difference> {
     let difference = |(var, json): &(usize, Json)| {
         let value = graph.value(edge, *var);
         let variable = graph.model.spec.vars[*var].to_string();
@@ -141,10 +147,10 @@ fn differences(graph: &mut Graph<'_>, edge: usize, seen: &[(usize, Json)]) -> Ve
             code: json.clone(),
         })
     };
-    seen.iter().filter_map(difference).collect()
+    observed.iter().filter_map(difference).collect()
 }
 
-/// Runs the user's code. An object that has panicked is only dropped afterwards, so no broken state is read.
+/// Runs the user's code. A driver that has panicked is only dropped afterwards, so no broken state is read.
 fn catch_failure<T>(code: impl FnOnce() -> Result<T, DriverError>) -> Result<T, Halt> {
     let error = match catch_unwind(AssertUnwindSafe(code)) {
         Ok(Ok(value)) => return Ok(value),

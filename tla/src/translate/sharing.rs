@@ -1,6 +1,11 @@
 //! Makes the uses of an argument or a `LET` definition share one translation and one evaluation.
 //!
-//! Each use becomes an `Expr::Shared`, and the call or the `LET` an `Expr::Scope`. A use as an action stays inlined, since it may assign.
+//! Each use becomes an `Expr::Shared` with an id, and the call or the `LET` becomes an `Expr::Scope`, within which each id is evaluated
+//! at most once. A use as an action stays inlined, since it may assign variables.
+//!
+//! ```text
+//! LET a == x + 1 IN a * a    becomes    Scope([7], Shared(7, x + 1) * Shared(7, x + 1))
+//! ```
 use std::ops::Range;
 
 use super::{
@@ -20,7 +25,8 @@ pub(super) struct Usage {
 }
 
 impl<'a> Lowering<'a> {
-    /// Translates a call or a `LET`, within which the values of these symbols are computed at most once.
+    /// Translates a call or a `LET` by running `body`. `symbols` has the indices of its arguments or definitions, whose translations
+    /// `self.shared` collects in the meantime.
     pub(super) fn with_shared_symbols(
         &mut self,
         symbols: Range<usize>,
@@ -29,23 +35,24 @@ impl<'a> Lowering<'a> {
         self.shared.extend(symbols.clone().map(|symbol| (symbol, Vec::new())));
         let (expr, kind) = body(self)?;
         let terms = symbols.filter_map(|symbol| self.shared.remove(&symbol)).flatten();
-        let number = |(_, term): (_, Term)| if let Expr::Shared(it, _) = term.expr { Some(it) } else { None };
-        let numbers: Vec<_> = terms.filter_map(number).collect();
+        let id_of = |(_, term): (_, Term)| if let Expr::Shared(it, _) = term.expr { Some(it) } else { None };
+        let shared_ids: Vec<_> = terms.filter_map(id_of).collect();
         // The parts of a temporal formula are evaluated in different states.
-        if numbers.is_empty() || self.level == Level::Temporal {
+        if shared_ids.is_empty() || self.level == Level::Temporal {
             return Ok((expr, kind));
         }
-        Ok((Expr::Scope(numbers, expr.into()), kind))
+        Ok((Expr::Scope(shared_ids, expr.into()), kind))
     }
 
-    /// Translates the expression that a symbol without parameters stands for.
+    /// Translates one use of an argument or definition without parameters, whose syntax tree is `node`. An earlier translation is reused
+    /// if its `Usage` is the same.
     pub(super) fn lower_shared(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
-        let Some(known) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
+        let Some(translations) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
             return self.lower(node, cx).map(|term| (term.expr, term.kind));
         };
         let recursion = self.recursions.last().map(|it| it.name.clone());
         let usage = Usage { is_primed: cx.is_primed, enabled_scope: cx.enabled_scope, recursion };
-        if let Some((_, term)) = known.iter().find(|(other, _)| *other == usage) {
+        if let Some((_, term)) = translations.iter().find(|(other, _)| *other == usage) {
             self.level = self.level.max(term.level);
             return Ok((term.expr.clone(), term.kind));
         }
@@ -55,7 +62,8 @@ impl<'a> Lowering<'a> {
             other => matches!(other, Expr::Lit(_) | Expr::Var(_) | Expr::Prime(_) | Expr::Shared(..)),
         };
         if !is_cheap && term.level < Level::Temporal {
-            term.expr = Expr::Shared(self.unique(), term.expr.into());
+            let fresh_id = self.unique();
+            term.expr = Expr::Shared(fresh_id, term.expr.into());
             self.shared.entry(symbol).or_default().push((usage, term.clone()));
         }
         Ok((term.expr, term.kind))

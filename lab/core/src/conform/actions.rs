@@ -1,8 +1,13 @@
-//! Translates the steps of a run into the actions of its trace spec.
+//! Translates the steps of a run into a list of JSON actions, which the algorithm's TLA+ spec then validates.
 //!
-//! A trace spec is the TLA+ module that validates a run. A record is a write to a node's disk, and an early send is a message that does
-//! not wait for the fsync. `TELLS_SYNCS` and `TELLS_CRASHES` say whether the spec has the actions `Sync` and `Crash`. Liars are Byzantine
-//! nodes, whose steps the spec does not see.
+//! The algorithm maps each step to its actions, through the trait `Conforms`. This module adds `Restart` and `Wipe`, and also `Sync` and
+//! `Crash` if the spec has them (`TELLS_SYNCS`, `TELLS_CRASHES`). A spec without `Sync` takes each write to be durable at once, so the
+//! actions whose disk records a crash lost are removed:
+//!
+//! ```text
+//! the run:      A writes record 1, fsync, B writes record 2, a crash keeps one record, boot
+//! the actions:  A, Restart
+//! ```
 use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet},
@@ -15,7 +20,7 @@ use synod_protocol::{
 use synod_simulator::Fault;
 
 use super::{
-    Conforms, Done,
+    Conforms, Done as NodeStep,
     audit::{Audit, Breach},
     synchrony::Synchrony,
 };
@@ -38,7 +43,7 @@ pub struct Actions<A: Conforms> {
     /// Finds the first lost or late message or drifting clock, if the algorithm needs a synchronous network.
     synchrony: Option<Synchrony>,
     /// The first step in which a disk was lost, if the algorithm does not tolerate that.
-    wiped: Option<(u64, String)>,
+    untolerated_wipe: Option<(u64, String)>,
 }
 
 /// The first step that the audit rejected, with its action `Breach`.
@@ -72,7 +77,7 @@ struct UndoableAction {
     /// How many records the node had written when the action was done.
     records: u64,
     /// The action's step and the index of its effect, if the action is known to write no record.
-    in_memory_at: Option<(u64, usize)>,
+    position_if_no_write: Option<(u64, usize)>,
 }
 
 impl<V> Default for Incarnation<V> {
@@ -96,7 +101,7 @@ impl<A: Conforms> Default for Actions<A> {
             audit: Audit::default(),
             breach: None,
             synchrony: None,
-            wiped: None,
+            untolerated_wipe: None,
         }
     }
 }
@@ -185,7 +190,7 @@ impl<A: Conforms> Actions<A> {
             StepKind::Wiped => {
                 self.nodes.remove(&id);
                 if !A::FAULTS.contains(&Fault::Wipe) {
-                    self.wiped
+                    self.untolerated_wipe
                         .get_or_insert((step.number, format!("{id} lost its disk in step {}", step.number)));
                 }
                 self.list.push(Some((step.number, json!({ "action": "Wipe", "node": id.to_string() }))));
@@ -198,7 +203,8 @@ impl<A: Conforms> Actions<A> {
     pub fn finish(self) -> Vec<(u64, Json)> {
         let mut actions = A::arranged(self.list.into_iter().flatten().collect());
         // This is the earliest fault that the algorithm does not tolerate, with its step.
-        let untolerated = self.wiped.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
+        let untolerated =
+            self.untolerated_wipe.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
         let (fault_step, fault) = untolerated.unwrap_or((u64::MAX, String::new()));
         if let Some(AuditFailure { step, action: breach, is_excusable }) = self.breach {
             if !is_excusable {
@@ -215,18 +221,18 @@ impl<A: Conforms> Actions<A> {
         actions
     }
 
-    /// Handles a crash in step `number`, after which the node has only its first `survived` records.
-    fn on_crash(&mut self, number: u64, id: NodeId, survived: u64) {
+    /// Handles a crash in step `step_number`, after which the node has only its first `survived` records.
+    fn on_crash(&mut self, step_number: u64, id: NodeId, survived: u64) {
         let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
         if A::TELLS_SYNCS {
-            self.push_sync(number, id, survived);
+            self.push_sync(step_number, id, survived);
         } else {
             self.undo_lost_actions(id, survived);
         }
         self.nodes.entry(id).or_default().is_up = false;
         // If the crash has undone the restart, the node is still down in the spec.
         if A::TELLS_CRASHES && restart.is_none_or(|index| self.list[index].is_some()) {
-            self.list.push(Some((number, json!({ "action": "Crash", "node": id.to_string() }))));
+            self.list.push(Some((step_number, json!({ "action": "Crash", "node": id.to_string() }))));
         }
     }
 
@@ -234,14 +240,14 @@ impl<A: Conforms> Actions<A> {
     /// before its outputs (rule 8 of [`Node`]). Any other record is of state that the spec does not cover.
     fn push_step_actions(
         &mut self,
-        number: u64,
+        step_number: u64,
         id: NodeId,
         input: Option<&Input<A::Node>>,
         effects: &[Effect<A::Node>],
     ) {
         let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
         // Each action comes with the index of the effect at which it happens.
-        let mut actions = A::actions(&Done { node: id, input, effects, before }).into_iter().peekable();
+        let mut actions = A::actions(&NodeStep { node: id, input, effects, before }).into_iter().peekable();
         // A boot begins with the action `Restart`.
         let mut may_own_record = input.is_none();
         let mut has_written = false;
@@ -249,7 +255,8 @@ impl<A: Conforms> Actions<A> {
             while let Some((_, action)) = actions.next_if(|(reported, _)| *reported <= at) {
                 // An event may report the record before it, but an action that begins with an output writes nothing.
                 let writes_nothing = !has_written || effect.is_output();
-                self.push(number, id, action).in_memory_at = writes_nothing.then_some((number, at));
+                self.push(step_number, id, action).position_if_no_write =
+                    writes_nothing.then_some((step_number, at));
                 may_own_record = true;
             }
             if let Effect::Persist(_) = effect {
@@ -261,19 +268,20 @@ impl<A: Conforms> Actions<A> {
             }
         }
         for (at, action) in actions {
-            self.push(number, id, action).in_memory_at = (!has_written).then_some((number, at));
+            self.push(step_number, id, action).position_if_no_write =
+                (!has_written).then_some((step_number, at));
         }
     }
 
-    fn push(&mut self, number: u64, id: NodeId, mut action: Json) -> &mut UndoableAction {
+    fn push(&mut self, step_number: u64, id: NodeId, mut action: Json) -> &mut UndoableAction {
         action["node"] = json!(id.to_string());
         let index = self.list.len();
-        self.list.push(Some((number, action)));
+        self.list.push(Some((step_number, action)));
         let incarnation = self.nodes.entry(id).or_default();
         incarnation.actions.push_mut(UndoableAction {
             index,
             records: incarnation.records,
-            in_memory_at: None,
+            position_if_no_write: None,
         })
     }
 
@@ -283,36 +291,36 @@ impl<A: Conforms> Actions<A> {
         incarnation.records += 1;
         if is_owned && let Some(last) = incarnation.actions.last_mut() {
             last.records = incarnation.records;
-            last.in_memory_at = None;
+            last.position_if_no_write = None;
         }
     }
 
     /// Adds the state after a step to the last action of the step. A step without actions must not have changed the state: if
     /// it did, the action `Look` has the spec notice that.
-    fn attach_post_state(&mut self, number: u64, id: NodeId, view: &<A::Node as Node>::View) {
-        let post = A::post(view);
-        if post.is_null() {
+    fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
+        let post_state = A::post(view);
+        if post_state.is_null() {
             return;
         }
         let incarnation = self.nodes.entry(id).or_default();
         let before = incarnation.view.replace(view.clone());
         let last = incarnation.actions.last().map(|undoable| undoable.index);
         match last.and_then(|index| self.list[index].as_mut()) {
-            Some((step, action)) if *step == number => action["post"] = post,
-            _ if before.is_some_and(|before| before == *view || A::post(&before) == post) => {}
+            Some((step, action)) if *step == step_number => action["post"] = post_state,
+            _ if before.is_some_and(|before| before == *view || A::post(&before) == post_state) => {}
             _ => {
-                self.push(number, id, json!({ "action": "Look", "post": post }));
+                self.push(step_number, id, json!({ "action": "Look", "post": post_state }));
             }
         }
     }
 
     /// Reports to the spec that the node's first records are durable. A record that survives a crash without a sync is durable too.
-    fn push_sync(&mut self, number: u64, id: NodeId, durable: u64) {
+    fn push_sync(&mut self, step_number: u64, id: NodeId, durable: u64) {
         let incarnation = self.nodes.entry(id).or_default();
         if durable > incarnation.synced {
             let action = json!({ "action": "Sync", "records": durable - incarnation.synced });
             incarnation.synced = durable;
-            self.push(number, id, action);
+            self.push(step_number, id, action);
         }
     }
 
@@ -325,9 +333,11 @@ impl<A: Conforms> Actions<A> {
         let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
             return;
         };
-        let was_sent = |undoable: &UndoableAction| undoable.in_memory_at.is_some_and(|at| sent.contains(&at));
-        let precedes_a_send =
-            |undoable: &UndoableAction| undoable.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
+        let was_sent =
+            |undoable: &UndoableAction| undoable.position_if_no_write.is_some_and(|at| sent.contains(&at));
+        let precedes_a_send = |undoable: &UndoableAction| {
+            undoable.position_if_no_write.is_some_and(|at| Some(&at) <= sent.last())
+        };
         let mut has_undone = false;
         for (position, undoable) in actions
             .iter()

@@ -29,30 +29,36 @@ use crate::{
     },
 };
 
+/// Replays until the diagram has `until.row` rows, or to the end. If `until.state` names a node, the result has its state at that point.
 pub(crate) fn replay<A: Simulated>(
     counterexample: &Counterexample,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    match &counterexample.course {
+    let schedule = &counterexample.course;
+    match schedule {
         Schedule::Actions(actions) => Ok(replay_actions::<A>(counterexample, actions, until)),
         Schedule::Timed(config) => replay_timed::<A>(counterexample, config, until),
     }
 }
 
+/// Boots an untimed cluster, and executes the actions in it. The final checks of history and liveness give a violation only if the replay
+/// was not stopped early.
 fn replay_actions<A: Simulated>(
     counterexample: &Counterexample,
     lines: &[actions::Line],
     until: Until,
 ) -> Replayed {
-    let node = node_config_from_json::<A>(&counterexample.node);
+    let settings_json = &counterexample.node;
+    let node_config = node_config_from_json::<A>(settings_json);
     // To show a lack of progress, the cluster must run on without faults after the last action.
     let has_liveness_phase = is_about_time(&counterexample.violation);
-    let properties = Properties::of::<A>(&node);
+    let properties = Properties::of::<A>(&node_config);
     let checker = UntimedChecker {
         has_liveness_phase,
-        ..UntimedChecker::<A>::of(counterexample.nodes, node, &counterexample.node)
+        ..UntimedChecker::<A>::of(counterexample.nodes, node_config, settings_json)
     };
-    let observers = RefCell::new((Diagram::<A>::new(counterexample.places()), safety_checks::<A>()));
+    let lanes = counterexample.places();
+    let observers = RefCell::new((Diagram::<A>::new(lanes), safety_checks::<A>()));
     observers.borrow_mut().0.rows.old_disk_of = counterexample.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let list = actions::from_lines(lines);
@@ -168,10 +174,9 @@ fn replay_timed<A: Simulated>(
     config: &Config,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let observers = RefCell::new((
-        Diagram::<A>::new(counterexample.places()),
-        (safety_checks::<A>(), ShortTimers::new(config)),
-    ));
+    let lanes = counterexample.places();
+    let observers =
+        RefCell::new((Diagram::<A>::new(lanes), (safety_checks::<A>(), ShortTimers::new(config))));
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
     let mut simulation =
         simulation::<A>(config, node_config_from_json::<A>(&counterexample.node), &observers)?;
@@ -214,6 +219,7 @@ fn replay_timed<A: Simulated>(
             } else if checked.ended.violation.as_ref().is_some_and(is_liveness_failure) {
                 let waiting =
                     unanswered_call_rows::<A>(&verdict::liveness::unanswered(config, &finished.outcome));
+                // Timeouts that are shorter than a round trip may explain the lack of progress, so the diagram points them out.
                 let hint = short_timers.hint(config, &counterexample.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
                 unfinished.into_iter().chain(waiting).chain(hint).for_each(|row| rows.add_extra(row, false));
@@ -251,6 +257,7 @@ pub fn holds<A: Simulated>(text: &str) -> Result<(), Box<dyn std::error::Error>>
     holds_of(&const { Subject::of::<A>() }, &mut text.as_bytes())
 }
 
+/// Implements `holds` without the type of the algorithm, so that the code is compiled once.
 fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std::error::Error>> {
     let accepts_edits = false;
     let counterexample = Counterexample::read(subject, text, accepts_edits)?;

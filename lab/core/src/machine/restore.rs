@@ -1,4 +1,7 @@
-//! The parts of a backup and a restore that are the same for each algorithm. A new cluster begins with a snapshot of the old state.
+//! Helpers for `synod admin backup` and `restore` on a user's own state machine, shared by the algorithms that replicate it.
+//!
+//! A backup first sends a read, so that the node's log has all acknowledged writes. A restore recovers the machine from that log, and
+//! begins the log of each new node with a snapshot of it.
 use std::hash::Hasher;
 
 use serde_json::Value as Json;
@@ -8,14 +11,15 @@ use synod_runtime_driver::{FirstRecords, Salvaged};
 
 use super::{Workload, example};
 
-/// Makes a read of the machine, in the JSON of its algorithm's requests. The text is empty if the workload has no reads.
+/// Returns a read-only command of the workload as a request in JSON. The text is empty if the workload has no reads.
 pub fn read<N: Replica<Machine: Workload>>() -> String {
     let is_read = true;
     let request = example::<N::Machine>(is_read).map(N::request_for);
     request.and_then(|request| codec::to_text(&request).ok()).unwrap_or_default()
 }
 
-/// Packs a recovered machine, from which `write_first_records` writes the first records of each node.
+/// Wraps a machine that was recovered from a log. `position` tells the operator how far that log went, as in `term 3, entry 120`. The
+/// restore calls `write_first_records` once for each new node, with the new cluster's settings.
 pub fn salvaged<M: StateMachine>(
     machine: M,
     position: String,
@@ -23,8 +27,9 @@ pub fn salvaged<M: StateMachine>(
 ) -> Salvaged {
     let mut digest = Digest::new(0);
     machine.hash(&mut digest);
-    let seed = Box::new(move |settings: &Json, id, records: &mut FirstRecords<'_>| {
+    let write_new_log = Box::new(move |settings: &Json, id, records: &mut FirstRecords<'_>| {
         write_first_records(&machine, settings, id, records)
     });
-    Salvaged { keys: 0, position, digest: digest.finish(), seed }
+    // Only the key–value store has keys to count.
+    Salvaged { keys: 0, position, digest: digest.finish(), seed: write_new_log }
 }

@@ -1,7 +1,6 @@
-//! Finds the messages that never arrived before a violation. Delivering one of them shows whether its loss was part of the cause.
+//! Finds the messages of a counterexample that never arrived, because they were dropped or were still in flight at the violation.
 //!
-//! An `Address` selects a message in flight, either by a digest of its content (`saying`) or, as replay files do, by the number of
-//! newer messages of its kind on the link (`older`).
+//! The debugger offers to deliver each of them, which shows whether its loss was part of the cause.
 use std::{cell::RefCell, cmp::Reverse};
 
 use synod_protocol::{Input, Node, Place};
@@ -34,42 +33,49 @@ struct Undelivered<N: Node> {
 
 /// Finds the missing messages by playing the actions twice. The first time shows which messages are still in flight at the end. The second
 /// time shows when each of them was sent, and which others were lost.
-pub(super) fn missing<A: Simulated>(session: &Counterexample) -> Vec<Missing> {
-    let checker =
-        UntimedChecker::<A>::of(session.nodes, node_config_from_json::<A>(&session.node), &session.node);
+pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Missing> {
+    let settings_json = &counterexample.node;
+    let checker = UntimedChecker::<A>::of(
+        counterexample.nodes,
+        node_config_from_json::<A>(settings_json),
+        settings_json,
+    );
     // This observer does nothing. It has the type of other observers, so that no further `UntimedCluster` has to be compiled.
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
-    let list = actions::from_lines::<A::Node>(session.actions());
-    let random_choices = actions::random_choices(&list);
-    let boot = || checker.world(session.nodes, observer, random_choices.clone());
+    let schedule = actions::from_lines::<A::Node>(counterexample.actions());
+    let random_choices = actions::random_choices(&schedule);
+    let boot = || checker.world(counterexample.nodes, observer, random_choices.clone());
     let mut cluster = boot();
-    for scheduled in &list {
+    for scheduled in &schedule {
         scheduled.execute(&mut cluster);
     }
     let in_flight = cluster.possible().into_iter().filter_map(|action| match action {
         Action::Deliver(address) if matches!(address.from, Place::Node(_)) => {
             let input = cluster.on_its_way(&address)?.clone();
+            // This address selects the message by its content, so it is valid at any point of the second pass.
             Some(Undelivered { address: address.saying(&input), input, sent_at: None })
         }
         _ => None,
     });
     let mut undelivered: Vec<Undelivered<A::Node>> = in_flight.collect();
     // Each entry has the number of actions before the delivery, whether the message was dropped, and its label.
-    let mut found = Vec::new();
+    let mut descriptions = Vec::new();
     let mut deliveries = Vec::new();
     let mut cluster = boot();
-    for after in 0..=list.len() {
+    // `after` is the number of actions that have been executed.
+    for after in 0..=schedule.len() {
         for Undelivered { address, input, sent_at } in &mut undelivered {
             if cluster.on_its_way(address) != Some(input) {
                 // The message that was in flight before was an equal one, which has arrived. This one is sent later.
                 *sent_at = None;
             } else if sent_at.is_none() {
+                // A replay file selects a message by age instead: `older` counts the newer ones of its kind on the link.
                 let older = cluster.age(address).unwrap_or_default();
                 *sent_at = Some((after, Address { older, digest: None, ..address.clone() }));
             }
         }
-        let Some(scheduled) = list.get(after) else { break };
+        let Some(scheduled) = schedule.get(after) else { break };
         if let Action::Drop(address) = &scheduled.action
             && let Some(Input::Message(_, message)) = cluster.on_its_way(address)
         {
@@ -77,20 +83,22 @@ pub(super) fn missing<A: Simulated>(session: &Counterexample) -> Vec<Missing> {
                 action: Action::Deliver(address.clone()),
                 at_us: scheduled.at_us,
             });
-            found.push((after, true, A::label(message)));
+            let was_lost = true;
+            descriptions.push((after, was_lost, A::label(message)));
         }
         scheduled.execute(&mut cluster);
     }
     for Undelivered { input, sent_at, .. } in undelivered {
         if let (Some((after, address)), Input::Message(_, message)) = (sent_at, input) {
             // The message arrives at the time of the action that sent it.
-            let at_us = list[..after].last().and_then(|sender| sender.at_us);
+            let at_us = schedule[..after].last().and_then(|sender| sender.at_us);
             deliveries.push(Scheduled { action: Action::Deliver(address), at_us });
-            found.push((after, false, A::label(&message)));
+            let was_lost = false;
+            descriptions.push((after, was_lost, A::label(&message)));
         }
     }
     let lines = deliveries.iter().map(Scheduled::line);
-    let missing = found.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {
+    let missing = descriptions.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {
         after,
         was_lost,
         action: line.json,

@@ -1,4 +1,6 @@
-//! A measurement as a test. It returns numbers only of runs in which every property holds.
+//! Implements `testing::measure`, with which a test measures an algorithm while one setting varies, such as the size of the cluster.
+//!
+//! The numbers are returned only if every property holds in every run.
 use std::{ops::Range, sync::atomic::AtomicBool};
 
 use synod_simulator::Override;
@@ -11,31 +13,34 @@ use crate::{
     sweep::plan::Seeds,
 };
 
-/// Runs the seeds without faults for each value of `over`, such as `nodes=3,5,7`, and returns a row for each value. `set` has
+/// Runs the seeds without faults for each value of `varied`, such as `nodes=3,5,7`, and returns a row for each value. `fixed` has
 /// `NAME=VALUE` settings for all runs. Fails if a setting is invalid, or a run violates a property or cannot be checked.
 pub(super) fn measured(
     subject: &Subject,
-    over: &str,
+    varied: &str,
     seeds: Range<u64>,
-    set: &[&str],
+    fixed: &[&str],
 ) -> Result<Table, String> {
-    let over: Over = over.parse().map_err(|why| format!("{over:?}: {why}"))?;
-    let split = |text: &&str| {
+    let varied: Over = varied.parse().map_err(|why| format!("{varied:?}: {why}"))?;
+    let parse_setting = |text: &&str| {
         let (name, value) = text.split_once('=').ok_or(format!("{text:?}: write NAME=VALUE"))?;
         Ok((name.trim().to_owned(), value.trim().to_owned()))
     };
-    let set: Vec<Override> = set.iter().map(split).collect::<Result<_, String>>()?;
+    let fixed: Vec<Override> = fixed.iter().map(parse_setting).collect::<Result<_, String>>()?;
     let seeds = Seeds { from: seeds.start, to: seeds.end };
-    let plan = Plan { over, seeds, bytes: true, keeps_violated: false, jobs: None };
+    // The runs also count the bytes of messages, and use all cores. A run with a violation is left out of the averages.
+    let plan = Plan { over: varied, seeds, bytes: true, keeps_violated: false, jobs: None };
     let setting = &plan.over.setting;
-    let configured = |value: &str, seed| {
+    let configure_run = |value: &str, seed| {
         let mut settings = Settings::new(RunDefaults::default());
         settings.faults = Some(Vec::new());
         settings.set =
-            node_knobs::named(subject, set.iter().cloned().chain([(setting.clone(), value.to_owned())]));
+            node_knobs::named(subject, fixed.iter().cloned().chain([(setting.clone(), value.to_owned())]));
         settings.resolve(subject, seed)
     };
-    let table = table(subject, &plan, &configured, &AtomicBool::new(false), &mut || {})?;
+    let interrupted = AtomicBool::new(false);
+    let mut on_progress = || {};
+    let table = table(subject, &plan, &configure_run, &interrupted, &mut on_progress)?;
     for row in &table.rows {
         if let Some((seed, violation)) = row.violated.first() {
             return Err(format!("with {setting}={}, seed {seed}: {violation}\n{table}", row.value));

@@ -1,20 +1,28 @@
 //! A small tick-driven Raft, with a switch for each bug that `bench/detection/raft.toml` lists. Any other name gives the correct Raft.
 //!
-//! Nodes count from 1, so `vote == 0` means no vote. A log entry is `(term, command)`, and a position is `(term, index)`. Synod calls
-//! `flush` after inputs. It names each read by a ticket, and answers it after `may_read` once the given index is applied.
+//! Synod calls `flush` after inputs. It identifies each read by a ticket, and answers the read after `may_read`, once the given index is
+//! applied.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use synod_lab_library::{Boot, Cluster, Disk, Io, Library, Log};
 
+/// The term and the command of a log entry.
+type Entry = (u64, String);
+/// The term and the index of a log entry. Indices count from 1.
+type Position = (u64, usize);
+
+/// Nodes count from 1, so no node has this id.
+const NO_VOTE: u64 = 0;
+
 #[derive(Debug, Serialize, Deserialize)]
 enum Message {
     /// The term and the index of the candidate's last entry.
-    Vote((u64, usize)),
+    Vote(Position),
     Voted,
     Append {
-        after: (u64, usize),
-        entries: Vec<(u64, String)>,
+        after: Position,
+        entries: Vec<Entry>,
         commit: usize,
         round: u64,
     },
@@ -25,6 +33,7 @@ enum Message {
     },
 }
 
+/// The leader's view of one node: the last index sent to it, the last known to match, and the latest round of reads that it answered.
 #[derive(Clone, Copy, Default)]
 struct Progress {
     sent: usize,
@@ -39,7 +48,7 @@ pub(crate) struct Raft {
     disk: Disk,
     pub(crate) term: u64,
     vote: u64,
-    pub(crate) log: Vec<(u64, String)>,
+    pub(crate) log: Vec<Entry>,
     pub(crate) commit: usize,
     /// A candidate has at least its own vote, and any other node has none.
     votes: Vec<u64>,
@@ -49,22 +58,23 @@ pub(crate) struct Raft {
     reads: BTreeMap<u64, (Vec<u8>, usize)>,
     round: u64,
     ticks_left: u64,
+    /// The maximum number of entries in one `Append`.
     batch: usize,
 }
 
 /// The term, the vote, how many entries stay, and the entries after them.
-type Record = (u64, u64, usize, Vec<(u64, String)>);
+type Record = (u64, u64, usize, Vec<Entry>);
 
 pub(crate) fn cluster(bug: &'static str) -> Cluster {
     let boot = move |boot: &Boot| {
         let mut term = 0;
-        let mut vote = 0;
+        let mut vote = NO_VOTE;
         let mut log = Vec::new();
         for record in boot.disk.records() {
-            let record: Record = serde_json::from_slice(&record).unwrap();
-            term = record.0;
-            vote = if bug == "vote-not-persisted" { 0 } else { record.1 };
-            log.splice(record.2.., record.3);
+            let (stored_term, stored_vote, kept, entries): Record = serde_json::from_slice(&record).unwrap();
+            term = stored_term;
+            vote = if bug == "vote-not-persisted" { NO_VOTE } else { stored_vote };
+            log.splice(kept.., entries);
         }
         let id = boot.id;
         let peers = boot.peers();
@@ -107,7 +117,7 @@ impl Raft {
         io.send(to, kind, serde_json::to_vec(&(self.term, message)).unwrap());
     }
 
-    fn position(&self, index: usize) -> (u64, usize) {
+    fn position(&self, index: usize) -> Position {
         (index.checked_sub(1).map_or(0, |at| self.log[at].0), index)
     }
 
@@ -134,27 +144,23 @@ impl Raft {
         }
     }
 
-    fn on_append(
-        &mut self,
-        after: (u64, usize),
-        entries: Vec<(u64, String)>,
-        commit: usize,
-    ) -> Result<usize, usize> {
-        let from = after.1;
-        let end = after.1 + entries.len();
+    fn on_append(&mut self, after: Position, entries: Vec<Entry>, commit: usize) -> Result<usize, usize> {
+        let (_, from) = after;
+        let end = from + entries.len();
         if from > self.log.len() {
             return Err(self.log.len());
         } else if self.position(from) != after && self.bug != "previous-term-not-compared" {
             return Err(self.log.iter().take_while(|entry| entry.0 < self.position(from).0).count());
         }
-        let same = self.log[from..].iter().zip(&entries).take_while(|(own, new)| own.0 == new.0).count();
-        if same < entries.len() || self.bug == "cut-without-conflict" && !entries.is_empty() {
-            self.log.splice(from + same.., entries.into_iter().skip(same));
-            self.persist(from + same);
+        let matching = self.log[from..].iter().zip(&entries).take_while(|(own, new)| own.0 == new.0).count();
+        if matching < entries.len() || self.bug == "cut-without-conflict" && !entries.is_empty() {
+            self.log.splice(from + matching.., entries.into_iter().skip(matching));
+            self.persist(from + matching);
         }
-        let checked = |bug| if self.bug == bug { self.log.len() } else { end };
-        self.commit = self.commit.max(commit.min(checked("commits-its-own-tail")));
-        Ok(checked("acknowledges-its-own-tail"))
+        // Only the entries up to `end` are known to match the leader's. Two of the bugs take the whole log instead.
+        let match_index_unless = |bug| if self.bug == bug { self.log.len() } else { end };
+        self.commit = self.commit.max(commit.min(match_index_unless("commits-its-own-tail")));
+        Ok(match_index_unless("acknowledges-its-own-tail"))
     }
 }
 
@@ -163,19 +169,19 @@ impl Library for Raft {
         let (term, message): (u64, Message) = serde_json::from_slice(bytes).unwrap();
         if term > self.term {
             self.term = term;
-            self.vote = 0;
+            self.vote = NO_VOTE;
             (self.votes, self.progress, self.reads) = Default::default();
             self.persist(self.log.len());
         }
         let bug = self.bug;
         let is_current = term == self.term;
-        let own = self.position(self.log.len());
+        let (own_term, own_index) = self.position(self.log.len());
         match message {
-            Message::Vote(last) if is_current && [0, peer].contains(&self.vote) => {
+            Message::Vote((last_term, last_index)) if is_current && [NO_VOTE, peer].contains(&self.vote) => {
                 let is_up_to_date = if bug == "length-before-term" {
-                    (last.1, last.0) >= (own.1, own.0)
+                    (last_index, last_term) >= (own_index, own_term)
                 } else {
-                    last >= own
+                    (last_term, last_index) >= (own_term, own_index)
                 };
                 if is_up_to_date || bug == "log-not-compared" {
                     self.vote = peer;
@@ -190,7 +196,7 @@ impl Library for Raft {
             }
             Message::Append { after, entries, commit, round } if is_current && !self.leads() => {
                 if bug == "step-down-clears-vote" {
-                    self.vote = 0;
+                    self.vote = NO_VOTE;
                 }
                 self.votes = Vec::new();
                 self.ticks_left = 3 + io.random() % 4;
@@ -207,10 +213,10 @@ impl Library for Raft {
                 let progress = self.progress.entry(peer).or_default();
                 progress.round = progress.round.max(round);
                 match result {
-                    Ok(index) => progress.matched = progress.matched.max(index.min(own.1)),
+                    Ok(index) => progress.matched = progress.matched.max(index.min(own_index)),
                     Err(index) => progress.sent = progress.sent.min(index),
                 }
-                if result.is_ok_and(|index| index == progress.sent && index < own.1) {
+                if result.is_ok_and(|index| index == progress.sent && index < own_index) {
                     self.replicate(&[peer], io);
                 }
             }
@@ -262,7 +268,7 @@ impl Library for Raft {
 impl Log for Raft {
     fn propose(&mut self, entry: Vec<u8>, io: &mut Io) {
         if !self.leads() {
-            return io.redirect(io.call(), Some(self.vote).filter(|vote| ![0, self.id].contains(vote)));
+            return io.redirect(io.call(), Some(self.vote).filter(|vote| ![NO_VOTE, self.id].contains(vote)));
         }
         self.log.push((self.term, String::from_utf8(entry).unwrap()));
         self.persist(self.log.len() - 1);

@@ -1,7 +1,7 @@
-//! Tests the checks for hosted replicated logs (`Log`), on a toy library that runs one instance of Paxos for each index.
+//! Tests the checks that Synod applies to a third-party replicated log, which implements the trait `Log`.
 //!
-//! A ticket identifies a read that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life`
-//! counts a node's earlier boots.
+//! The library under test is a toy that runs one instance of Paxos for each index. It must pass without a bug, and each planted bug must
+//! violate the property that is meant to catch it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use insta::assert_snapshot;
@@ -30,6 +30,9 @@ const RECORDS: u64 = 0;
 const CLONES: u64 = 1;
 const BACKGROUND: u64 = 2;
 
+/// Identifies a read that bypasses the log. `Io::may_read` lets Synod answer the read once the given index is applied.
+type ReadTicket = Vec<u8>;
+
 /// An acceptor's state for one index. `accepted` is a ballot and its entry.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Slot {
@@ -51,7 +54,7 @@ enum Message {
 #[derive(Default)]
 struct Round {
     ballot: u64,
-    tickets: Vec<Vec<u8>>,
+    reads: Vec<ReadTicket>,
     promises: BTreeMap<u64, Option<(u64, String)>>,
     entry: Option<String>,
     accepted: BTreeSet<u64>,
@@ -70,9 +73,9 @@ struct Paxos {
     /// This node's ballot, raised to the highest round that it has seen.
     ballot: u64,
     /// The proposals that this node has not yet seen chosen.
-    entries: Vec<String>,
+    proposals: Vec<String>,
     /// The reads that wait for the next round.
-    tickets: Vec<Vec<u8>>,
+    reads: Vec<ReadTicket>,
     round: Option<Round>,
     decided: u64,
 }
@@ -81,6 +84,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
     let boot = move |boot: &Boot| {
         let records =
             || boot.disk.records().iter().map(|record| serde_json::from_slice(record).unwrap()).collect();
+        let incarnation = boot.life;
         Paxos {
             bug,
             id: boot.id,
@@ -90,10 +94,10 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
             slots: boot.disk.saved().unwrap_or_else(records),
             unsynced_answers: BTreeMap::new(),
             syncs: 0,
-            // The low bits make the ballots of each node and life unique.
-            ballot: boot.life << 3 | boot.id,
-            entries: Vec::new(),
-            tickets: Vec::new(),
+            // The low bits make the ballots of each node and incarnation unique.
+            ballot: incarnation << 3 | boot.id,
+            proposals: Vec::new(),
+            reads: Vec::new(),
             round: None,
             decided: 0,
         }
@@ -102,7 +106,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
 }
 
 /// The bits of a ballot that identify the node and its incarnation. The bits above count rounds.
-const LOW_BITS: u64 = 0xffff;
+const PROPOSER_MASK: u64 = 0xffff;
 
 fn encoded(index: u64, ballot: u64, message: Message) -> Vec<u8> {
     serde_json::to_vec(&(index, ballot, message)).unwrap()
@@ -116,15 +120,16 @@ impl Paxos {
 
     /// Abandons the current round, and prepares a higher ballot for the next index if any proposal or read waits.
     fn start_round(&mut self, io: &mut Io) {
-        self.tickets.extend(self.round.take().into_iter().flat_map(|round| round.tickets));
-        if !self.entries.is_empty() || !self.tickets.is_empty() {
-            self.ballot += LOW_BITS + 1;
-            let tickets = std::mem::take(&mut self.tickets);
-            self.round = Some(Round { ballot: self.ballot, tickets, ..Round::default() });
+        self.reads.extend(self.round.take().into_iter().flat_map(|round| round.reads));
+        if !self.proposals.is_empty() || !self.reads.is_empty() {
+            self.ballot += PROPOSER_MASK + 1;
+            let reads = std::mem::take(&mut self.reads);
+            self.round = Some(Round { ballot: self.ballot, reads, ..Round::default() });
             self.broadcast("Prepare", self.ballot, Message::Prepare, io);
         }
     }
 
+    /// Persists the acceptor's slot in the way that the setting `storage` selects, and then sends the answer.
     fn store_and_answer(&mut self, index: u64, to: u64, answer: Vec<u8>, io: &mut Io) {
         match self.storage {
             CLONES => self.disk.save(&self.slots),
@@ -144,7 +149,7 @@ impl Paxos {
     fn learn(&mut self, index: u64, entry: &str, io: &mut Io) {
         let index = index + u64::from(self.bug == Bug::SkipsAnIndex && index == 3);
         io.apply(index, if self.bug == Bug::InventsAnEntry { b"noise" } else { entry.as_bytes() });
-        self.entries.retain(|pending| pending != entry);
+        self.proposals.retain(|pending| pending != entry);
         self.decided = if self.bug == Bug::DecidedIndexFalls { index % 4 } else { index };
         self.start_round(io);
     }
@@ -153,7 +158,7 @@ impl Paxos {
 impl Library for Paxos {
     fn receive(&mut self, from: u64, bytes: &[u8], io: &mut Io) {
         let (index, ballot, message): (u64, u64, Message) = serde_json::from_slice(bytes).unwrap();
-        self.ballot = self.ballot.max(ballot & !LOW_BITS | self.ballot & LOW_BITS);
+        self.ballot = self.ballot.max(ballot & !PROPOSER_MASK | self.ballot & PROPOSER_MASK);
         let is_next = index == io.applied() + 1;
         let majority = self.nodes as usize / 2 + 1;
         let round = self.round.as_mut().filter(|round| is_next && round.ballot == ballot);
@@ -177,12 +182,12 @@ impl Library for Paxos {
                 if round.promises.len() < majority {
                     return;
                 }
-                let earlier = round.promises.values().flatten().max().map(|(_, entry)| entry);
-                if earlier.is_none() {
+                let highest_accepted = round.promises.values().flatten().max().map(|(_, entry)| entry);
+                if highest_accepted.is_none() {
                     // Nothing is chosen at this index, so the node had the whole log when its reads began.
-                    round.tickets.drain(..).for_each(|ticket| io.may_read(&ticket, index - 1));
+                    round.reads.drain(..).for_each(|ticket| io.may_read(&ticket, index - 1));
                 }
-                round.entry = earlier.or(self.entries.last()).cloned();
+                round.entry = highest_accepted.or(self.proposals.last()).cloned();
                 match round.entry.clone() {
                     Some(entry) => self.broadcast("Accept", ballot, Message::Accept(entry), io),
                     None => self.start_round(io),
@@ -221,16 +226,17 @@ impl Log for Paxos {
         match self.bug {
             Bug::DropsProposals => return,
             Bug::DecidesAlone => return io.apply(io.applied() + 1, &entry),
-            _ => self.entries.push(String::from_utf8(entry).unwrap()),
+            _ => self.proposals.push(String::from_utf8(entry).unwrap()),
         }
         if self.round.is_none() {
             self.start_round(io);
         }
     }
 
+    /// Returns whether the library serves this read without a log entry.
     fn read(&mut self, ticket: &[u8], io: &mut Io) -> bool {
         match self.bug {
-            Bug::None => self.tickets.push(ticket.to_vec()),
+            Bug::None => self.reads.push(ticket.to_vec()),
             Bug::LeaderReadsAlone | Bug::FollowerReadsAlone => io.may_read(ticket, 0),
             _ => return false,
         }
@@ -250,8 +256,9 @@ impl Log for Paxos {
 #[test]
 #[ignore = "slow"]
 fn the_correct_log_holds_with_each_kind_of_storage() {
+    let seeds = 3;
     for storage in [RECORDS, CLONES, BACKGROUND] {
-        assert_seeds_pass(cluster(Bug::None).setting("storage", [storage]), 3);
+        assert_seeds_pass(cluster(Bug::None).setting("storage", [storage]), seeds);
     }
 }
 

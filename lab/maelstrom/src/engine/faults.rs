@@ -1,7 +1,7 @@
-//! Starts nodes, and begins and ends faults.
+//! Starts, kills and pauses the node programs of a Maelstrom test, as its faults begin and end.
 //!
-//! Faults may overlap, so a node resumes only when the last one that affects it ends. `held` has the
-//! messages that wait during a pause or during `init`, and `held_senders` says whose messages wait for `init`.
+//! Faults may overlap, so each node counts its kills and pauses, and resumes only when the last one ends. `self.host` controls the
+//! programs themselves. The error `Broken` means that a program cannot be tested any further, for example because it has exited.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
@@ -11,10 +11,12 @@ use super::{Broken, Engine, Event, Senders, node_id, routing::Packet};
 use crate::{Fault, Random, random::purpose};
 
 impl<'a> Engine<'a> {
+    /// Starts the node's program with the records that it has stored, and sends it `init`.
     pub(super) fn boot(&mut self, node: usize) -> Result<(), Broken> {
         let process = &mut self.processes[node];
         process.boot_count += 1;
         if self.test.waits_for_init {
+            // Messages from these senders are held back until the node has answered `init`.
             process.held_senders = Senders::PeersAndServices;
         }
         let launch = Launch {
@@ -26,11 +28,11 @@ impl<'a> Engine<'a> {
             step_timeout: self.test.step_timeout,
         };
         // A node that is starting up is paused, so the messages of faster nodes wait for it, behind `init`.
-        let delay = self.timing.start(self.test.seed, node, process.boot_count);
-        process.pauses += u32::from(delay.is_some());
+        let startup_time = self.timing.start(self.test.seed, node, process.boot_count);
+        process.pauses += u32::from(startup_time.is_some());
         let is_paused = process.pauses > 0;
-        if let Some(delay) = delay {
-            self.schedule(self.now + delay, Event::Starts(node));
+        if let Some(startup_time) = startup_time {
+            self.schedule(self.now + startup_time, Event::Starts(node));
         }
         self.host.start(node, &launch).map_err(|why| self.broken(node, why))?;
         self.host.pause(node, is_paused);
@@ -91,6 +93,7 @@ impl<'a> Engine<'a> {
         Ok(())
     }
 
+    /// Kills the node's program, cancels its timer, and drops the messages that wait for it.
     pub(super) fn kill(&mut self, node: usize) {
         self.host.kill(node);
         let process = &mut self.processes[node];
@@ -104,6 +107,7 @@ impl<'a> Engine<'a> {
         self.trace(Place::Node(node_id(node)), StepKind::Crashed { records: 0 });
     }
 
+    /// Ends one pause. After the last one, the node resumes and gets the messages that have waited.
     pub(super) fn end_pause(&mut self, node: usize) -> Result<(), Broken> {
         self.processes[node].pauses -= 1;
         if self.processes[node].pauses > 0 {
@@ -122,6 +126,7 @@ impl<'a> Engine<'a> {
         self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
     }
 
+    /// Removes and returns the messages that were held back while the node was paused or had not answered `init`.
     fn take_held(&mut self, node: usize) -> Vec<Packet> {
         let held = mem::take(&mut self.processes[node].held);
         self.stored_message_bytes -= held.iter().map(Packet::size).sum::<u64>();

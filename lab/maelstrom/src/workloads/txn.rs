@@ -1,8 +1,8 @@
-//! `txn-list-append` and `txn-rw-register`: transactions satisfy the given consistency models.
+//! The Maelstrom workloads `txn-list-append` and `txn-rw-register`: draws random transactions, and checks their history against the given
+//! consistency models.
 //!
-//! An operation is `[kind, key, value]`. The checker represents a register's write as an append, and its value as a list of one.
-//! `ModelBounds` brackets a model: it is violated if `weaker` is, and holds if `stronger` does. `doubt` and `warn_of_schema` add
-//! warnings, and `unknown` says why there is no verdict.
+//! The checker knows only lists, so a register's write becomes an append, and its value a list of one. A reason in `findings.unknown`
+//! means that the test cannot be declared valid.
 use serde_json::{Value, json};
 use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,
@@ -15,6 +15,11 @@ use crate::{Call, Findings, Outcome, Test, finding_kind};
 
 /// A report shows at most this many transactions of a cycle.
 const MAX_LISTED: usize = 12;
+
+/// The positions in an operation, which is a JSON array such as `["append", 5, 1]`.
+const KIND: usize = 0;
+const KEY: usize = 1;
+const VALUE: usize = 2;
 
 pub(super) struct Txn {
     pub(super) has_lists: bool,
@@ -56,7 +61,8 @@ impl Workload for Txn {
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut transactions = Vec::new();
         for (index, call) in calls.iter().enumerate() {
-            let is_known = |it: &Value| (it[0] == "r" || it[0] == self.write_kind()) && it.get(2).is_some();
+            let is_known =
+                |it: &Value| (it[KIND] == "r" || it[KIND] == self.write_kind()) && it.get(VALUE).is_some();
             if !call.request["txn"].as_array().is_some_and(|requested| requested.iter().all(is_known)) {
                 return findings
                     .unknown
@@ -72,7 +78,7 @@ impl Workload for Txn {
             }
         }
         if !self.has_lists {
-            forgive_zeros(&mut transactions, findings);
+            read_zeros_as_null(&mut transactions, findings);
         }
         check_reads(&transactions, findings);
         let history = match self.has_lists {
@@ -88,11 +94,12 @@ impl Workload for Txn {
         // `synod lin` can check the history again in this format.
         findings.for_lin = Some(history.to_jsonl());
         let report = check_within(&history, &search_limits());
+        // The checker may lack the requested model itself. That model is violated if a weaker one is, and holds if a stronger one does.
         for ModelBounds { name: model, weaker, stronger } in &self.models {
-            let of_weaker = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
-            let is_violated = of_weaker.is_some();
-            match of_weaker.unwrap_or_else(|| report.verdict(*stronger)) {
-                Verdict::Violated(_) if !is_violated => findings.unknown.push(format!(
+            let weaker_violation = weaker.map(|it| report.verdict(it)).filter(Verdict::is_violated);
+            let is_weaker_violated = weaker_violation.is_some();
+            match weaker_violation.unwrap_or_else(|| report.verdict(*stronger)) {
+                Verdict::Violated(_) if !is_weaker_violated => findings.unknown.push(format!(
                     "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated"
                 )),
                 Verdict::Violated(kinds) => {
@@ -130,15 +137,15 @@ impl Txn {
             if is_ok { body["txn"].as_array().filter(|it| it.len() == requested.len())? } else { requested };
         let mut operations = Vec::new();
         for (requested, replied) in requested.iter().zip(replied) {
-            let key = checker_value(&replied[1]);
-            let value = replied.get(2)?;
-            if replied[0] != requested[0] || key != checker_value(&requested[1]) {
+            let key = checker_value(&replied[KEY]);
+            let value = replied.get(VALUE)?;
+            if replied[KIND] != requested[KIND] || key != checker_value(&requested[KEY]) {
                 return None;
             }
             operations.push(match value {
-                _ if requested[0] != "r" => Operation::Append {
+                _ if requested[KIND] != "r" => Operation::Append {
                     key,
-                    value: Some(checker_value(value)).filter(|it| *it == checker_value(&requested[2]))?,
+                    value: Some(checker_value(value)).filter(|it| *it == checker_value(&requested[VALUE]))?,
                 },
                 _ if !is_ok => Operation::Read { key, list: None },
                 Value::Null => Operation::Read { key, list: Some(Vec::new()) },
@@ -157,8 +164,9 @@ impl Txn {
     }
 }
 
-/// A map in Go returns 0 for a missing key, and Maelstrom lets that pass. Drawn plans write no 0, so it can stand for null.
-fn forgive_zeros(transactions: &mut [Transaction], findings: &mut Findings) {
+/// Treats a read of 0 as a read of a missing key, with a warning, unless some transaction writes 0. A map in Go returns 0 for a missing
+/// key, and Maelstrom lets that pass.
+fn read_zeros_as_null(transactions: &mut [Transaction], findings: &mut Findings) {
     let zero = checker_value(&json!(0));
     let writes_zero =
         |operation: &Operation| matches!(operation, Operation::Append { value, .. } if *value == zero);
@@ -184,14 +192,14 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
     for (index, Transaction { operations, .. }) in transactions.iter().enumerate() {
         for (position, read) in operations.iter().enumerate() {
             let Operation::Read { key, list: Some(found) } = read else { continue };
-            let own = operations[..position].iter().rev().find_map(|earlier| match earlier {
+            let own_write = operations[..position].iter().rev().find_map(|earlier| match earlier {
                 Operation::Append { key: written, value } if written == key => Some(value),
                 _ => None,
             });
             // The read shows a foreign write if it returns anything besides this transaction's latest own write.
-            has_seen_another |=
-                found.len() > usize::from(own.is_some()) || found.last().is_some_and(|it| Some(it) != own);
-            if own.is_some() && found.is_empty() {
+            has_seen_another |= found.len() > usize::from(own_write.is_some())
+                || found.last().is_some_and(|it| Some(it) != own_write);
+            if own_write.is_some() && found.is_empty() {
                 findings.doubt("own write unseen", &[index], &|| {
                     "a transaction finds nothing in a key that it has written".into()
                 });

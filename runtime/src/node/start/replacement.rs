@@ -2,6 +2,9 @@
 //!
 //! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out. So a folder is replaced
 //! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer.
+//!
+//! At startup the node greets its peers. Each replies with a `Profile`, which describes its own disk and what it knows of this node
+//! (`your_last_disk`, `you_are_member`). A peer refuses a folder if it knows the node with a different or newer one.
 use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
@@ -55,10 +58,11 @@ impl Startup<'_> {
         if let Some(disk) = given_disk.filter(|_| !self.members.are_replicated()) {
             return Ok(Some(disk));
         }
-        // The probe comes from a disk that is later than any other. It names no algorithm, so earlier releases refuse it: the first
-        // one would note that disk.
+        let records = 0;
+        // The probe claims the highest possible disk number. Its algorithm is left empty so that peers of earlier releases refuse it,
+        // because a peer of the first release would otherwise store that number.
         let mut probe =
-            self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), 0);
+            self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), records);
         probe.hello.algorithm.clear();
         let answers = (self.greet)(&probe, PING_TIMEOUT)?;
         let profiles =
@@ -74,9 +78,9 @@ impl Startup<'_> {
             return Ok(None);
         }
         // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
-        let silent =
+        let silent_peer =
             config.nodes.iter().find(|peer| peer.id != id && profiles.iter().all(|(it, _)| *it != peer.id));
-        if let Some(peer) = silent.filter(|_| !self.members.are_replicated()) {
+        if let Some(peer) = silent_peer.filter(|_| !self.members.are_replicated()) {
             return Err(Error::Setup(format!(
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
                  any that {id} has had. The peers that answer know none above {}",
@@ -87,8 +91,10 @@ impl Startup<'_> {
         Ok(Some(next_disk(config, id).max(last_disk.unwrap_or(0).saturating_add(1))).max(given_disk))
     }
 
-    /// Lifts a refusal if the peer's own folder was the wrong one: the peer now runs with another, which knows this folder and admits it.
-    /// This probe counts as no boot, or an old copy could outgrow the peers' notes by being restarted often enough.
+    /// Clears a stored refusal if the refusing peer had the wrong folder itself, and now runs with another one that admits this node.
+    ///
+    /// The greeting does not raise the boot count. Otherwise, enough restarts would make an old copy of a folder look newer than the one
+    /// that the peers remember.
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
         // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier release does not store.
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
@@ -96,14 +102,14 @@ impl Startup<'_> {
         let &Identity { disk, folder, boots, .. } = identity;
         let greeting =
             self.greeting(Hello { disk, folder, boots, ..Hello::default() }, meta, refusal.records);
-        let lifts = |(peer, answer): &GreetingReply| {
+        let lifts_refusal = |(peer, answer): &GreetingReply| {
             let Ok(Some(profile)) = answer else { return false };
             *peer == refusal.peer
                 && profile.folder != peer_folder
                 && profile.disk <= peer_disk
                 && profile.your_last_disk.is_some()
         };
-        if (self.greet)(&greeting, PING_TIMEOUT)?.iter().any(lifts) {
+        if (self.greet)(&greeting, PING_TIMEOUT)?.iter().any(lifts_refusal) {
             (meta.refused, meta.refusal) = (None, None);
             meta.write()?;
         }
@@ -117,9 +123,10 @@ impl Startup<'_> {
         mut meta: Meta,
     ) -> Result<Option<u64>, Error> {
         let given_disk = self.options.replaced_disk;
-        // An option with a used number is left over from an earlier loss. The first disk of a newcomer was no loss.
-        let losses = identity.disk.saturating_sub(self.is_newcomer().into());
-        let is_declared = self.has_lost_disk || given_disk > Some(losses);
+        // `--replaced-disk N` declares a new loss only if N exceeds the number of earlier ones; otherwise the option is left over. The
+        // first disk of a newcomer is numbered like a replacement, but does not count as a loss.
+        let earlier_losses = identity.disk.saturating_sub(self.is_newcomer().into());
+        let is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
         let mut is_empty =
             meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
         if meta.refused.is_none() {
@@ -155,6 +162,7 @@ impl Startup<'_> {
         Ok(disk)
     }
 
+    /// Builds the error for a refusal that was stored at an earlier start, with its remedy.
     fn refused_earlier(&self, refusal: Option<Refusal>, why: &str) -> Error {
         let remedy = match refusal.filter(|it| it.peer_folder.is_some()) {
             Some(Refusal { peer, .. }) => format!("start {peer} with the right one, and then this node"),
@@ -165,9 +173,11 @@ impl Startup<'_> {
         ))
     }
 
+    /// Reads the log and greets the peers, to find out whether the folder can still be used.
     fn condition(&self) -> Result<FolderCondition, Error> {
         // This boot only verifies the checksums.
-        let mut data_folder = match self.boot(None, &mut DiscardRecords) {
+        let replaced_disk = None;
+        let mut data_folder = match self.boot(replaced_disk, &mut DiscardRecords) {
             Err(Error::Log(LogError::Damaged { .. })) => return Ok(FolderCondition::Unusable),
             booted => booted?,
         };

@@ -1,12 +1,8 @@
 //! Tells the span builder how to group and name the steps of the toy, `ToyNode`, which elects a leader and replicates a sum.
-//!
-//! A `Story` identifies a trace, and a `Milestone` is an event on its root span, which may end it. For the summary traces, `question`
-//! names what a message requests, `verdict` gives the reply, and `turn` reports a change of role. `reign` is the trace of a leader's
-//! heartbeats.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Turn, Verdict};
+use synod_telemetry::{Milestone, Narrator, Story as TraceKey, Turn, Verdict};
 
 use super::node::{Add, Event, Message, Role, Timer, ToyNode, View};
 
@@ -17,12 +13,12 @@ pub(crate) struct ToyNarrator {
     candidacy_term: BTreeMap<NodeId, u64>,
 }
 
-fn election(node: NodeId, term: u64) -> Story {
-    Story::attempt(node, format!("election term={term} {node}"))
+fn election(node: NodeId, term: u64) -> TraceKey {
+    TraceKey::attempt(node, format!("election term={term} {node}"))
 }
 
-fn heartbeats(node: NodeId, term: u64) -> Story {
-    Story::background(node, format!("heartbeats term={term} {node}"))
+fn heartbeats(node: NodeId, term: u64) -> TraceKey {
+    TraceKey::background(node, format!("heartbeats term={term} {node}"))
 }
 
 impl Narrator<ToyNode> for ToyNarrator {
@@ -30,29 +26,31 @@ impl Narrator<ToyNode> for ToyNarrator {
         format!("toy-{node}")
     }
 
+    /// Returns the trace that a timer's step belongs to.
     fn timer_story(
         &mut self,
         node: NodeId,
         timer: Timer,
         _: &[Effect<ToyNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         Some(match timer {
             Timer::Election => election(node, view.term),
             Timer::Heartbeat => heartbeats(node, view.term),
         })
     }
 
-    /// Sums travel in the trace of the call that they are for.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<Story> {
+    /// Returns the traces that a message belongs to. A `Store` appears in the trace of each call whose entry it carries.
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Store { entries, .. } => {
-                entries.iter().map(|entry| Story::call(entry.caller.client, entry.caller.number)).collect()
+                entries.iter().map(|entry| TraceKey::call(entry.caller.client, entry.caller.number)).collect()
             }
             _ => Vec::new(),
         }
     }
 
+    /// Returns the traces whose root span shows this event. `Milestone::end` also ends the trace, with an outcome.
     fn milestones(&mut self, node: NodeId, event: &Event) -> Vec<Milestone> {
         match *event {
             Event::BecameCandidate { term } => {
@@ -73,6 +71,7 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
+    /// Names the kind of request that a message makes, for the summary traces.
     fn question(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::RequestVote { .. } => Some("vote"),
@@ -81,6 +80,7 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
+    /// Labels the reply to a request for a vote, with the reason for a refusal.
     fn verdict(&mut self, _: NodeId, event: &Event) -> Option<Verdict> {
         match event {
             Event::Voted { .. } => Some(Verdict::yes()),
@@ -90,6 +90,7 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
+    /// Reports a change of role: the node campaigns, wins or steps down. `reign` is the trace of the new leader's heartbeats.
     fn turn(&mut self, node: NodeId, event: &Event) -> Option<Turn> {
         match *event {
             Event::BecameCandidate { term } => {

@@ -1,7 +1,8 @@
-//! A mixed run in which one node is cut off, while all others restart with other values.
+//! Builds a run of a sweep in which one node misses a change of settings: it is partitioned away, while the others restart and switch
+//! between the old and the new settings.
 //!
-//! A leader may still rely on what its followers promised under their earlier settings. Random faults hardly ever test that, because the
-//! nodes with the shorter timeouts win the elections.
+//! An isolated leader may still rely on what its followers promised under their earlier settings. Random faults hardly ever test that,
+//! because the nodes with the shorter timeouts win the elections.
 use synod_protocol::NodeId;
 use synod_simulator::{Action, Config, Draws, Fault, Moment, Scenario, Shape};
 
@@ -13,27 +14,34 @@ use crate::{
 };
 
 /// Returns whether such a run keeps to the chosen faults, and replaces nothing that the user has set.
-pub(super) fn is_allowed(timed: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
-    let is_kept = |name: &str| {
+pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
+    let is_left_unchanged = |name: &str| {
         name == "nodes"
             || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH, MIXED, OLD_DISK]
                 .iter()
                 .any(|it| name.starts_with(it))
     };
+    let has_planned_switch = |id: u32| !config.mixed_boots(NodeId(id)).is_empty();
     faults.contains(&Fault::Crash)
         && faults.contains(&Fault::Partition)
         && overrides.scenario.is_none()
-        && overrides.set.iter().all(|(name, _)| is_kept(name))
-        && (1..=timed.nodes).all(|id| timed.mixed_boots(NodeId(id)).is_empty())
-        && !timed.is_open_loop()
+        && overrides.set.iter().all(|(name, _)| is_left_unchanged(name))
+        && !(1..=config.nodes).any(has_planned_switch)
+        && !config.is_open_loop()
 }
 
 /// Replaces the faults and the clients of a run. Returns `None` if its cluster has no node to restart.
-pub(super) fn run(config: &Config, has_leader: bool, starts_new: bool, draws: &mut Draws) -> Option<Config> {
+pub(super) fn run(
+    config: &Config,
+    has_leader: bool,
+    starts_with_new_settings: bool,
+    draws: &mut Draws,
+) -> Option<Config> {
     let mut config = config.clone().without_faults(&config.faults());
     config.network.priorities = None;
     let nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
-    nodes.iter().for_each(|id| config.set_mixed_boots(*id, &[starts_new, !starts_new]));
+    let has_new_settings_by_boot = [starts_with_new_settings, !starts_with_new_settings];
+    nodes.iter().for_each(|id| config.set_mixed_boots(*id, &has_new_settings_by_boot));
 
     // Some runs are stretched, for algorithms whose timeouts are seconds.
     let stretch = one_of(draws, &[1, 1, 1, 5]);
@@ -43,6 +51,7 @@ pub(super) fn run(config: &Config, has_leader: bool, starts_new: bool, draws: &m
     config.client.think = ms(0)..ms(400);
     config.client.try_for = ms(100);
     config.operations = u64::MAX;
+    // The run ends with its phase of faults, and has no liveness check.
     config.safety = ms(4_500);
     config.liveness.operations = 0;
 
@@ -50,12 +59,13 @@ pub(super) fn run(config: &Config, has_leader: bool, starts_new: bool, draws: &m
     let target = |id: &NodeId, role: &str| if has_leader { role.to_owned() } else { id.to_string() };
     let others = nodes.iter().filter(|id| **id != isolated && !config.tolerance.spared.contains(id));
     let others: Vec<String> = others.map(|id| target(id, "follower")).collect();
-    let moment = Moment::After(ms(3_000));
-    // The setting `target.RULE.ACTION` names the nodes that an action hits.
+    let fault_time = Moment::After(ms(3_000));
+    // Rule 1 separates one node from the rest, and rule 2 briefly crashes the others. The setting `target.RULE.ACTION` names the nodes
+    // that an action hits.
     let scenario = Scenario::new("a change that one node misses")
-        .at(moment, [Action::new(Fault::Partition, ms(1_500)..ms(2_000)).shape(Shape::One)])
+        .at(fault_time, [Action::new(Fault::Partition, ms(1_500)..ms(2_000)).shape(Shape::One)])
         .knob("target.1.1", target(&isolated, "leader"))
-        .at(moment, [Action::new(Fault::Crash, MS(5)..MS(50))])
+        .at(fault_time, [Action::new(Fault::Crash, MS(5)..MS(50))])
         .knob("target.2.1", others.join(" "));
     Some(config.with_scenario(scenario)).filter(|config| config.check().is_ok())
 }
