@@ -1,7 +1,7 @@
-//! The names of the checked properties.
+//! Lists the invariants and coverage goals of a model check, and reports which goals the search reached.
 //!
-//! An invariant must hold in every state, and a coverage goal should be reached on some path. The checker's own goals, `goal::NAMES`,
-//! take the low bits. The goals of the watch, which is the algorithm's monitor, follow.
+//! An invariant must hold in every state, and a coverage goal should be reached on some path. Reached goals are stored as a bit set. The
+//! checker's built-in goals, `goal::NAMES`, take the low bits, and the algorithm's goals follow.
 use crate::{
     Budget,
     cluster::{ASSERTION, READS_THE_CLOCK, goal},
@@ -19,32 +19,41 @@ pub(crate) struct Properties {
 }
 
 impl Properties {
-    /// Collects the checker's own properties, the consistency guarantee, and the properties of the watch.
+    /// Collects the checker's own properties, the consistency guarantee, and the algorithm's properties. A built-in goal is
+    /// listed only if the budget of faults and requests allows it.
     pub(crate) fn new(
         budget: Budget,
         has_clients: bool,
-        guarantee: Option<&'static str>,
-        always: &[&'static str],
-        sometimes: &[&'static str],
+        consistency_guarantee: Option<&'static str>,
+        algorithm_invariants: &[&'static str],
+        algorithm_goals: &[&'static str],
         has_clocks: bool,
     ) -> Self {
-        let no_clock = (!has_clocks).then_some(READS_THE_CLOCK);
-        let always = always.iter().copied().chain(guarantee).chain([ASSERTION]).chain(no_clock).collect();
-        // Whether the budget allows each of `goal::NAMES`: crash, lost record, restart, drop, duplicate, retry, returned call.
-        let possible = [
-            budget.crashes > 0,
-            budget.crashes > 0,
-            budget.crashes > 0,
-            budget.drops > 0,
-            budget.duplicates > 0,
-            budget.retries > 0,
-            budget.requests > 0 && has_clients,
+        // Two invariants are built in: no assertion fails in a node, and no node reads a clock unless the model has clocks.
+        let no_clock_reads = (!has_clocks).then_some(READS_THE_CLOCK);
+        let always = algorithm_invariants
+            .iter()
+            .copied()
+            .chain(consistency_guarantee)
+            .chain([ASSERTION])
+            .chain(no_clock_reads)
+            .collect();
+        // These are in the order of `goal::NAMES`.
+        let reachable = [
+            budget.crashes > 0,                 // A node crashes.
+            budget.crashes > 0,                 // A crash loses a record.
+            budget.crashes > 0,                 // A node restarts.
+            budget.drops > 0,                   // A packet is dropped.
+            budget.duplicates > 0,              // A packet is duplicated.
+            budget.retries > 0,                 // A client retries.
+            budget.requests > 0 && has_clients, // A call returns.
         ];
-        let built_in = goal::NAMES.iter().zip(possible).zip(0..);
+        let built_in = goal::NAMES.iter().zip(reachable).zip(0..);
         let built_in =
-            built_in.filter(|((_, possible), _)| *possible).map(|((name, _), bit)| (*name, 1 << bit));
-        let of_watch = sometimes.iter().zip(goal::NAMES.len()..).map(|(name, bit)| (*name, 1 << bit));
-        Properties { always, sometimes: built_in.chain(of_watch).collect() }
+            built_in.filter(|((_, reachable), _)| *reachable).map(|((name, _), bit)| (*name, 1 << bit));
+        let of_algorithm =
+            algorithm_goals.iter().zip(goal::NAMES.len()..).map(|(name, bit)| (*name, 1 << bit));
+        Properties { always, sometimes: built_in.chain(of_algorithm).collect() }
     }
 
     /// Returns the result for each coverage goal. `goal_paths` has the first path to each, if the engine records paths.
@@ -54,8 +63,9 @@ impl Properties {
         // The last built-in goal is "a call returned". A scripted call made before the search can reach it without any budget for
         // requests.
         let last = goal::NAMES.len() - 1;
-        let returned = Some((goal::NAMES[last], 1 << last));
-        let unlisted = returned.filter(|goal| reached_goals & goal.1 != 0 && !self.sometimes.contains(goal));
+        let call_returned = Some((goal::NAMES[last], 1 << last));
+        let unlisted = call_returned
+            .filter(|&(name, bit)| reached_goals & bit != 0 && !self.sometimes.contains(&(name, bit)));
         self.sometimes.iter().copied().chain(unlisted).map(result).collect()
     }
 }

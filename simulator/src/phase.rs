@@ -47,20 +47,22 @@ impl Engine<'_> {
         }
         self.end_requirements();
         self.availability.faults_ended = Some(self.now);
-        if self.config.liveness.operations == 0 {
+        let skips_liveness_check = self.config.liveness.operations == 0;
+        if skips_liveness_check {
             self.phase = Phase::Over;
             return;
         }
         // A node is lost if its disk has failed or may fail at the next boot, or if it has yet to get its state back from the others.
-        let is_lost = |id: &NodeId| {
+        let has_lost_state = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
             has_lost_disk || !self.has_its_state(*id) || self.is_recovering(*id)
         };
-        let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
+        let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
+        // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently.
         let (healed, mut others) =
             choose_healed_nodes(&self.config, &self.nemesis.groups, self.always_restarts, &lost);
-        // Byzantine nodes fall silent in every other run, and go on lying in the rest.
+        // Byzantine nodes stay connected and keep misbehaving if the seed is odd. Otherwise they are cut off.
         let byzantine_active = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
         others.retain(|id| !(byzantine_active && self.config.liars.plan.is_liar(*id)));
         if self.end_if_too_few_are_left(&healed) {
@@ -92,13 +94,13 @@ impl Engine<'_> {
 
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
     fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
-        let is_short = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
-        if is_short {
+        let lacks_quorum = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
+        if lacks_quorum {
             let ended = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;
             self.phase = Phase::Over;
             self.liveness = Liveness::TooFewLeft { ended };
         }
-        is_short
+        lacks_quorum
     }
 
     /// Gives the healed nodes time to finish their work, now that they have served.
@@ -107,7 +109,8 @@ impl Engine<'_> {
         self.check_settled();
     }
 
-    /// Returns the time of the liveness goal, once for every 3,000 calls. The backlog that faults leave behind can grow with the run.
+    /// Returns the time allowed for unfinished work: the liveness deadline for every 3,000 calls, because a longer run can leave a larger
+    /// backlog.
     fn settles_within(&self) -> Duration {
         self.config.liveness.within.saturating_mul((self.clients.calls / 3_000).max(1) as u32)
     }
@@ -119,12 +122,13 @@ impl Engine<'_> {
             return self.check_convergence();
         };
         let unfinished = |id: &NodeId| Some((*id, self.cluster.unfinished_work(*id)?));
-        if let Some((who, owes)) = healed.iter().find_map(unfinished) {
+        if let Some((node, work)) = healed.iter().find_map(unfinished) {
             if self.now < *until {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
             }
-            self.liveness = Liveness::Unsettled { core: std::mem::take(healed), who, owes, within };
+            self.liveness =
+                Liveness::Unsettled { core: std::mem::take(healed), who: node, owes: work, within };
             self.phase = Phase::Over;
         } else if self.cluster.must_converge() {
             let healed = std::mem::take(healed);
@@ -138,17 +142,17 @@ impl Engine<'_> {
     fn heal_the_others(&mut self, healed: &[NodeId]) {
         self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
         self.links.cuts = Cuts::none(self.config.nodes);
-        let is_back =
+        let is_to_be_healed =
             |id: &NodeId| !healed.contains(id) && !self.servers[node_index(*id)].has_failed_for_good;
-        let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
+        let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_to_be_healed).collect();
         if !others.is_empty() {
             self.heal_nodes(&others, fault::Phase::convergence(others.clone()));
         }
         self.check_convergence();
     }
 
-    /// Returns the time of the liveness goal, once for every eight nodes. A node that gossips with one peer at a time needs longer in a
-    /// larger cluster.
+    /// Returns the time allowed for convergence: the liveness deadline for every eight nodes, because gossip with one peer at a time takes
+    /// longer in a larger cluster.
     fn converges_within(&self) -> Duration {
         self.config.liveness.within.saturating_mul(self.config.nodes.div_ceil(8))
     }

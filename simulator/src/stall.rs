@@ -1,4 +1,7 @@
 //! Stalled nodes: those that a fault has paused, or has made slow. Events for such a node wait in the inbox of its [`Stall`], in order.
+//!
+//! Before the engine delivers an event, it asks `must_queue`, and calls `hold` if so. A paused node handles nothing. A slow node handles
+//! one event, and is then busy until its `Event::StepDone`, which moves the next event from the inbox back to the engine's queue.
 use std::collections::VecDeque;
 
 use synod_protocol::fault::FaultKind;
@@ -14,22 +17,22 @@ pub(crate) struct Stall {
     pub(crate) inbox: VecDeque<Event>,
     is_paused: bool,
     /// Present if the node is slow.
-    pace: Option<Pace>,
+    slowdown: Option<Slowdown>,
 }
 
 /// How a slow node works: one step at a time, and each takes time.
 #[derive(Clone)]
-struct Pace {
-    /// Distinguishes this slow phase from others, whose events may still be queued.
-    slow_phase: u64,
-    /// The range of a step's duration. `key` seeds the draws from it, and `steps` counts them.
+struct Slowdown {
+    /// Distinguishes this slowdown from others, whose events may still be queued.
+    slowdown_id: u64,
+    /// The range of a step's duration. `duration_seed` seeds the draws from it, and `steps` counts them.
     step_duration: DrawRange,
-    key: DrawKey,
+    duration_seed: DrawKey,
     steps: u64,
     /// A step is in progress.
     is_busy: bool,
-    /// The event that comes up next was taken from the inbox, and the node handles it.
-    takes_next: bool,
+    /// An event has moved from the inbox to the engine's queue. `must_queue` lets it through, although the node counts as busy.
+    admits_next_event: bool,
 }
 
 /// Counters over all nodes, by which the engine skips the checks for stalls while there is none.
@@ -37,9 +40,9 @@ struct Pace {
 pub(crate) struct Stalls {
     /// How many nodes are paused or slow.
     stalled_nodes: usize,
-    /// How many slow phases have begun in this run.
-    slow_phases: u64,
-    /// How many events have waited for a node and then happened at once. A long backlog does not mean that time stands still.
+    /// How many slowdowns have begun in this run.
+    slowdowns_begun: u64,
+    /// How many held events were released in bulk. They share one instant, and the check for a run whose time stands still allows for them.
     pub(crate) released: u64,
 }
 
@@ -61,38 +64,38 @@ impl Engine<'_> {
         let server = &mut self.servers[node_index(id)];
         let stall = server.stall.get_or_insert_with(|| {
             self.stalls.stalled_nodes += 1;
-            Box::new(Stall { inbox: VecDeque::new(), is_paused, pace: None })
+            Box::new(Stall { inbox: VecDeque::new(), is_paused, slowdown: None })
         });
         let pause_has_ended = stall.is_paused && !is_paused;
         stall.is_paused = is_paused;
         if !is_slow {
-            stall.pace = None;
+            stall.slowdown = None;
             return;
         }
-        let pace = stall.pace.get_or_insert_with(|| {
-            self.stalls.slow_phases += 1;
-            let key = DrawKey::new(self.config.seed, Site::Pace, id.0.into(), server.incarnation);
+        let slowdown = stall.slowdown.get_or_insert_with(|| {
+            self.stalls.slowdowns_begun += 1;
+            let duration_seed = DrawKey::new(self.config.seed, Site::Pace, id.0.into(), server.incarnation);
             let step_duration = DrawRange::new(&self.config.process.slow_step);
-            Pace {
-                slow_phase: self.stalls.slow_phases,
+            Slowdown {
+                slowdown_id: self.stalls.slowdowns_begun,
                 step_duration,
-                key,
+                duration_seed,
                 steps: 0,
                 is_busy: false,
-                takes_next: false,
+                admits_next_event: false,
             }
         });
         if is_paused {
-            pace.takes_next = false;
-        } else if pause_has_ended && !pace.is_busy {
+            slowdown.admits_next_event = false;
+        } else if pause_has_ended && !slowdown.is_busy {
             // The node handles one by one what arrived during the pause.
-            pace.is_busy = true;
-            let slow_phase = pace.slow_phase;
-            self.step_done(id, slow_phase);
+            slowdown.is_busy = true;
+            let slowdown_id = slowdown.slowdown_id;
+            self.step_done(id, slowdown_id);
         }
     }
 
-    /// Ends a pause or a slow phase. The node handles its whole backlog at once.
+    /// Ends a pause or a slowdown. The node handles its whole backlog at once.
     pub(crate) fn resume(&mut self, id: NodeId) {
         let Some(stall) = self.servers[node_index(id)].stall.take() else { return };
         self.stalls.stalled_nodes -= 1;
@@ -106,19 +109,20 @@ impl Engine<'_> {
     #[cold]
     pub(crate) fn must_queue(&mut self, id: NodeId) -> bool {
         let Some(stall) = &mut self.servers[node_index(id)].stall else { return false };
-        let Some(pace) = stall.pace.as_mut().filter(|_| !stall.is_paused) else { return true };
-        if std::mem::take(&mut pace.takes_next) {
+        let Some(slowdown) = stall.slowdown.as_mut().filter(|_| !stall.is_paused) else { return true };
+        if std::mem::take(&mut slowdown.admits_next_event) {
             return false;
         }
-        if !pace.is_busy {
-            pace.is_busy = true;
-            let done = pace.begin_step(self.now);
-            self.queue.push(done, Event::StepDone(id, pace.slow_phase));
+        if !slowdown.is_busy {
+            slowdown.is_busy = true;
+            let done_at = slowdown.begin_step(self.now);
+            self.queue.push(done_at, Event::StepDone(id, slowdown.slowdown_id));
             return false;
         }
         true
     }
 
+    /// Puts the event into the stalled node's inbox.
     #[cold]
     pub(crate) fn hold(&mut self, id: NodeId, event: Event) {
         if let Some(stall) = &mut self.servers[node_index(id)].stall {
@@ -126,7 +130,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Holds the timer if it is due. It may have been postponed.
+    /// Puts a timer's event into the inbox, unless the timer was reset to a later time.
     #[cold]
     pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
@@ -137,20 +141,24 @@ impl Engine<'_> {
     }
 
     /// A slow node has finished a step, and takes the next event from its inbox unless it is paused.
-    pub(crate) fn step_done(&mut self, id: NodeId, slow_phase: u64) {
+    pub(crate) fn step_done(&mut self, id: NodeId, slowdown_id: u64) {
         let now = self.now;
         let Some(stall) = &mut self.servers[node_index(id)].stall else { return };
-        let Some(pace) = stall.pace.as_mut().filter(|pace| pace.slow_phase == slow_phase) else { return };
-        let Some(event) = stall.inbox.pop_front_if(|_| !stall.is_paused) else {
-            pace.is_busy = false;
+        let Some(slowdown) = stall.slowdown.as_mut().filter(|slowdown| slowdown.slowdown_id == slowdown_id)
+        else {
             return;
         };
-        let done = pace.begin_step(now);
-        self.queue.push(done, Event::StepDone(id, slow_phase));
+        let Some(event) = stall.inbox.pop_front_if(|_| !stall.is_paused) else {
+            slowdown.is_busy = false;
+            return;
+        };
+        let done_at = slowdown.begin_step(now);
+        self.queue.push(done_at, Event::StepDone(id, slowdown_id));
         let is_queued = self.requeue(event);
-        if let Some(pace) = self.servers[node_index(id)].stall.as_mut().and_then(|stall| stall.pace.as_mut())
+        if let Some(slowdown) =
+            self.servers[node_index(id)].stall.as_mut().and_then(|stall| stall.slowdown.as_mut())
         {
-            pace.takes_next = is_queued;
+            slowdown.admits_next_event = is_queued;
         }
     }
 
@@ -165,10 +173,10 @@ impl Engine<'_> {
     }
 }
 
-impl Pace {
+impl Slowdown {
     /// Returns the end time of a step that begins now.
     fn begin_step(&mut self, now: Time) -> Time {
         self.steps += 1;
-        Time(now.0 + self.step_duration.at(self.key.bits(self.steps)).max(1))
+        Time(now.0 + self.step_duration.at(self.duration_seed.bits(self.steps)).max(1))
     }
 }

@@ -1,8 +1,8 @@
-//! HTML timelines: the annotations that an algorithm adds to its traces, and the timeline of a counterexample.
+//! Adds an algorithm's annotations to the HTML timeline of a run (`Film`), and builds the timeline of a counterexample.
 //!
-//! `Film` is the timeline. Its `Interpreter` supplies, for each step, a caption, the node's role, the TLA+ actions, and the node's
-//! contents as rows of cells (`holds`). A view is the part of a node's state that the trace records. A lecture is the small run of `synod
-//! run --lecture`, whose timeline starts at the step that `opens_lecture` marks.
+//! The timeline knows no algorithm, and passes each JSON line of a trace to `TypedInterpreter::step`. That method decodes the line, and
+//! returns the node's role and the step's TLA+ actions. The timeline then fetches the step's other annotations, such as its caption,
+//! through the remaining methods of `Interpreter`.
 use std::{fmt, mem};
 
 use serde_json::Value as Json;
@@ -36,22 +36,26 @@ mod tests;
 const MAX_CAPTIONS: usize = 3;
 
 /// The functions that map a step to the actions of a spec.
-struct Spec<N: Node> {
+struct SpecMapping<N: Node> {
     module_of: fn(&str) -> &'static str,
+    /// Returns a step's actions as JSON, each with the index of the effect at which it begins.
     actions: fn(&Done<'_, N>) -> Vec<(usize, Json)>,
 }
 
 /// Reads the lines of a trace with the types of the algorithm.
 struct TypedInterpreter<A: Simulated> {
+    /// The algorithm's own way to name a node's role, if it has one.
     roles: Option<Box<dyn Roles<A::Node>>>,
+    /// The algorithm's own wording for events, messages and calls, if it has one.
     captions: Option<Box<dyn Captions<A::Node>>>,
-    /// This gives the roles of an algorithm that has no [`Roles`], and the captions of one that has no [`Captions`].
+    /// This tracker of elections is the fallback for `roles` and `captions`.
     leaders: Leaders,
     /// `None`: there is no spec.
-    spec: Option<Spec<A::Node>>,
-    /// The latest view of each node.
+    spec: Option<SpecMapping<A::Node>>,
+    /// The state that the trace last recorded for each node.
     views: Vec<Option<<A::Node as Node>::View>>,
-    /// `None`: the algorithm does not say what its nodes hold, or the trace does not say how they were configured.
+    /// Copies of the nodes, rebuilt from the trace to show their contents, such as logs. This is `None` if the algorithm shows no
+    /// contents, or the trace lacks the nodes' configuration.
     replicas: Option<Replicas<A::Node>>,
     /// The configuration of the run, as the trace has it.
     config: Json,
@@ -61,8 +65,9 @@ struct TypedInterpreter<A: Simulated> {
     sentences: Option<String>,
     /// The contents of the node after the last step.
     rows: Vec<Row>,
-    /// The marks that the last step adds to snapshots.
+    /// The last step's part in distributed snapshots, such as Chandy and Lamport's.
     snapshots: Vec<InSnapshot>,
+    /// Whether the timeline of `synod run --lecture` should open at the last step.
     opens_lecture: bool,
 }
 
@@ -81,7 +86,7 @@ pub(crate) fn interpreter<A: Simulated>(header: &Header) -> Option<Box<dyn Inter
 pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<dyn Interpreter>> {
     Some(Box::new(TypedInterpreter::<A>::new(
         header,
-        Some(Spec { module_of: A::module_of, actions: A::actions }),
+        Some(SpecMapping { module_of: A::module_of, actions: A::actions }),
     )))
 }
 
@@ -102,38 +107,38 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
             return Interpretation::default();
         }
         let actions = self.actions(id, &step);
-        let renamed = A::renamed(&step.what);
+        let event_labels = A::renamed(&step.what);
         if let Some(captions) = &mut self.captions {
             captions.note(id, &step);
             self.snapshots = captions.snapshots(&step);
             self.opens_lecture = captions.opens_lecture(&step);
         }
         self.leaders.watch(&step);
-        let mut captions = Vec::new();
-        let mut phrases = Vec::new();
+        let mut event_captions = Vec::new();
+        let mut sentence_parts = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
                 let note = A::describe(event);
-                let is_described = note != Note::default();
-                let described = self.leaders.caption(step.at, id, note);
-                captions.extend(match &mut self.captions {
+                let has_note = note != Note::default();
+                let caption_from_note = self.leaders.caption(step.at, id, note);
+                event_captions.extend(match &mut self.captions {
                     Some(captions) => {
                         let caption = captions.event(id, &step, event);
-                        phrases.extend(captions.phrase(&step, event, caption.as_deref()));
+                        sentence_parts.extend(captions.phrase(&step, event, caption.as_deref()));
                         caption
                     }
-                    None if is_described => described,
+                    None if has_note => caption_from_note,
                     None => A::caption(event),
                 });
             }
         }
-        self.caption = join_captions(captions);
-        self.sentences = sentences::join(id, phrases);
+        self.caption = join_captions(event_captions);
+        self.sentences = sentences::join(id, sentence_parts);
         let role = match &mut self.roles {
             Some(roles) => roles.role(id, &step),
             None => self.leaders.role(id).filter(|_| !has_role_in_view(&json)),
         };
-        Interpretation { role, actions, renamed }
+        Interpretation { role, actions, renamed: event_labels }
     }
 
     fn caption(&mut self) -> Option<String> {
@@ -164,6 +169,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         mem::take(&mut self.opens_lecture)
     }
 
+    /// Returns the node's contents after the last step, as rows of cells.
     fn holds(&mut self) -> Option<Vec<Row>> {
         self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
     }
@@ -190,12 +196,12 @@ fn join_captions(mut captions: Vec<String>) -> Option<String> {
         captions.truncate(MAX_CAPTIONS);
         captions.push("…".to_owned());
     }
-    let between = if captions.iter().any(|caption| caption.contains([',', ':'])) { "; " } else { ", " };
-    (!captions.is_empty()).then(|| captions.join(between))
+    let separator = if captions.iter().any(|caption| caption.contains([',', ':'])) { "; " } else { ", " };
+    (!captions.is_empty()).then(|| captions.join(separator))
 }
 
 impl<A: Simulated> TypedInterpreter<A> {
-    fn new(header: &Header, spec: Option<Spec<A::Node>>) -> Self {
+    fn new(header: &Header, spec: Option<SpecMapping<A::Node>>) -> Self {
         let replicas = A::holds().and_then(|holds| {
             let config = from_json(&header.node_config).ok()?;
             A::validate(&config, header.members()).ok()?;
@@ -261,12 +267,12 @@ fn qualified_names(
 impl Counterexample {
     /// Returns the timeline as a self-contained HTML page, which opens at the violation.
     pub fn film(&self, subject: &Subject) -> String {
-        page_of(self.timeline(subject))
+        to_html(self.timeline(subject))
     }
 
     /// Returns the timeline of a violation that a replay does not detect, such as one that a course exercise's tests found.
     pub fn film_as_violated(&self, subject: &Subject) -> String {
-        page_of(self.timeline(subject).map(|film| film.violated(self.violation.clone())))
+        to_html(self.timeline(subject).map(|film| film.violated(self.violation.clone())))
     }
 
     /// Returns the whole run as an SVG picture, for slides or documentation.
@@ -299,7 +305,7 @@ impl Counterexample {
     }
 }
 
-fn page_of(film: Option<Film>) -> String {
+fn to_html(film: Option<Film>) -> String {
     let mut page = Vec::new();
     // Writing to memory cannot fail.
     let _ = film.map(|film| film.write(&mut page));

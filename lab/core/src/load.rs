@@ -1,4 +1,5 @@
-//! The clients' workload, and its parameters: `load.NAME = VALUE`.
+//! `Load` generates the requests of simulated clients. Each algorithm builds one from its `WorkloadParams`, which users set as
+//! `load.NAME = VALUE`. This file also has the name prefixes of three other groups of settings.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -15,18 +16,21 @@ pub(crate) mod compat;
 pub use compat::require_progress_under_load;
 pub(crate) use compat::take_size;
 
-/// The prefix of the settings of the guided search, which change no timed run.
+/// Settings with this prefix tune the coverage-guided search, and do not affect ordinary simulations.
 pub(crate) const SEARCH: &str = "search.";
 
-/// The prefix of the settings of mixed runs, in which nodes differ in their own settings.
+/// Settings with this prefix describe a rolling change of the nodes' configuration.
 pub(crate) const MIXED: &str = "mixed.";
 
-/// The prefix of the settings of the runs in which a replaced disk boots again.
+/// Settings with this prefix control the fault in which a replaced disk boots again.
 pub(crate) const OLD_DISK: &str = "old_disk.";
 
-/// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.
-pub(crate) fn chooses_size(drawn_load: fn(u32, &mut Draws) -> WorkloadParams, nodes: u32) -> bool {
-    take_size(&mut drawn_load(nodes, &mut Draws::new(0, simulator::Site::Swarm, 0, 0))).is_some()
+/// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other sizes. `draw_params` is the
+/// algorithm's generator of workload parameters, and one sample shows whether they include a size.
+pub(crate) fn chooses_size(draw_params: fn(u32, &mut Draws) -> WorkloadParams, nodes: u32) -> bool {
+    let mut any_draws = Draws::new(0, simulator::Site::Swarm, 0, 0);
+    let mut sample = draw_params(nodes, &mut any_draws);
+    take_size(&mut sample).is_some()
 }
 
 /// Generates a client's `nth` request.
@@ -36,6 +40,7 @@ pub(crate) type RequestGenerator<N> =
 /// A workload, which generates the clients' requests.
 pub struct Load<N: Node> {
     generate: Arc<RequestGenerator<N>>,
+    /// This function copies an earlier response into a new request, such as a lock's token into a write.
     repeat: Option<Repeat<N>>,
     /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run. If it is set, clients also
     /// follow redirects in that phase.

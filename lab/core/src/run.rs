@@ -1,6 +1,4 @@
 //! Simulates, summarizes and checks one run for `synod run`: [`run`] sets up the observers, and returns a [`Run`].
-//!
-//! `Storyteller` is the observer that collects the main events into a list of lines, a `Story`.
 use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
@@ -44,7 +42,7 @@ pub struct Run {
     pub after_the_heal: String,
     /// The name of the consistency guarantee, and its verdict.
     pub promise: (&'static str, Judged),
-    /// The name of the property that a run violates if it breaks this promise.
+    /// The property name under which a violation of that guarantee is reported.
     pub property: &'static str,
     /// The history of the clients' calls.
     pub history: History,
@@ -108,8 +106,8 @@ pub fn spread_calls(config: &mut Config) {
 ///
 /// # Errors
 /// Fails if a setting is invalid, or the algorithm needs more nodes.
-pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Result<Value, String> {
-    for (name, value) in set.iter().filter(|setting| !node_knobs::is_of_nodes(setting)) {
+pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override]) -> Result<Value, String> {
+    for (name, value) in overrides.iter().filter(|setting| !node_knobs::is_of_nodes(setting)) {
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
     check_size(subject, config)?;
@@ -117,11 +115,11 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
-    let node = node_knobs::turned(subject, config, set)?;
+    let node_settings = node_knobs::turned(subject, config, overrides)?;
     // A run may restart nodes with changed settings. This validates those.
-    subject.table().mixing.new_settings(config, &node)?;
-    config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));
-    Ok(node)
+    subject.table().mixing.new_settings(config, &node_settings)?;
+    config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node_settings));
+    Ok(node_settings)
 }
 
 /// Refuses a cluster that is too small for the algorithm, or larger than any run may be. Settings and scenarios can ask for both.
@@ -143,18 +141,22 @@ pub const EVENTS_PER_PROGRESS: u64 = 1 << 16;
 #[inline(never)]
 pub fn run<A: Simulated>(
     config: &Config,
-    node: &Value,
+    node_settings: &Value,
     verbose: bool,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
+    // This observer collects the run's notable events, such as elections, for the printed summary.
     let main_events =
         WithFirstEvents { collector: Storyteller::new(A::summary(), verbose), describe: A::describe };
-    let counters = (Counting::new(A::sometimes()), Counter::new(config, A::count, A::takes_effect));
-    let causes = (FaultPeriods::default(), ShortTimers::new(config));
+    let coverage = Counting::new(A::sometimes());
+    let time_series = Counter::new(config, A::count, A::takes_effect);
+    let counters = (coverage, time_series);
+    // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a round trip.
+    let diagnostics = (FaultPeriods::default(), ShortTimers::new(config));
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
     // A pair of observers is an observer, hence the nesting.
-    let observers = RefCell::new(((main_events, counters), (causes, checks)));
-    let node_config = node_config_from_json::<A>(node);
+    let observers = RefCell::new(((main_events, counters), (diagnostics, checks)));
+    let node_config = node_config_from_json::<A>(node_settings);
     let properties = Properties::of::<A>(&node_config);
     let mut simulation = simulation::<A>(config, node_config, &observers)?;
     let mut events = 0u64;
@@ -167,27 +169,29 @@ pub fn run<A: Simulated>(
     let outage = simulation.longest_outage();
     let finished = simulation.finish();
     let outcome = &finished.outcome;
-    let ((WithFirstEvents { collector, .. }, (mut coverage, time_series)), (causes, (invariants, _))) =
+    let ((WithFirstEvents { collector, .. }, (mut coverage, time_series)), (diagnostics, (invariants, _))) =
         observers.into_inner();
-    let (fault_periods, short_timers) = causes;
+    let (fault_periods, short_timers) = diagnostics;
     let (events_summary, algorithm_summary) =
         collector.finish(outcome.end, time_series.builder.finish(outcome.end));
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
+    // Check the history against the consistency guarantee that the algorithm promises, such as linearizability.
     let promise = A::promise();
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
-    let (result, anomalies) =
+    let (history_verdict, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut coverage.tally);
     let findings = RunFindings {
-        verdicts: properties
-            .verdicts(&RunEnd::of(config, &finished), Some(&result), &|name| invariants.not_checked(name)),
+        verdicts: properties.verdicts(&RunEnd::of(config, &finished), Some(&history_verdict), &|name| {
+            invariants.not_checked(name)
+        }),
         longest_outage: outage.map(|period| fault_periods.explain(period, config)),
         reached_step_limit: config.has_stopped(&outcome.counts, outcome.end),
     };
     let outcome = finished.outcome;
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);
     if outcome.liveness.is_stuck() || outcome.liveness.is_overloaded(&config.liveness) {
-        after_the_heal.extend(short_timers.hint(config, node).map(|hint| format!("; {hint}")));
+        after_the_heal.extend(short_timers.hint(config, node_settings).map(|hint| format!("; {hint}")));
     }
     let run = Run {
         story: events_summary,
@@ -196,7 +200,7 @@ pub fn run<A: Simulated>(
         violation: outcome.violation,
         after_the_heal,
         liveness: outcome.liveness,
-        promise: (promise.name(), result),
+        promise: (promise.name(), history_verdict),
         property: promise.property(),
         history,
         counts: outcome.counts,

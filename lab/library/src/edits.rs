@@ -1,18 +1,23 @@
 //! Checks that the replicas of a data type keep the edits that they have acknowledged.
 //!
 //! A replica's version is a map of counters, such as a version vector. An edit raises some counters, and a replica includes that edit if
-//! its own counts are at least as high. `Hosted` is the simulated node around a replica, and `observed.nodes` is the cluster's size.
+//! its own counts are at least as high. `AcknowledgedEdits` observes the run, and `find_lost_edit` inspects the simulated nodes
+//! (`Hosted`) at its end.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_lab_core::protocol::{Answer, Nodes, Observer, Step, StepKind, Violation};
 
 use crate::{checks::Agreement, data::Response, disk::lock, node::Hosted};
 
+type NodeNumber = u64;
+type CounterId = u64;
+type Version = BTreeMap<CounterId, u64>;
+
 /// The greatest count that a client saw acknowledged, by the node that made the edit and the counter.
-pub(crate) type Acknowledged = Arc<BTreeMap<(u64, u64), u64>>;
+pub(crate) type Acknowledged = Arc<BTreeMap<(NodeNumber, CounterId), u64>>;
 
 /// Returns the counters of a version that an edit has raised, with their new counts.
-pub(crate) fn raised_counters(before: &BTreeMap<u64, u64>, after: BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
+pub(crate) fn raised_counters(before: &Version, after: Version) -> Vec<(CounterId, u64)> {
     after.into_iter().filter(|(counter, count)| *count > before.get(counter).copied().unwrap_or(0)).collect()
 }
 
@@ -21,8 +26,8 @@ pub(crate) fn raised_counters(before: &BTreeMap<u64, u64>, after: BTreeMap<u64, 
 pub(crate) struct AcknowledgedEdits {
     acknowledged: Acknowledged,
     /// This observer is used only to forward the violations that a node detects itself.
-    agreement: Agreement,
-    is_a_node_gone: bool,
+    node_checks: Agreement,
+    has_permanent_failure: bool,
 }
 
 impl Observer<Hosted> for AcknowledgedEdits {
@@ -41,12 +46,12 @@ impl Observer<Hosted> for AcknowledgedEdits {
                 lock(&node.acknowledged).clone_from(&self.acknowledged);
             }
         }
-        self.is_a_node_gone |= matches!(step.what, StepKind::Ended { .. });
-        self.agreement.observe(step, nodes)
+        self.has_permanent_failure |= matches!(step.what, StepKind::Ended { .. });
+        self.node_checks.observe(step, nodes)
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
-        (property == synod_lab_core::simulator::CONVERGENCE && self.is_a_node_gone).then(|| {
+        (property == synod_lab_core::simulator::CONVERGENCE && self.has_permanent_failure).then(|| {
             "a node failed permanently, so the others were compared, but not searched for lost edits".into()
         })
     }
@@ -55,13 +60,14 @@ impl Observer<Hosted> for AcknowledgedEdits {
 /// Names a node that lacks an acknowledged edit. A node that failed permanently may have lost edits on which those of others depend, so
 /// such a run is not checked.
 pub(crate) fn find_lost_edit(nodes: Nodes<'_, Hosted>) -> Option<String> {
-    let up = nodes.iter().count() as u64;
-    nodes.iter().filter(|(_, node)| node.observed.nodes == up).find_map(|(id, node)| {
+    let nodes_up = nodes.iter().count() as u64;
+    let cluster_size = |node: &Hosted| node.observed.nodes;
+    nodes.iter().filter(|(_, node)| cluster_size(node) == nodes_up).find_map(|(id, node)| {
         lock(&node.acknowledged).iter().find_map(|(&(origin, counter), &count)| {
-            let has = node.observed.version.get(&counter).copied().unwrap_or(0);
-            (has < count).then(|| {
+            let actual = node.observed.version.get(&counter).copied().unwrap_or(0);
+            (actual < count).then(|| {
                 format!(
-                    "{id} lacks an edit that n{origin} acknowledged: the edit raised counter {counter} to {count}, and {id} has {has}"
+                    "{id} lacks an edit that n{origin} acknowledged: the edit raised counter {counter} to {count}, and {id} has {actual}"
                 )
             })
         })

@@ -1,8 +1,12 @@
-//! Writes the output folder of a Maelstrom test: the history, the plan, the trace, the timeline, the latency chart and the spans.
+//! Writes the output folder of a Maelstrom test.
 //!
-//! The film is the HTML timeline, and `SpanBuilder` converts steps to OpenTelemetry spans. The plan lists the requests and faults for a
-//! replay, and `lin.jsonl` is the history for `synod lin`. `trace.excerpt(max, step, lead)` selects the first `max` steps, or, if these
-//! do not reach `step`, a window that starts `lead` steps before it.
+//! | file | contents |
+//! |---|---|
+//! | `history.jsonl`, `lin.jsonl` | the clients' calls; the same as input for `synod lin` |
+//! | `plan.json` | the requests and faults, from which the run can be replayed |
+//! | `trace.jsonl`, `film.html` | the steps of the run, or an excerpt of a long one; their HTML timeline |
+//! | `spans.*.json` | the start of the run as OpenTelemetry spans |
+//! | `latency.svg` | a chart of the calls' latencies |
 use std::{
     fs::{self, File},
     io::{self, BufWriter, Read, Seek, SeekFrom, Write},
@@ -26,6 +30,7 @@ use crate::{
 
 /// The subfolder for the files of the shrunk run.
 pub(crate) const SHRUNK: &str = "shrunk";
+/// The subfolder for the nodes' logs during the shrinker's trial runs.
 pub(crate) const SCRATCH: &str = ".synod-scratch";
 pub(crate) const LOGS: &str = "node-logs";
 pub(crate) const RESULTS: &str = "results.json";
@@ -64,6 +69,7 @@ pub(crate) fn prepare(folder: &Path) -> io::Result<PathBuf> {
     Ok(logs)
 }
 
+/// Creates a file in the folder, and fills it by calling `write`.
 pub(crate) fn create(
     folder: &Path,
     name: &str,
@@ -80,6 +86,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> io::Error {
     io::Error::other(format!("{} cannot be written: {error}; name another folder with --out", path.display()))
 }
 
+/// Writes all files of a checked run, except `results.json` and the nodes' logs.
 pub(crate) fn write(
     test: &Test,
     result @ CheckedRun { plan, run, findings, verdict, .. }: &CheckedRun,
@@ -128,24 +135,29 @@ pub(crate) fn write(
         trace.names.len() as u32,
         config,
     );
-    let max = if *verdict == Verdict::Valid { MAX_STEPS_IF_VALID } else { MAX_STEPS };
-    let violation = result.violated_at().and_then(|at| trace.step_at(at));
+    let max_steps = if *verdict == Verdict::Valid { MAX_STEPS_IF_VALID } else { MAX_STEPS };
+    let violation_step = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
-    let window = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
-        Some(step) => trace.excerpt(max, step, max - MARGIN),
-        None => trace.excerpt(max, first_fault.unwrap_or(0), MARGIN),
+    let early_end_step = || run.broken.as_ref().and_then(|_| trace.step_at(run.length));
+    // The window has the first steps of the run. If those miss the step of interest, it ends just after the failure, or else begins just
+    // before the first fault.
+    let window = match violation_step.or_else(early_end_step) {
+        Some(step) => trace.excerpt(max_steps, step, max_steps - MARGIN),
+        None => trace.excerpt(max_steps, first_fault.unwrap_or(0), MARGIN),
     };
-    let whole = trace_file_bytes(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
-    create(folder, trace_file, &|out| out.write_all(&whole))?;
+    let window_trace =
+        trace_file_bytes(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
+    create(folder, trace_file, &|out| out.write_all(&window_trace))?;
 
-    // The timeline treats its last step as the violation, so its trace ends there. A length of 0 omits the marker for the steps that
+    // The timeline treats its last step as the violation, so its trace ends there. A total of 0 omits the marker for the steps that
     // follow.
-    let cut = violation.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
-    let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
+    let trace_to_violation =
+        violation_step.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
+    let lines = trace_to_violation.transpose().map_err(io::Error::other)?.unwrap_or(window_trace);
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     if let Some(finding) = findings.violations.first() {
-        let violated = if violation.is_some() { Film::violated } else { Film::violated_somewhere };
+        let violated = if violation_step.is_some() { Film::violated } else { Film::violated_somewhere };
         film =
             violated(film, Violation { property: finding.kind.clone().into(), story: finding.text.clone() });
     }
@@ -153,7 +165,8 @@ pub(crate) fn write(
     let film = film.with_chart(String::from_utf8_lossy(&svg).into(), is_above_timeline);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
     let mut builder = SpanBuilder::new(&header, SpanNames(&trace.names));
-    for step in &trace.steps[trace.excerpt(STEPS_IN_SPANS, 0, 0)] {
+    let first_steps = trace.excerpt(STEPS_IN_SPANS, 0, 0);
+    for step in &trace.steps[first_steps] {
         builder.step_with_fault(step, trace.fault_events.get(&step.number)).map_err(io::Error::other)?;
     }
     let spans = builder.finish();
@@ -161,29 +174,29 @@ pub(crate) fn write(
     create(folder, jaeger, &|out| jaeger_json::write(out, &spans))
 }
 
-/// Returns the trace file of some steps of a run of this length. Of the steps before them, it has those that say which nodes are up and
-/// which faults last.
+/// Encodes the steps in `window` as a trace file, with markers for the omitted ones. Earlier boots, crashes and faults are kept, so that
+/// a reader knows which nodes are up and which faults are active.
 fn trace_file_bytes(
     header: &Header,
     trace: &Trace,
     window: Range<usize>,
-    length: u64,
+    total_steps: u64,
 ) -> Result<Vec<u8>, TraceFileError> {
     let mut writer = Writer::new(Vec::new(), header)?;
-    let mut next = 0;
+    let mut next_step_number = 0;
     for (index, step) in trace.steps[..window.end].iter().enumerate() {
         let has_lasting_effect =
             matches!(step.what, StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Fault { .. });
         if has_lasting_effect || index >= window.start {
-            if step.number > next {
-                writer.leave_out(step.number - next)?;
+            if step.number > next_step_number {
+                writer.leave_out(step.number - next_step_number)?;
             }
             writer.step_with_fault(step, trace.fault_events.get(&step.number))?;
-            next = step.number + 1;
+            next_step_number = step.number + 1;
         }
     }
-    if length > next {
-        writer.leave_out(length - next)?;
+    if total_steps > next_step_number {
+        writer.leave_out(total_steps - next_step_number)?;
     }
     writer.finish()
 }

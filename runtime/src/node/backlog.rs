@@ -1,8 +1,11 @@
-//! Admission control: measures how fast the algorithm works off its calls, and says when a new one would miss its deadline.
+//! Admission control for a real node: estimates how long a new call would wait, so that the node can refuse one that would time out.
 //!
-//! The node measures in *rounds*. A round watches the calls that were open at its start, and ends when all are answered, or after
-//! [`ROUND`] if some are. Later calls do not count, so quick reads cannot hide a queue of writes. A round that leaves calls over shows
-//! a standing queue, and only then does the node refuse calls. A burst that drains at once shows none, and a stall ends no round.
+//! The node measures its throughput in rounds. A round watches only the calls that were open at its start, so that quick later reads cannot
+//! hide a queue of writes. The round ends when all watched calls are answered, or after [`ROUND`] if at least one is.
+//!
+//! If watched calls are left over, the node has a standing queue, and only then does it refuse calls. For example, if 10 of 50 calls are
+//! answered in 100 ms, each takes 10 ms, and a new call would wait 400 ms behind the other 40. A burst that drains within a round is no
+//! overload, and neither is a stall in which nothing is answered.
 //!
 //! A call that a later write has overtaken does not count as queued: the algorithm has dropped it, or it waits by design, as for a job or a
 //! lock.
@@ -24,8 +27,8 @@ pub(super) struct Backlog {
     /// When each call was admitted, and in which round.
     open: HashMap<Caller, (Instant, u64)>,
     round: Round,
-    /// The time and the answers of the past rounds, each round weighing a quarter less than the next. Answers come in batches, so one
-    /// round alone says little.
+    /// The total duration and the answers of past rounds, as exponentially decaying sums. Answers come in batches, so one round alone
+    /// would be a poor estimate.
     busy_time: Duration,
     answers: f64,
     overloaded_until: Instant,
@@ -42,6 +45,7 @@ struct Round {
     newest_write: Option<Instant>,
     /// The algorithm has answered some call, watched or not.
     has_progressed: bool,
+    /// The node has refused a call during this round.
     has_refused: bool,
 }
 
@@ -78,6 +82,13 @@ impl Backlog {
 
     /// Returns how long a new call would wait, or `None` if there is no standing queue, or the queue does not move.
     pub(super) fn expected_wait(&mut self, now: Instant) -> Option<Duration> {
+        self.end_round_if_due(now);
+        // The wait is the average time per answer, times the open calls.
+        (now < self.overloaded_until).then(|| self.busy_time.mul_f64(self.open.len() as f64 / self.answers))
+    }
+
+    /// Adds a finished round to the estimate of the throughput, and begins the next round.
+    fn end_round_if_due(&mut self, now: Instant) {
         let Round {
             number,
             began,
@@ -107,8 +118,6 @@ impl Backlog {
             }
             self.round = Round::new(number + 1, self.open.len(), now);
         }
-        // The wait is the average time per answer, times the open calls.
-        (now < self.overloaded_until).then(|| self.busy_time.mul_f64(self.open.len() as f64 / self.answers))
     }
 
     pub(super) fn on_refusal(&mut self) {
@@ -135,7 +144,7 @@ impl Backlog {
 
     /// Forgets the calls that are older than `age`, because an algorithm may drop a call without an answer.
     pub(super) fn forget_older_than(&mut self, age: Duration, now: Instant) {
-        for (_, (_, round)) in self.open.extract_if(|_, (since, _)| now - *since > age) {
+        for (_, (_, round)) in self.open.extract_if(|_, (admitted, _)| now - *admitted > age) {
             self.round.unanswered -= usize::from(round < self.round.number);
         }
     }

@@ -1,7 +1,8 @@
-//! Converts a log in which an earlier release has identified a user's fields and variants by position.
+//! Migrates a node's write-ahead log from the encoding of an earlier release to the current one, at the first boot after an upgrade.
 //!
-//! Such a log would change its meaning with the user's types, so the first boot replaces it by a snapshot with names. Nothing shows
-//! whether the types have already changed, so the old files are kept.
+//! The old encoding identifies fields and enum variants by position, so reordering them in a user's state machine would silently change the
+//! stored data. The migration replaces the log by a snapshot that identifies them by name. The node cannot tell whether the types were
+//! reordered already, so it keeps a copy of the old files.
 use std::{fs, io, path::Path};
 
 use synod_runtime_driver::Parts;
@@ -11,15 +12,20 @@ use crate::{Error, backup::archive::log_files, warn};
 
 const OLD_FILES_FOLDER: &str = "before-names";
 
-/// Returns the length of the new snapshot, or `None` if the state cannot be encoded.
-pub(super) fn convert(log: &mut Log, data: &Path, mut parts: Parts) -> Result<Option<u64>, Error> {
-    let kept = data.join(OLD_FILES_FOLDER);
-    keep_copy(data, &kept).map_err(Error::file(&kept))?;
-    let written = log.begin_snapshot()?.write_in_parts(&mut parts);
+/// Backs up the log, and replaces it by a snapshot of `encoded_state`. Returns the length of the snapshot, or `None` if it could not be
+/// encoded or written.
+pub(super) fn convert(
+    log: &mut Log,
+    data_folder: &Path,
+    mut encoded_state: Parts,
+) -> Result<Option<u64>, Error> {
+    let backup_folder = data_folder.join(OLD_FILES_FOLDER);
+    back_up_log_files(data_folder, &backup_folder).map_err(Error::file(&backup_folder))?;
+    let written = log.begin_snapshot()?.write_in_parts(&mut encoded_state);
     match &written {
         Ok(_) => tracing::info!(
             "the log is converted, and now identifies fields and variants by name. {} has the old files; delete it when the data is right",
-            kept.display()
+            backup_folder.display()
         ),
         Err(error) => warn(&format!(
             "the log is not converted, and still identifies fields and variants by position, so reorder none: {error}"
@@ -28,19 +34,19 @@ pub(super) fn convert(log: &mut Log, data: &Path, mut parts: Parts) -> Result<Op
     Ok(written.ok())
 }
 
-/// The copy gets its name when it is complete, so that a boot after a crash makes it again or leaves it alone.
-fn keep_copy(data: &Path, kept: &Path) -> io::Result<()> {
-    if kept.exists() {
+/// Copies the files, unless an earlier boot has done so. The folder is renamed last, so a crash cannot leave an incomplete backup.
+fn back_up_log_files(data_folder: &Path, backup_folder: &Path) -> io::Result<()> {
+    if backup_folder.exists() {
         return Ok(());
     }
-    let partial = kept.with_extension("new");
-    fs::create_dir_all(&partial)?;
-    for name in log_files(data)? {
-        fs::copy(data.join(&name), partial.join(&name))?;
-        fs::OpenOptions::new().write(true).open(partial.join(&name))?.sync_all()?;
+    let temp_folder = backup_folder.with_extension("new");
+    fs::create_dir_all(&temp_folder)?;
+    for name in log_files(data_folder)? {
+        fs::copy(data_folder.join(&name), temp_folder.join(&name))?;
+        fs::OpenOptions::new().write(true).open(temp_folder.join(&name))?.sync_all()?;
     }
     if cfg!(unix) {
-        fs::File::open(&partial)?.sync_all()?;
+        fs::File::open(&temp_folder)?.sync_all()?;
     }
-    fs::rename(partial, kept)
+    fs::rename(temp_folder, backup_folder)
 }

@@ -9,47 +9,49 @@ use crate::{Error, flush_log};
 /// The process exits this long after the signal. That loses nothing, because the node survives a crash at any moment.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Listens until the result is dropped.
+const EXIT_ENVIRONMENT_ERROR: i32 = 10;
+
+/// Starts the thread, which asks the event loop to stop when a signal comes. Dropping the returned guard ends the thread.
 pub(super) fn listen(
-    control: mpsc::UnboundedSender<Control>,
+    event_loop: mpsc::UnboundedSender<Control>,
     ends_with_stdin: bool,
 ) -> Result<oneshot::Sender<()>, Error> {
     let setup_error = |error| Error::Machine(format!("signals cannot be handled: {error}"));
     let runtime = crate::runtime()?;
-    let (stop, mut stops) = mpsc::unbounded_channel();
-    let (running, ended) = oneshot::channel();
+    let (stop_sender, mut stop_requests) = mpsc::unbounded_channel();
+    let (guard, guard_dropped) = oneshot::channel();
     #[cfg(unix)]
     for kind in [tokio::signal::unix::SignalKind::terminate(), tokio::signal::unix::SignalKind::interrupt()] {
-        let _inside = runtime.enter();
+        let _runtime_context = runtime.enter();
         let mut signal = tokio::signal::unix::signal(kind).map_err(setup_error)?;
-        let stop = stop.clone();
-        runtime.spawn(async move { signal.recv().await.map(|()| stop.send(())) });
+        let stop_sender = stop_sender.clone();
+        runtime.spawn(async move { signal.recv().await.map(|()| stop_sender.send(())) });
     }
     if ends_with_stdin {
         thread::spawn(move || {
             let _ = io::copy(&mut io::stdin(), &mut io::sink());
-            let _ = stop.send(());
+            let _ = stop_sender.send(());
         });
     }
-    let overdue = async move {
-        stops.recv().await?;
-        let _ = control.send(Control::Stop);
+    let shutdown_timed_out = async move {
+        stop_requests.recv().await?;
+        let _ = event_loop.send(Control::Stop);
         tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
         Some(())
     };
-    let watch = async move {
+    let watchdog = async move {
         tokio::select! {
-            _ = ended => {}
-            Some(()) = overdue => {
+            _ = guard_dropped => {}
+            Some(()) = shutdown_timed_out => {
                 tracing::error!("the node has not shut down in {SHUTDOWN_TIMEOUT:?}, and exits; does its disk hang?");
                 flush_log();
-                process::exit(10);
+                process::exit(EXIT_ENVIRONMENT_ERROR);
             }
         }
     };
     thread::Builder::new()
         .name("signals".into())
-        .spawn(move || runtime.block_on(watch))
+        .spawn(move || runtime.block_on(watchdog))
         .map_err(setup_error)?;
-    Ok(running)
+    Ok(guard)
 }

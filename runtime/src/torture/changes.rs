@@ -1,4 +1,5 @@
-//! The torture test's legitimate changes of members and settings, which overlap with its faults.
+//! Plays the operator in the torture test, a Jepsen-style test of real processes. While faults are injected, the operator edits the nodes'
+//! settings, and removes, demotes and adds members. A correct cluster must survive all these changes.
 use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
 use synod_protocol::NodeId;
@@ -18,22 +19,22 @@ use crate::{
 pub(super) type Settings = Vec<(String, String)>;
 
 /// The operator gives up a change after this time, and cancels it.
-const TIMEOUT: Duration = Duration::from_secs(3);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(3);
 /// No client of the workload has this number.
 const OPERATOR_CLIENT_ID: u32 = (u32::MAX >> 1) - 1;
 
 /// Replaces the settings in the nodes' config file. Each node takes them at its next start, so the nodes differ for a while.
 pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Settings) -> Result<(), Error> {
-    const TABLE: &str = "\n[settings]\n";
+    const SETTINGS_HEADER: &str = "\n[settings]\n";
     let path = launch.arguments.iter().skip_while(|it| *it != "--config").nth(1).map(Path::new);
     let path =
         path.ok_or_else(|| Error::Setup("to change settings, start the nodes with --config".into()))?;
     let old = fs::read_to_string(path).map_err(Error::file(path))?;
     let new = Config { settings: [&config.settings[..], changed].concat(), ..config.clone() }.to_toml();
-    let nodes = old.split_once(TABLE).map_or(&*old, |(nodes, _)| nodes);
-    let settings = new.split_once(TABLE).map_or("", |(_, settings)| settings);
+    let nodes = old.split_once(SETTINGS_HEADER).map_or(&*old, |(nodes, _)| nodes);
+    let settings = new.split_once(SETTINGS_HEADER).map_or("", |(_, settings)| settings);
     let temp_path = path.with_extension("new");
-    fs::write(&temp_path, [nodes, TABLE, settings].concat())
+    fs::write(&temp_path, [nodes, SETTINGS_HEADER, settings].concat())
         .and_then(|()| fs::rename(temp_path, path))
         .map_err(Error::file(path))
 }
@@ -61,10 +62,10 @@ impl Role {
 pub(super) struct MemberChanges<'a> {
     config: &'a Config,
     connections: Connections,
-    /// All calls have one session, so a late copy of one has no effect after the next has taken effect.
+    /// All requests share one client session, so the cluster ignores a delayed copy of an earlier request.
     session: Session,
-    /// `None`: the node's last change was not acknowledged.
-    roles: BTreeMap<NodeId, Option<Role>>,
+    /// The role that each node must have, or `None` if that is unknown because its last change was not acknowledged.
+    expected_roles: BTreeMap<NodeId, Option<Role>>,
     /// The call that is under way. Its task returns whether it was acknowledged.
     open_call: Option<(NodeId, Role, JoinHandle<bool>)>,
 }
@@ -76,7 +77,7 @@ impl<'a> MemberChanges<'a> {
             config,
             connections: connections.clone(),
             session,
-            roles: BTreeMap::new(),
+            expected_roles: BTreeMap::new(),
             open_call: None,
         }
     }
@@ -93,34 +94,40 @@ impl<'a> MemberChanges<'a> {
     }
 
     fn non_voters(&self) -> Vec<NodeId> {
-        self.roles.iter().filter(|(_, role)| **role != Some(Role::Voter)).map(|(node, _)| *node).collect()
+        self.expected_roles
+            .iter()
+            .filter(|(_, role)| **role != Some(Role::Voter))
+            .map(|(node, _)| *node)
+            .collect()
     }
 
-    /// Begins to remove or demote `victim`, or to make a node a voter again, and says which. `None`: the cluster is not ready for that.
+    /// Starts a change, and returns its description for the log, or `None` if the cluster is not ready for one. The change demotes or
+    /// removes `victim`. If that node is no voter, or too few voters would remain, the change makes a node a voter again instead.
     pub(super) async fn begin(&mut self, victim: NodeId, demotes: bool) -> Option<String> {
         if self.open_call.is_some() {
             return None;
         }
-        if self.roles.is_empty() {
+        if self.expected_roles.is_empty() {
             let first = self.stable_members().await?;
-            self.roles =
+            self.expected_roles =
                 self.config.nodes.iter().map(|node| (node.id, Some(Role::of(node.id, &first)))).collect();
         }
         let non_voters = self.non_voters();
         let (node, role, what) = if non_voters.contains(&victim) {
             (victim, Role::Voter, "added")
-        } else if non_voters.len() >= self.roles.len() / 2 {
+        } else if non_voters.len() >= self.expected_roles.len() / 2 {
             (*non_voters.first()?, Role::Voter, "added")
         } else if demotes {
             (victim, Role::Learner, "made a learner")
         } else {
             (victim, Role::Removed, "removed")
         };
-        self.call(node, role);
+        self.request_role(node, role);
         Some(format!("{node} is being {what}"))
     }
 
-    fn call(&mut self, node: NodeId, role: Role) {
+    /// Asks the cluster, in a background task, to give the node this role. `finish` awaits the answer.
+    fn request_role(&mut self, node: NodeId, role: Role) {
         let mut edit = EditMembersRequest::default();
         match role {
             Role::Voter => {
@@ -133,7 +140,10 @@ impl<'a> MemberChanges<'a> {
         let session = self.next_session();
         let mut connections = self.connections.clone();
         let call = async move {
-            connections.call(session, &Operation::EditMembers(edit), Instant::now() + TIMEOUT).await.is_ok()
+            connections
+                .call(session, &Operation::EditMembers(edit), Instant::now() + CHANGE_TIMEOUT)
+                .await
+                .is_ok()
         };
         self.open_call = Some((node, role, tokio::spawn(call)));
     }
@@ -142,24 +152,27 @@ impl<'a> MemberChanges<'a> {
     pub(super) async fn finish(&mut self) -> Result<Option<String>, String> {
         let Some((node, role, call)) = self.open_call.take() else { return Ok(None) };
         let is_acknowledged = call.await.expect("a client does not panic");
-        self.roles.insert(node, is_acknowledged.then_some(role));
+        self.expected_roles.insert(node, is_acknowledged.then_some(role));
         if !is_acknowledged {
             let session = self.next_session();
             // Usually nothing is left to cancel.
-            let _ = self.connections.call(session, &Operation::CancelMembers, Instant::now() + TIMEOUT).await;
+            let _ = self
+                .connections
+                .call(session, &Operation::CancelMembers, Instant::now() + CHANGE_TIMEOUT)
+                .await;
             return Ok(Some(format!("the change of {node} was refused, or got no answer")));
         }
         let began = Instant::now();
         // A deposed leader may list earlier members for a moment.
         loop {
             match self.stable_members().await {
-                Some(found) if self.agrees_with(&found) => {
-                    return Ok(Some(format!("the voters are {:?}", found.voters)));
+                Some(actual_roles) if self.agrees_with(&actual_roles) => {
+                    return Ok(Some(format!("the voters are {:?}", actual_roles.voters)));
                 }
                 _ if began.elapsed() < RECOVERY_TIMEOUT => sleep(POLL_INTERVAL).await,
-                Some(found) => {
+                Some(actual_roles) => {
                     return Err(format!(
-                        "an acknowledged change of members is lost: the leader has {found:?}"
+                        "an acknowledged change of members is lost: the leader has {actual_roles:?}"
                     ));
                 }
                 None => return Err(format!("no node leads after the change of {node}")),
@@ -167,11 +180,13 @@ impl<'a> MemberChanges<'a> {
         }
     }
 
-    fn agrees_with(&self, found: &Roles) -> bool {
-        self.roles.iter().all(|(node, role)| role.is_none_or(|role| role == Role::of(*node, found)))
+    fn agrees_with(&self, actual_roles: &Roles) -> bool {
+        self.expected_roles
+            .iter()
+            .all(|(node, role)| role.is_none_or(|role| role == Role::of(*node, actual_roles)))
     }
 
-    /// Makes all nodes voters again. A lost disk needs that, and so does the final check that every node catches up.
+    /// Makes all nodes voters again. The test calls this before it destroys a disk, and before it checks that every node catches up.
     pub(super) async fn restore(&mut self) -> Result<(), String> {
         for node in self.non_voters() {
             let began = Instant::now();
@@ -179,7 +194,7 @@ impl<'a> MemberChanges<'a> {
                 if began.elapsed() > RECOVERY_TIMEOUT {
                     return Err(format!("{node} cannot be made a voter again"));
                 }
-                self.call(node, Role::Voter);
+                self.request_role(node, Role::Voter);
                 self.finish().await?;
                 sleep(POLL_INTERVAL).await;
             }

@@ -1,4 +1,6 @@
 //! The driver of real nodes splits a long message into fragments, each a `Parcel` that the transport takes, and reassembles it.
+//!
+//! The tests carry the parcels between two drivers without a network: fragments one way, and acknowledgements the other.
 use std::{
     thread,
     time::{Duration, Instant},
@@ -9,6 +11,10 @@ use synod_protocol::{Caller, Effects, Never, Node, NodeId, Time, macros::Message
 use synod_runtime::driver::{Machine, Parcel, Setup};
 
 use crate::driver::{CALLER, Outbox, boot};
+
+const SENDER: u32 = 1;
+const RECEIVER: u32 = 2;
+const FIRST_BOOT: u64 = 1;
 
 /// This is just above the 48 MiB from which a message is sent in fragments.
 const LONG_BYTES: usize = 49 << 20;
@@ -36,7 +42,7 @@ impl Node for TextSender {
     }
 
     fn on_request(&mut self, _: Caller, length: &usize, out: &mut Effects<Self>) {
-        out.send(NodeId(2), Text(format!("<{}>", "x".repeat(length - 2))));
+        out.send(NodeId(RECEIVER), Text(format!("<{}>", "x".repeat(length - 2))));
     }
 
     fn on_message(&mut self, _: NodeId, Text(text): &Text, _: &mut Effects<Self>) {
@@ -53,6 +59,7 @@ impl Node for TextSender {
 
 /// A node, and the parcels that it has sent.
 struct TestNode {
+    id: NodeId,
     machine: Box<dyn Machine>,
     outbox: Outbox,
 }
@@ -61,13 +68,22 @@ impl TestNode {
     fn new(id: u32, incarnation: u64) -> TestNode {
         let setup = Setup::<TextSender> { config: (), leads: |_| false, tracer: None };
         let mut outbox = Outbox::default();
-        TestNode { machine: setup.unbooted().boot(boot(id, incarnation, None), &mut outbox), outbox }
+        TestNode {
+            id: NodeId(id),
+            machine: setup.unbooted().boot(boot(id, incarnation, None), &mut outbox),
+            outbox,
+        }
     }
 
     fn send_text(&mut self, length: usize) {
         self.machine
             .request(Time::ZERO, CALLER, &length.to_string(), None, &mut self.outbox)
             .expect("it is a request");
+    }
+
+    /// Advances the driver to this time. The node sets no timers, so the driver asks for a wake-up only during a transfer.
+    fn is_transferring(&mut self, now: Time) -> bool {
+        self.machine.tick(now, &mut self.outbox).is_some()
     }
 
     /// Waits for the thread that encodes a long message.
@@ -83,12 +99,12 @@ impl TestNode {
         panic!("no parcel has left within a minute");
     }
 
-    /// Delivers the output of this node, whose id is `from`, to the other one, and returns whether there was any.
-    fn deliver_to(&mut self, from: u32, to: &mut TestNode) -> bool {
+    /// Delivers the output of this node to the other one, and returns whether there was any.
+    fn deliver_to(&mut self, to: &mut TestNode) -> bool {
         let parcels: Vec<Parcel> = std::mem::take(&mut self.outbox.parcels);
         for parcel in &parcels {
             assert!(parcel.payload.len() < 4 << 20);
-            to.machine.deliver(Time::ZERO, NodeId(from), parcel, &mut to.outbox).expect("it is taken");
+            to.machine.deliver(Time::ZERO, self.id, parcel, &mut to.outbox).expect("it is taken");
         }
         to.machine.tick(Time::ZERO, &mut to.outbox);
         !parcels.is_empty()
@@ -98,33 +114,34 @@ impl TestNode {
 #[test]
 #[ignore = "slow"]
 fn a_long_message_arrives_once_and_short_ones_pass_it() {
-    let mut sender = TestNode::new(1, 1);
-    let mut receiver = TestNode::new(2, 1);
+    let mut sender = TestNode::new(SENDER, FIRST_BOOT);
+    let mut receiver = TestNode::new(RECEIVER, FIRST_BOOT);
     sender.send_text(LONG_BYTES);
     sender.await_parcel(Time::ZERO);
     // This one is dropped, because only one long message at a time is in flight to a peer.
     sender.send_text(LONG_BYTES + 1);
     sender.send_text(9);
-    while sender.deliver_to(1, &mut receiver) && receiver.deliver_to(2, &mut sender) {}
+    while sender.deliver_to(&mut receiver) && receiver.deliver_to(&mut sender) {}
     assert_eq!(receiver.machine.status().view, serde_json::json!([9, LONG_BYTES]));
-    assert_eq!(sender.machine.tick(Time::ZERO, &mut sender.outbox), None, "the transfer is over");
+    assert!(!sender.is_transferring(Time::ZERO), "the transfer is over");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_transfer_ends_when_its_receiver_restarts_or_falls_silent() {
-    let mut sender = TestNode::new(1, 1);
-    let mut receiver = TestNode::new(2, 1);
+    let mut sender = TestNode::new(SENDER, FIRST_BOOT);
+    let mut receiver = TestNode::new(RECEIVER, FIRST_BOOT);
     sender.send_text(LONG_BYTES);
     sender.await_parcel(Time::ZERO);
-    assert!(sender.deliver_to(1, &mut receiver) && receiver.deliver_to(2, &mut sender));
-    receiver = TestNode::new(2, 2);
-    assert!(sender.deliver_to(1, &mut receiver) && receiver.deliver_to(2, &mut sender));
-    assert_eq!(sender.machine.tick(Time::ZERO, &mut sender.outbox), None);
+    assert!(sender.deliver_to(&mut receiver) && receiver.deliver_to(&mut sender));
+    receiver = TestNode::new(RECEIVER, FIRST_BOOT + 1);
+    assert!(sender.deliver_to(&mut receiver) && receiver.deliver_to(&mut sender));
+    assert!(!sender.is_transferring(Time::ZERO));
 
     sender.send_text(LONG_BYTES);
     sender.await_parcel(Time::ZERO);
+    // The sender gives up after ten seconds without an acknowledgement.
     let after = |seconds| Time::ZERO.after(Duration::from_secs(seconds));
-    assert!(sender.machine.tick(after(9), &mut sender.outbox).is_some());
-    assert_eq!(sender.machine.tick(after(10), &mut sender.outbox), None);
+    assert!(sender.is_transferring(after(9)));
+    assert!(!sender.is_transferring(after(10)));
 }

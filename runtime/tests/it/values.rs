@@ -1,7 +1,7 @@
-//! A value that would not survive encoding and decoding never arrives as another one.
+//! A real node refuses to store, send or return a value that would decode as a different value.
 //!
-//! A node encodes the names of fields, but a peer of an earlier release reads only the *compact* form, which has positions. A *typed*
-//! client decodes its answer to the algorithm's type, and gets the empty text in place of a changed value.
+//! The fixture `Emitter` outputs values of an ambiguous serde enum on request. The tests run it without a network, and collect its outputs
+//! in an `Outbox`. Their client, `CALLER`, is connected to n1.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Answer, Caller, Durable, Effects, Loss, Never, Node, NodeId, Time, macros::Message};
 use synod_runtime::driver::{Machine, Parcel, Setup, Wire};
@@ -75,8 +75,11 @@ impl Node for Emitter {
 
 #[derive(Default)]
 struct Outbox {
+    /// The peer runs an earlier release, which reads only the compact encoding, without field names.
     has_old_peer: bool,
+    /// The client decodes answers to the algorithm's type. Such a client gets an empty text in place of an answer that it would misread.
     has_typed_client: bool,
+    /// The encoded messages to peers.
     parcels: Vec<Parcel>,
     answers: Vec<Answer<String>>,
 }
@@ -101,12 +104,15 @@ impl Wire for Outbox {
     }
 }
 
-fn start(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
-    Setup::<Emitter> { config: (), leads: |_| false, tracer: None }.unbooted().boot(boot(id, 1, None), outbox)
+fn boot_emitter(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
+    let setup = Setup::<Emitter> { config: (), leads: |_| false, tracer: None };
+    let incarnation = 1;
+    let recorder = None;
+    setup.unbooted().boot(boot(id, incarnation, recorder), outbox)
 }
 
 fn node_after_request(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
-    let mut node = start(id, outbox);
+    let mut node = boot_emitter(id, outbox);
     node.request(Time::ZERO, CALLER, &format!("{request:?}"), None, outbox).expect("it is a request");
     node
 }
@@ -123,23 +129,29 @@ fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
 fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
     for (has_typed_client, expected) in [(true, ""), (false, "5")] {
         let mut outbox = Outbox { has_typed_client, ..Outbox::default() };
+        // Node 1 answers the client directly, and node 2 sends its answer through node 1.
         node_after_request(1, "reply", &mut outbox);
         node_after_request(2, "reply", &mut outbox);
         let relayed = outbox.parcels.remove(0);
-        start(1, &mut outbox).deliver(Time::ZERO, NodeId(2), &relayed, &mut outbox).expect("it is an answer");
+        boot_emitter(1, &mut outbox)
+            .deliver(Time::ZERO, NodeId(2), &relayed, &mut outbox)
+            .expect("it is an answer");
         assert_eq!(outbox.answers, [Answer::Done(expected.to_owned()), Answer::Done(expected.to_owned())]);
     }
 }
 
 #[test]
 fn an_old_peer_gets_the_compact_form_unless_it_would_misread_that() {
+    // Returns the value that the peer decodes, if any, and whether its encoding was compact.
     let sent = |has_old_peer, request| {
         let mut outbox = Outbox { has_old_peer, ..Outbox::default() };
         node_after_request(1, request, &mut outbox);
         let payload = outbox.parcels.remove(0).payload;
         codec::read::<Value>(&payload).ok().map(|value| (value, codec::is_compact(&payload)))
     };
-    assert_eq!(sent(false, "debit"), Some((Value::Debit(Debit { debit: 5 }), false)));
-    assert_eq!(sent(true, "debit"), None);
-    assert_eq!(sent(true, "credit"), Some((Value::Credit(Credit { credit: 5 }), true)));
+    let (old_peer, current_peer) = (true, false);
+    let (compact, with_names) = (true, false);
+    assert_eq!(sent(current_peer, "debit"), Some((Value::Debit(Debit { debit: 5 }), with_names)));
+    assert_eq!(sent(old_peer, "debit"), None);
+    assert_eq!(sent(old_peer, "credit"), Some((Value::Credit(Credit { credit: 5 }), compact)));
 }

@@ -1,25 +1,26 @@
-//! The records of one node. The engine knows how many of them are durable.
+//! The write-ahead log of one simulated node, as typed records. The simulator's engine tracks how many of them are synced.
 //!
-//! As on a real node, the disk holds the [short form](Node::shortened) of a record, and a boot expands it.
+//! Records collect in a list, and are applied to the durable state only when the node boots. If faults can damage bytes, the records are
+//! also encoded into a `ByteStore`, and a boot compares what it decodes from there with what was written.
 //!
-//! Records are the entries of the write-ahead log, and folding applies them to the durable state. A short form is a compact stand-in for
-//! a record that can be recomputed from earlier ones, such as a snapshot.
+//! A record that can be recomputed from earlier ones, such as a snapshot, may have a [short form](Node::shortened). As on a real node, the
+//! disk holds that form, and a boot expands it.
 use synod_protocol::{Durable, Node, NodeId, Violation};
 
 use crate::cluster::ReadBack;
 use crate::store::{ByteStore, Damage, Failure, Recovered};
 
-const READ_BACK: &str = "Records are read back as they were written";
+const READ_BACK_PROPERTY: &str = "Records are read back as they were written";
 
 #[derive(Clone)]
 pub(super) struct Records<N: Node> {
-    /// The state built from the first `folded` records.
+    /// The state built from the first `applied_count` records.
     durable: N::Durable,
-    folded: u64,
-    /// The later records. They are folded when the node boots, because nothing reads them before.
-    unfolded: Vec<N::Record>,
+    applied_count: u64,
+    /// The later records. They are applied when the node boots, because nothing reads them before.
+    unapplied: Vec<N::Record>,
     /// A short record has been expanded to another record than the one that was written.
-    is_misread: bool,
+    has_wrong_expansion: bool,
     /// The node that crashed last and the records that were lost with it, until it boots again ([`Node::boot_again`]).
     pub(super) crashed: Option<(N, Vec<N::Record>)>,
 }
@@ -28,9 +29,9 @@ impl<N: Node> Default for Records<N> {
     fn default() -> Self {
         Records {
             durable: N::Durable::default(),
-            folded: 0,
-            unfolded: Vec::new(),
-            is_misread: false,
+            applied_count: 0,
+            unapplied: Vec::new(),
+            has_wrong_expansion: false,
             crashed: None,
         }
     }
@@ -39,21 +40,21 @@ impl<N: Node> Default for Records<N> {
 impl<N: Node> Records<N> {
     #[inline]
     pub(super) fn write(&mut self, record: N::Record) {
-        self.unfolded.push(record);
+        self.unapplied.push(record);
     }
 
     pub(super) fn written(&self) -> u64 {
-        self.folded + self.unfolded.len() as u64
+        self.applied_count + self.unapplied.len() as u64
     }
 
-    /// Encodes the newest record. A built-in algorithm has only the compact encoding, and its boot shows whether that reads back.
+    /// Encodes the newest record into the store. A user's record is checked at once, and that of a built-in algorithm at the next boot.
     pub(super) fn write_newest(
         &self,
         id: NodeId,
         store: &mut ByteStore,
         is_built_in: bool,
     ) -> Result<(), Violation> {
-        let record = &self.unfolded[self.unfolded.len() - 1];
+        let record = &self.unapplied[self.unapplied.len() - 1];
         let short = N::shortened(record);
         let record = short.as_ref().unwrap_or(record);
         if is_built_in {
@@ -62,30 +63,31 @@ impl<N: Node> Records<N> {
         }
         store.write_checked(record).map_err(|why| {
             Violation::new(
-                READ_BACK,
+                READ_BACK_PROPERTY,
                 format!("{id} writes {record:?}, which a real node cannot encode: {why}"),
             )
         })
     }
 
-    /// Keeps the records up to this number.
-    pub(super) fn crash(&mut self, node: Option<N>, records: u64) {
-        let lost = self.unfolded.split_off((records - self.folded) as usize);
+    /// Keeps the first `surviving_count` records, and sets the others aside with the crashed node.
+    pub(super) fn crash(&mut self, node: Option<N>, surviving_count: u64) {
+        let lost = self.unapplied.split_off((surviving_count - self.applied_count) as usize);
         self.crashed = node.map(|node| (node, lost));
     }
 
-    /// Returns what the node boots from. All records of a node that is down are durable.
+    /// Applies all remaining records, and returns the state to boot from. All records of a node that is down are durable.
     pub(super) fn fold(&mut self) -> &N::Durable {
-        self.folded = self.written();
-        self.is_misread |= !apply_all::<N>(&mut self.durable, std::mem::take(&mut self.unfolded));
+        self.applied_count = self.written();
+        self.has_wrong_expansion |= !apply_all::<N>(&mut self.durable, std::mem::take(&mut self.unapplied));
         &self.durable
     }
 
-    /// Folds as a part of the node's boot, where a failed assertion is a violation of the node.
+    /// Works like `fold`, but panics if a short record expanded wrongly. This runs within the node's boot, so the panic is reported as a
+    /// violation of that node.
     pub(super) fn recover(&mut self) -> &N::Durable {
         self.fold();
         assert!(
-            !self.is_misread,
+            !self.has_wrong_expansion,
             "`Node::expanded` does not return the record that `Node::shortened` was given"
         );
         &self.durable
@@ -98,17 +100,18 @@ impl<N: Node> Records<N> {
         store: &mut ByteStore,
         verify_checksums: bool,
     ) -> Result<ReadBack, Damage> {
-        let read = match store.recover::<N::Record>(verify_checksums, self.folded) {
+        let read = match store.recover::<N::Record>(verify_checksums, self.applied_count) {
             Ok(read) => read,
             Err(Failure::Damaged(damage)) => return Err(damage),
             Err(Failure::Undecodable(why)) => {
-                let violation = Violation::new(READ_BACK, format!("the disk of {id} is intact, but {why}"));
+                let violation =
+                    Violation::new(READ_BACK_PROPERTY, format!("the disk of {id} is intact, but {why}"));
                 return Ok(ReadBack { records: Err(violation), was_torn: false });
             }
         };
         // `read.records` follow the first `read.known` records, which an earlier boot has decoded.
         let was_torn = read.was_torn;
-        if verify_checksums && !self.agrees_with(&read) {
+        if verify_checksums && !self.matches_written(&read) {
             let known = read.known;
             let written = self.written();
             let message = format!(
@@ -116,30 +119,32 @@ impl<N: Node> Records<N> {
                 self.fold(),
                 read.records,
             );
-            let violation = Violation::new(READ_BACK, message);
+            let violation = Violation::new(READ_BACK_PROPERTY, message);
             return Ok(ReadBack { records: Err(violation), was_torn });
         }
-        // The records that an earlier boot has read are folded already.
+        // The records that an earlier boot has read are applied already.
         if read.known == 0 {
             self.durable = N::Durable::default();
         }
         // Records that agree keep their long form, so that the boot can compare their expansions with it.
-        if !verify_checksums || read.known != self.folded {
-            self.folded = read.known;
-            self.unfolded = read.records;
+        if !verify_checksums || read.known != self.applied_count {
+            self.applied_count = read.known;
+            self.unapplied = read.records;
         }
         Ok(ReadBack { records: Ok(self.written()), was_torn })
     }
 
-    fn agrees_with(&mut self, read: &Recovered<N::Record>) -> bool {
+    /// Returns whether the decoded records are those that were written. Applied records are no longer kept, so if the whole disk was
+    /// decoded again, this compares the resulting states.
+    fn matches_written(&mut self, read: &Recovered<N::Record>) -> bool {
         if read.known + read.records.len() as u64 != self.written() {
             return false;
         }
-        if read.known == self.folded {
+        if read.known == self.applied_count {
             let is_same = |(read, written): (&N::Record, &N::Record)| {
                 read == N::shortened(written).as_ref().unwrap_or(written)
             };
-            return read.records.iter().zip(&self.unfolded).all(is_same);
+            return read.records.iter().zip(&self.unapplied).all(is_same);
         }
         read.known == 0 && {
             let mut durable = N::Durable::default();
@@ -151,17 +156,17 @@ impl<N: Node> Records<N> {
 
 /// Applies records in their long or short form. Returns whether each long one came back from its short form.
 fn apply_all<N: Node>(durable: &mut N::Durable, records: Vec<N::Record>) -> bool {
-    let mut are_same = true;
+    let mut all_round_trip = true;
     for record in records {
         let expanded = match N::shortened(&record) {
             Some(short) => {
                 let expanded = N::expanded(durable, short);
-                are_same &= expanded == record;
+                all_round_trip &= expanded == record;
                 expanded
             }
             None => N::expanded(durable, record),
         };
         durable.apply(&expanded);
     }
-    are_same
+    all_round_trip
 }

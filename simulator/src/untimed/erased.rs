@@ -13,6 +13,9 @@ use super::view_summary::ViewSummary;
 use super::{Action, Address, LostDisks, UntimedCluster, WalkOptions};
 use crate::{Draws, Repeat, repeating};
 
+const RETRY_CHANCE: f64 = 0.15;
+const DISCONNECT_CHANCE: f64 = 0.25;
+
 /// An armed timer of some node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Timer {
@@ -25,7 +28,7 @@ pub(super) struct Timer {
 /// The queries and actions that a generator of runs has. An action that is not enabled is skipped.
 pub(super) trait ErasedCluster {
     fn ids(&self) -> Vec<NodeId>;
-    /// Returns the nodes that the algorithm marks as important, such as leaders.
+    /// Returns the nodes at which faults should be aimed, such as leaders.
     fn preferred_targets(&self) -> Vec<NodeId>;
     fn any_client(&self, draws: &mut Draws) -> ClientId;
     /// Prefers a client that waits for no answer.
@@ -33,7 +36,9 @@ pub(super) trait ErasedCluster {
     fn is_up(&self, node: NodeId) -> bool;
     /// Returns whether the node must never crash.
     fn is_spared(&self, node: NodeId) -> bool;
+    /// Returns whether the node is up, and is not waiting to join the cluster with an empty disk.
     fn has_joined(&self, node: NodeId) -> bool;
+    /// Returns whether the algorithm must survive the loss of this node's disk now.
     fn may_wipe(&self, node: NodeId) -> bool;
     /// Returns whether the run has violated a property.
     fn has_failed(&self) -> bool;
@@ -44,6 +49,7 @@ pub(super) trait ErasedCluster {
     fn newly_sent(&mut self) -> Vec<Address>;
     /// Returns whether the message has not left its sender, because the records before it are not synced.
     fn waits_for_disk(&self, address: &Address) -> bool;
+    /// Returns a coarse summary of the node's state, by which the guided search recognises new states.
     fn view_summary(&self, node: NodeId) -> ViewSummary;
     /// Returns a set of bits for the kinds of effect that nodes had since the last call of this method.
     fn take_effect_kinds(&mut self) -> u64;
@@ -76,7 +82,9 @@ pub(super) trait ErasedCluster {
 pub(super) struct ActionRecorder<'a, N: Node, O> {
     cluster: &'a mut UntimedCluster<N, O>,
     options: &'a WalkOptions<'a, N>,
+    /// This function copies an earlier response, such as a lock's token, into a new request.
     repeats: Option<Repeat<N>>,
+    /// The algorithm's rules for when a node may lose its disk. With `None`, no node may.
     lost_disks: Option<&'a LostDisks<'a, N>>,
     /// The first ticket that `newly_sent` has not returned.
     pub(super) first_unseen_ticket: u64,
@@ -104,25 +112,27 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
         if self.cluster.violation().is_some() { Nodes::new(&[]) } else { self.cluster.nodes() }
     }
 
+    /// Executes and records an action, and returns whether it was enabled. For nodes that count ticks, a flush usually follows.
     fn act(&mut self, action: Action<N>) -> bool {
         let Some([_, flush]) = self.cluster.tick_and_flush else {
             return self.cluster.act_and_record(action, &mut self.executed);
         };
         let node = action.nodes().last();
-        let happens = self.cluster.act_and_record(action, &mut self.executed);
-        // Most inputs are flushed at once, or a schedule would get nothing done. The others are flushed with a later one.
+        let was_enabled = self.cluster.act_and_record(action, &mut self.executed);
+        // Seven in eight inputs are flushed at once, so that the run makes progress. The others are batched with a later input. The hash
+        // of the step count serves as a repeatable random number.
         if let Some(node) = node.filter(|_| !digest(&self.cluster.steps()).is_multiple_of(8)) {
             self.cluster.act_and_record(Action::Fire { node, timer: flush }, &mut self.executed);
         }
-        happens
+        was_enabled
     }
 
     /// Fires a timer. Returns whether it was a tick that made the node send nothing, so that the node's own timeout is still ahead.
     fn fire_and_check_idle(&mut self, node: NodeId, timer: N::Timer) -> bool {
-        let ticket = self.cluster.flights().next_ticket;
+        let ticket_before = self.cluster.flights().next_ticket;
         let timers = self.cluster.tick_and_flush;
         let is_silent =
-            self.act(Action::Fire { node, timer }) && ticket == self.cluster.flights().next_ticket;
+            self.act(Action::Fire { node, timer }) && ticket_before == self.cluster.flights().next_ticket;
         is_silent && timers.is_some_and(|timers| timers.contains(&timer))
     }
 }
@@ -188,10 +198,11 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn newly_sent(&mut self) -> Vec<Address> {
         let flights = self.cluster.flights();
-        flights.since(mem::replace(&mut self.first_unseen_ticket, flights.next_ticket), &|_| true)
+        flights.since(mem::replace(&mut self.first_unseen_ticket, flights.next_ticket), &|_link| true)
     }
 
     fn waits_for_disk(&self, address: &Address) -> bool {
+        // A message gets its packet id only when it leaves the sender.
         self.cluster.flights().find(address).is_some_and(|flight| flight.packet.is_none())
     }
 
@@ -210,8 +221,8 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn deliver(&mut self, mut address: Address) {
         address.again &= self.can_duplicate();
         // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly sent.
-        let skips = address.again && self.first_unseen_ticket == self.cluster.flights().next_ticket;
-        if self.act(Action::Deliver(address)) && skips {
+        let hides_duplicate = address.again && self.first_unseen_ticket == self.cluster.flights().next_ticket;
+        if self.act(Action::Deliver(address)) && hides_duplicate {
             self.first_unseen_ticket += 1;
         }
     }
@@ -236,8 +247,9 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws) {
-        if draws.chance(0.15) {
-            return self.retry(client, via, true);
+        if draws.chance(RETRY_CHANCE) {
+            let arrives = true;
+            return self.retry(client, via, arrives);
         }
         let (caller, nth) = self.cluster.next_call(client);
         let mut request = (self.options.request)(caller, nth, draws);
@@ -274,7 +286,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
         // A notice is the message that reports a new connection, so delivering one breaks the old connection.
         let notices = self.cluster.notices_at(node);
         if !notices.is_empty()
-            && draws.chance(0.25)
+            && draws.chance(DISCONNECT_CHANCE)
             && let Some(notice) = draws.pick(&notices)
         {
             self.act(Action::Deliver(notice.clone()));

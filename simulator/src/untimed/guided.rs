@@ -1,10 +1,13 @@
 //! A search that continues from rare states, as Go-Explore (Ecoffet et al. 2021) and ModelFuzz (Gulcan et al. 2025) do.
 //!
-//! A blind walk must get every part of a deep bug right at once. This search keeps one state for each feature that it has seen
-//! (`walk/features.rs`), and so it can build on earlier luck. It keeps a state as the walk that leads there. That takes a few hundred
-//! bytes whatever the nodes hold, works for libraries that cannot be cloned, and lets a failure shrink like that of any other walk.
+//! A plain random walk must get every part of a deep bug right at once. This search instead keeps one state for each feature that it has
+//! seen, and starts further walks there. A feature is a coarse hash of a state or step, such as the nodes' roles and who lags behind whom.
 //!
-//! The caller owns the cluster: it asks for a [`Plan`], walks it, and reports each branch.
+//! A state is stored as the walk that leads to it: a list of segments, each with a seed, a number of moves (a timeout, call or fault with
+//! the deliveries that follow), and a style (the probabilities of those moves). That takes a few hundred bytes whatever the nodes hold,
+//! works for libraries that cannot be cloned, and lets a failure shrink like that of any other walk.
+//!
+//! The caller owns the cluster. In a loop, it asks for a [`Plan`], walks it, and passes each branch to `Guide::learn`.
 use std::collections::BTreeMap;
 
 use super::seeds::Purpose;
@@ -47,7 +50,7 @@ pub struct Searched {
     pub steps: u64,
     /// The states that are kept.
     pub states: u64,
-    /// The new states that walks passed in the last quarter of the budget.
+    /// The new states that walks passed in the last quarter of the budget. Many suggest that a longer search would find more.
     pub late_states: u64,
     /// Whether the memory limit has excluded a new state.
     pub is_full: bool,
@@ -65,14 +68,14 @@ fn total_moves(walk: &[WalkSegment]) -> u32 {
     walk.iter().map(|segment| segment.moves).sum()
 }
 
-/// The result depends only on the seed, the two limits, and the walks that are reported.
+/// The state of a search, which chooses the next walks. Its choices depend only on the seed, the two limits, and the reported walks.
 pub struct Guide {
     draws: Draws,
     budget: u64,
     max_states: u64,
     states: Vec<KeptState>,
     /// The index in `states` for each feature.
-    index: BTreeMap<u64, usize>,
+    state_by_feature: BTreeMap<u64, usize>,
     searched: Searched,
 }
 
@@ -84,7 +87,7 @@ impl Guide {
             budget,
             max_states: memory / STATE_BYTES,
             states: Vec::new(),
-            index: BTreeMap::new(),
+            state_by_feature: BTreeMap::new(),
             searched: Searched::default(),
         }
     }
@@ -127,15 +130,15 @@ impl Guide {
 
     /// Keeps the states that the walker has passed on this branch, and returns whether any was new.
     pub fn learn(&mut self, start: &[WalkSegment], branch: WalkSegment, walker: &Walker) -> bool {
-        let known = self.states.len();
+        let states_before = self.states.len();
         let may_keep = start.len() < MAX_SEGMENTS;
         for &Sighting { moves, feature } in walker.features() {
             let walk = || start.iter().copied().chain([WalkSegment { moves, ..branch }]).collect();
-            match self.index.get(&feature) {
+            match self.state_by_feature.get(&feature) {
                 Some(&index) => {
                     let state = &mut self.states[index];
                     state.visits += 1;
-                    // A short walk is cheap to repeat. One of equal length sometimes replaces it, so that the hidden details vary.
+                    // A short walk is cheap to repeat. One of equal length sometimes replaces it, to vary what the feature omits.
                     let slack = u32::from(self.draws.chance(0.1));
                     if may_keep && total_moves(start) + moves < total_moves(&state.walk) + slack {
                         state.walk = walk();
@@ -145,13 +148,13 @@ impl Guide {
                 None => {
                     self.searched.late_states += u64::from(self.searched.steps >= self.budget / 4 * 3);
                     if may_keep {
-                        self.index.insert(feature, self.states.len());
+                        self.state_by_feature.insert(feature, self.states.len());
                         self.states.push(KeptState { walk: walk(), visits: 1 });
                         self.searched.states += 1;
                     }
                 }
             }
         }
-        self.states.len() > known
+        self.states.len() > states_before
     }
 }

@@ -1,8 +1,7 @@
-//! Classes of faults are switched one by one, and leave each other's draws alone.
+//! Each kind of fault can be switched on alone without changing the random draws of the others, and invalid settings are refused.
 //!
-//! A class is a kind of fault, a strike is one injection of it, and a knob is a named setting. The nodes run `Ledger`, a toy set that
-//! stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or 20 s, without faults. `trace_of` returns a
-//! run's trace, in which each injection is announced as text.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` sets up five nodes for 100 calls or 20 s,
+//! without faults. A run's trace announces each injected fault with a text, such as `slow disk`, or `cut` and `ring` for partitions.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -18,19 +17,19 @@ fn announcements_with(steps: &[Step<'static, Ledger>], text_part: &str) -> Vec<(
 }
 
 #[test]
-fn a_class_that_is_removed_leaves_the_strikes_of_the_others_as_they_were() {
+fn removing_one_kind_of_fault_leaves_the_other_injections_unchanged() {
     for seed in 0..10 {
         let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         // Which node is the leader depends on all faults before, so no fault may be aimed at leaders here.
         config.nemesis.at_favourite = 0.0;
         let all = trace_of(config.clone());
-        for (fault, kept) in [
+        for (fault, unaffected_texts) in [
             (Fault::Crash, ["cut", "ring", "slow disk"]),
             (Fault::Disk, ["cut", "ring", "one-way"]),
             (Fault::Loss, ["cut", "ring", "slow disk"]),
         ] {
             let fewer = trace_of(config.clone().without_faults(&[fault]));
-            for text_part in kept {
+            for text_part in unaffected_texts {
                 assert_eq!(
                     announcements_with(&all, text_part),
                     announcements_with(&fewer, text_part),
@@ -53,7 +52,7 @@ fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
     assert!(first > 10);
     assert_eq!(lossy[..first], lossless[..first]);
     // A client that has lost no packet goes on to call at the same times in both runs.
-    let called = |steps: &[Step<'static, Ledger>], number| {
+    let time_of_call = |steps: &[Step<'static, Ledger>], number| {
         steps.iter().find_map(|step| match &step.what {
             StepKind::Called { caller, .. } if caller.client.0 == 3 && caller.number == number => {
                 Some(step.at)
@@ -61,7 +60,7 @@ fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
             _ => None,
         })
     };
-    assert_eq!(called(&lossy, 1), called(&lossless, 1));
+    assert_eq!(time_of_call(&lossy, 1), time_of_call(&lossless, 1));
 }
 
 #[test]
@@ -77,7 +76,7 @@ fn names_are_read_and_printed() {
 }
 
 #[test]
-fn each_class_owns_its_knobs() {
+fn no_two_kinds_of_fault_share_a_setting() {
     for fault in Fault::DEFAULT {
         let config = Config::new(1).with_faults(&[fault]);
         assert_eq!(config.faults(), [fault]);
@@ -87,11 +86,11 @@ fn each_class_owns_its_knobs() {
 }
 
 #[test]
-fn a_swarm_draws_which_faults_and_how_hard() {
+fn swarm_testing_draws_the_kinds_of_fault_and_their_intensity() {
     let drawn: Vec<Config> = (0..100).map(|seed| Config::new(seed).swarm(&Fault::DEFAULT)).collect();
     for fault in Fault::DEFAULT {
         let on = drawn.iter().filter(|config| config.faults().contains(&fault)).count();
-        // A swarm enables the classes up to `Clock` with probability 0.75, and the others with 0.4.
+        // A swarm enables the kinds up to `Clock` with probability 0.75, and the others with 0.4.
         let expected = if fault <= Fault::Clock { 55..95 } else { 22..60 };
         assert!(expected.contains(&on), "{fault} is on in {on} of 100");
     }
@@ -99,7 +98,7 @@ fn a_swarm_draws_which_faults_and_how_hard() {
     let mild = losses.clone().filter(|&loss| loss < 0.02).count();
     assert!(losses.clone().all(|loss| (0.002..0.2).contains(&loss)));
     assert!((losses.count() / 4..75).contains(&mild), "{mild} are mild");
-    // Leaving out one class does not change what is drawn for the others.
+    // Leaving out one kind does not change what is drawn for the others.
     let without_loss = &Fault::DEFAULT[1..];
     assert!((0..20).all(|seed| {
         let without = Config::new(seed).swarm(&Fault::DEFAULT).without_faults(&[Fault::Loss]);
@@ -117,7 +116,7 @@ fn a_configuration_is_printed_whole_and_read_back() {
 }
 
 #[test]
-fn knobs_that_make_no_sense_are_refused_by_name() {
+fn invalid_settings_are_refused_by_name() {
     let refused = |change: fn(&mut Config)| {
         let mut config = Config::new(1);
         change(&mut config);
@@ -135,12 +134,13 @@ fn knobs_that_make_no_sense_are_refused_by_name() {
 
 /// A run with such a configuration would need too much memory, or its times would overflow.
 #[test]
-fn knobs_that_ask_for_too_much_are_refused_by_name() {
+fn oversized_settings_are_refused_by_name() {
     let with_setting = |name: &str, value: &str| {
         let mut config = short_config(1);
         config.set_knob(name, value).expect("a value of its kind");
         config
     };
+    // This setting delivers messages by link priority, as in PCT, and changes a priority at so many of the first 1,000 deliveries.
     let changes = with_setting("network.priorities", "4000000000 changes in 1000 every 50us..500us");
     let error = changes.check().expect_err("32 GB").to_string();
     assert_snapshot!(error, @"network.priorities (changes) is 4000000000; it may be at most 1000000");
@@ -175,13 +175,13 @@ fn knobs_that_ask_for_too_much_are_refused_by_name() {
 #[test]
 fn clocks_stay_within_their_bounds_and_differ() {
     let config = short_config(3).with_faults(&[Fault::Clock, Fault::Crash]);
-    let bound = f64::from(config.clock.drift_ppm) / 1e6;
+    let max_drift = f64::from(config.clock.drift_ppm) / 1e6;
     let offset = config.clock.offset;
     let mut readings = std::collections::BTreeMap::<Place, Vec<_>>::new();
     for step in trace_of(config) {
         match step.what {
             StepKind::Booted { clock, .. } => {
-                let drift = (step.at.0 as f64 * bound) as u64;
+                let drift = (step.at.0 as f64 * max_drift) as u64;
                 assert!(clock.0 + drift + 1 >= step.at.0 && clock.0 <= step.at.after(offset).0 + drift);
                 readings.insert(step.place, vec![(step.at.0, clock.0)]);
             }
@@ -194,8 +194,10 @@ fn clocks_stay_within_their_bounds_and_differ() {
     let rates: Vec<f64> = readings
         .values()
         .filter_map(|incarnation| incarnation.first().zip(incarnation.last()))
-        .map(|(first, last)| (last.1 - first.1) as f64 / (last.0 - first.0) as f64 - 1.0)
+        .map(|(&(first_time, first_clock), &(last_time, last_clock))| {
+            (last_clock - first_clock) as f64 / (last_time - first_time) as f64 - 1.0
+        })
         .collect();
-    assert!(rates.iter().all(|rate| rate.abs() <= bound + 1e-6), "{rates:?}");
-    assert!(rates.iter().any(|rate| rate.abs() > bound / 10.0), "{rates:?}");
+    assert!(rates.iter().all(|rate| rate.abs() <= max_drift + 1e-6), "{rates:?}");
+    assert!(rates.iter().any(|rate| rate.abs() > max_drift / 10.0), "{rates:?}");
 }

@@ -1,4 +1,4 @@
-//! A change of leader among real nodes as a flat trace, with the rows that `rows/leaders.rs` makes of a simulated one.
+//! Builds an OpenTelemetry trace for each change of leader among real nodes. A viewer such as Jaeger shows each span as a row:
 //!
 //! ```text
 //!   raft        term 02: n3 leads after n1          from the last heartbeat to the victory
@@ -10,9 +10,6 @@
 //!
 //! No node sees the whole run, so each candidate writes the rows of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
 //! a packet: a voter sends its reason, and the winner sends the losers the trace that their rows belong to.
-//!
-//! A row is a span of this trace. A `Verdict` is a voter's yes or no with its reason. A `Turn` is a change of this node's role, such as
-//! starting a campaign or winning.
 use std::mem;
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -58,7 +55,7 @@ pub(super) struct Elections {
 /// One attempt of this node to lead.
 struct Campaign {
     began: u64,
-    /// The first step, in the trace that has the messages.
+    /// The span of the step that began the campaign. That span is in a separate, detailed trace, to which the campaign's row links.
     step: Context,
     /// The current phase of the campaign: `pre-vote`, and then `vote`.
     phase: &'static str,
@@ -84,7 +81,7 @@ enum RequestStatus {
     Pending,
     /// This node knows that the packet did not arrive.
     Lost(Loss),
-    /// The reply arrived at this time. The verdict is `None` if the peer makes no spans, or runs an earlier release.
+    /// The reply arrived at this time. The voter's yes or no is `None` if the peer makes no spans, or runs an earlier release.
     Answered(u64, Option<Verdict>),
 }
 
@@ -98,7 +95,7 @@ struct Victory {
     event: &'static str,
     /// The previous leader, and when this node last heard it.
     previous_leader: Option<(NodeId, Option<u64>)>,
-    /// The last one was won.
+    /// The node's campaigns up to the victory, of which it won the last.
     campaigns: Vec<Campaign>,
 }
 
@@ -111,12 +108,12 @@ impl Elections {
     /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
     pub(super) fn on_role_change(
         &mut self,
-        turn: Turn,
+        role_change: Turn,
         event: &'static str,
         step: Context,
         out: &mut SpanWriter<'_>,
     ) {
-        match turn {
+        match role_change {
             Turn::Asks { question: phase, election } => match self.current_campaign() {
                 // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
                 // a new campaign.
@@ -209,7 +206,8 @@ impl Elections {
         // The campaigns that began during the winner's trace are added to it as lost. Earlier ones get a trace of their own.
         if let Some(ElectionNote::Leads(root, start)) = note {
             let during = self.campaigns.split_off(self.campaigns.partition_point(|it| it.began < *start));
-            write_campaigns(&during, *root, out.now, false, out);
+            let has_won = false;
+            write_campaigns(&during, *root, out.now, has_won, out);
         }
         write_without_winner(self.node, &mem::take(&mut self.campaigns), out);
     }
@@ -262,12 +260,11 @@ impl Elections {
         request.status = loss.map_or(RequestStatus::Pending, RequestStatus::Lost);
     }
 
-    /// Matches a received message with the vote request that it answers, if any. `asks` says that the message is itself a request, and
-    /// `trace` is the trace id that it carries.
+    /// Matches a received message with the vote request that it answers, if any. `trace` is the trace id that the message carries.
     pub(super) fn match_vote_reply(
         &mut self,
         from: NodeId,
-        asks: bool,
+        is_request: bool,
         trace: Option<u128>,
         note: Option<&ElectionNote>,
         now: u64,
@@ -277,21 +274,21 @@ impl Elections {
         }
         match note {
             Some(ElectionNote::Answers(id, verdict)) => {
-                let is_meant = |it: &&mut VoteRequest| {
+                let is_match = |it: &&mut VoteRequest| {
                     it.id == *id && !matches!(it.status, RequestStatus::Answered(_, Some(_)))
                 };
-                if let Some(request) = self.unwritten_requests().find(is_meant) {
+                if let Some(request) = self.unwritten_requests().find(is_match) {
                     request.status = RequestStatus::Answered(now, verdict.clone());
                 }
             }
             // If a peer writes no notes, its next message counts as the reply to the latest request.
-            None if !asks => {
-                let is_meant = |it: &&mut VoteRequest| {
+            None if !is_request => {
+                let is_match = |it: &&mut VoteRequest| {
                     let is_in_trace =
                         it.packet.is_some_and(|packet| trace.is_none_or(|trace| trace == packet.trace));
                     it.to == from && is_in_trace && matches!(it.status, RequestStatus::Pending)
                 };
-                if let Some(request) = self.unwritten_requests().find(is_meant) {
+                if let Some(request) = self.unwritten_requests().find(is_match) {
                     request.status = RequestStatus::Answered(now, None);
                 }
             }
@@ -302,15 +299,19 @@ impl Elections {
 
 /// Writing rows.
 impl Elections {
-    /// Writes the finished campaigns. With `is_last`, the node is shutting down, so this waits for no more replies.
-    pub(super) fn write_finished(&mut self, is_last: bool, out: &mut SpanWriter<'_>) {
-        if self.won.as_ref().is_some_and(|won| is_last || out.now - won.at >= LATE_VOTES_NANOS) {
+    /// Writes the finished campaigns. A node that is shutting down waits for no more replies.
+    pub(super) fn write_finished(&mut self, is_shutting_down: bool, out: &mut SpanWriter<'_>) {
+        if self.won.as_ref().is_some_and(|won| is_shutting_down || out.now - won.at >= LATE_VOTES_NANOS) {
             self.write_victory(out);
         }
-        if is_last {
+        if is_shutting_down {
             self.give_up(out.now, "it shuts down");
         }
-        if self.campaigns.first().is_some_and(|first| is_last || out.now - first.began >= NO_WINNER_NANOS) {
+        if self
+            .campaigns
+            .first()
+            .is_some_and(|first| is_shutting_down || out.now - first.began >= NO_WINNER_NANOS)
+        {
             let ended: Vec<_> = self.campaigns.extract_if(.., |campaign| campaign.ended.is_some()).collect();
             write_without_winner(self.node, &ended, out);
         }
@@ -345,7 +346,8 @@ impl Elections {
                 |_| {},
             );
         }
-        write_campaigns(&campaigns, root, at, true, out);
+        let has_won = true;
+        write_campaigns(&campaigns, root, at, has_won, out);
     }
 }
 
@@ -355,7 +357,8 @@ fn write_without_winner(node: NodeId, campaigns: &[Campaign], out: &mut SpanWrit
     let root = out.new_trace();
     let end = last.ended.map_or(out.now, |(at, _)| at);
     out.write(root, None, Service::Node, &format!("{node} hears no leader"), (first.began, end), |_| {});
-    write_campaigns(campaigns, root, end, false, out);
+    let has_won = false;
+    write_campaigns(campaigns, root, end, has_won, out);
 }
 
 /// Writes a row for each election. Campaigns that never reached an election share one row, with the replies to the last of them.
@@ -458,6 +461,7 @@ impl SpanWriter<'_> {
         Context { trace, span: self.ids.random(), is_sampled: true }
     }
 
+    /// Writes a child span of `parent` with this start and end, and returns its ids.
     pub(super) fn row(
         &mut self,
         parent: Context,

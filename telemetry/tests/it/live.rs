@@ -1,8 +1,7 @@
-//! Exports to an in-process collector. It receives exactly the run, or the export reports what is missing.
+//! The OTLP exporter delivers exactly the spans of a run to a collector, or reports what is missing.
 //!
-//! `grpc_collector` and `http_collector` start a mock collector whose closure chooses the reply to the nth request. They return its log
-//! of requests and its address. `NormalizedSpan` is a span in comparable form: `normalized::from_otlp` decodes requests, and
-//! `normalized::expected` converts the original spans, here in units of 1 ns. The run is 3 seconds of a toy algorithm with seed 1.
+//! `grpc_collector` and `http_collector` start a mock collector, whose closure chooses the reply to the nth request. The mock explains its
+//! errors with "no room", and rejected spans with "too old". Sent and received spans are compared as `NormalizedSpan`s.
 use std::{
     collections::BTreeMap,
     env,
@@ -25,9 +24,11 @@ use crate::{
     spans_of, toy,
 };
 
-/// Returns a run that takes several requests to export, but not many, since the tests look at each of them several times.
+/// Returns the spans of a toy algorithm's run under faults. The run is short, but takes several requests to export.
 pub(crate) fn sample_spans() -> Spans {
-    spans_of(1, &toy::run(toy::faulty(1, 3)))
+    let seed = 1;
+    let seconds = 3;
+    spans_of(seed, &toy::run(toy::faulty(seed, seconds)))
 }
 
 /// Returns the fixed wall-clock time at which exported runs end.
@@ -50,7 +51,7 @@ fn spans_in(requests: &[ExportTraceServiceRequest]) -> u64 {
     normalized::from_otlp(requests).len() as u64
 }
 
-/// Returns a text without the trace that it names, and that trace.
+/// Removes a reference `synod.trace=ID` from an attribute or event, and returns the remaining text and the id.
 fn split_trace_id(text: &str) -> (String, Option<&str>) {
     let Some((before, rest)) = text.split_once("synod.trace=") else { return (text.to_owned(), None) };
     let (id, after) = rest.split_at(32);
@@ -89,7 +90,8 @@ pub(crate) fn assert_received_run(
         all
     };
     let received = sorted(normalized::from_otlp(requests));
-    let expected = sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), 1));
+    let unit_ns = 1;
+    let expected = sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), unit_ns));
     assert_eq!(received.len(), expected.len());
     let mut exported_ids = BTreeMap::new();
     for (received, expected) in received.iter().zip(&expected) {
@@ -112,11 +114,12 @@ pub(crate) fn assert_received_run(
 #[test]
 fn the_collector_gets_exactly_the_spans_of_the_run() {
     let spans = sample_spans();
-    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
-    let (http, at_http) = http_collector(|_| Reply::Accepts);
-    for (received, target) in
-        [(&grpc, target_at(at_grpc)), (&http, target_at(format!("http://{at_http}/v1/traces")))]
-    {
+    let (grpc_log, grpc_address) = grpc_collector(|_| Reply::Accepts);
+    let (http_log, http_address) = http_collector(|_| Reply::Accepts);
+    for (received, target) in [
+        (&grpc_log, target_at(grpc_address)),
+        (&http_log, target_at(format!("http://{http_address}/v1/traces"))),
+    ] {
         let delivery = deliver(&target, &spans).expect("it accepts");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64, 0));
         let requests = received.requests();
@@ -125,7 +128,10 @@ fn the_collector_gets_exactly_the_spans_of_the_run() {
         let last = normalized::from_otlp(&requests).iter().map(|span| span.end).max();
         assert_eq!(last, Some(1_790_000_000_000_000_000), "the run ends at the moment of the export");
     }
-    assert!(http.requests().len() > 1 && http.connections() == 1, "one connection carries all requests");
+    assert!(
+        http_log.requests().len() > 1 && http_log.connections() == 1,
+        "one connection carries all requests"
+    );
 }
 
 #[test]
@@ -184,6 +190,7 @@ fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
 #[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
     let spans = sample_spans();
+    // Checks that the first request is accepted and the second is sent `attempts` times, and returns the error message.
     let refused = |script, attempts: usize| {
         let (received, address) = grpc_collector(script);
         let error = deliver(&target_at(address), &spans).expect_err("it never accepts more than the first");
@@ -215,11 +222,12 @@ fn a_rejected_span_does_not_end_an_export() {
         2 => Reply::Rejects(0),
         _ => Reply::Accepts,
     };
-    let (grpc, at_grpc) = grpc_collector(script);
-    let (http, at_http) = http_collector(script);
-    for (received, target) in
-        [(grpc, target_at(at_grpc)), (http, target_at(format!("http://{at_http}/v1/traces")))]
-    {
+    let (grpc_log, grpc_address) = grpc_collector(script);
+    let (http_log, http_address) = http_collector(script);
+    for (received, target) in [
+        (grpc_log, target_at(grpc_address)),
+        (http_log, target_at(format!("http://{http_address}/v1/traces"))),
+    ] {
         let delivery = deliver(&target, &spans).expect("it goes on");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64 - 3, 3));
         assert_eq!(delivery.warnings, ["too old"], "said once");
@@ -236,7 +244,7 @@ fn a_rejected_span_does_not_end_an_export() {
 }
 
 #[test]
-fn over_http_a_request_has_its_path_and_headers_and_a_refusal_its_words() {
+fn an_http_export_sends_its_path_and_headers_and_reports_a_refusal() {
     let (received, address) = http_collector(|_| Reply::HttpStatus("401 Unauthorized", ""));
     let target = Target::from_environment(Some(&format!("http://{address}/here/v1/traces")), |name| {
         (name == "OTEL_EXPORTER_OTLP_HEADERS").then(|| "X-Key=a%20b".to_owned())
@@ -246,11 +254,15 @@ fn over_http_a_request_has_its_path_and_headers_and_a_refusal_its_words() {
         panic!("{error:?}")
     };
     assert_eq!(why, "HTTP 401 Unauthorized: no room");
-    let heads = received.heads();
-    assert_eq!(heads.len(), 1, "it is final");
-    let has = |line: &str| heads[0].lines().any(|it| it.eq_ignore_ascii_case(line));
-    assert!(has("POST /here/v1/traces HTTP/1.1") && has(&format!("host: {address}")), "{}", heads[0]);
-    assert!(has("x-key: a b") && has("content-type: application/x-protobuf"), "{}", heads[0]);
+    let request_headers = received.heads();
+    assert_eq!(request_headers.len(), 1, "it is final");
+    let has = |line: &str| request_headers[0].lines().any(|it| it.eq_ignore_ascii_case(line));
+    assert!(
+        has("POST /here/v1/traces HTTP/1.1") && has(&format!("host: {address}")),
+        "{}",
+        request_headers[0]
+    );
+    assert!(has("x-key: a b") && has("content-type: application/x-protobuf"), "{}", request_headers[0]);
 }
 
 /// `opentelemetry-otlp` reads the environment of the process, so this test runs again in a process that has the variable.
@@ -296,11 +308,11 @@ fn a_collector_that_does_not_answer_is_not_waited_for() {
 
 #[test]
 fn where_nothing_listens_the_error_says_what_to_look_for() {
-    let free = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound");
-    let errors = [free.to_string(), format!("http://{free}/v1/traces")].map(|endpoint| {
+    let unused_address = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound");
+    let errors = [unused_address.to_string(), format!("http://{unused_address}/v1/traces")].map(|endpoint| {
         let error = Exporter::to(&target_at(endpoint)).expect_err("nothing listens there any more");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
-        redacted_message(&error, free)
+        redacted_message(&error, unused_address)
     });
     assert_snapshot!(errors.join("\n"), @"
     nothing accepts OTLP over gRPC at http://[address]/: Connection refused; is Jaeger up, and is this its gRPC port (4317 by default)?
@@ -310,8 +322,8 @@ fn where_nothing_listens_the_error_says_what_to_look_for() {
 
 #[test]
 fn something_that_does_not_speak_grpc_is_named_as_such() {
-    let deaf = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let address = deaf.local_addr().expect("it is bound");
+    let silent_listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = silent_listener.local_addr().expect("it is bound");
     let timeout = Patience { answer: Duration::from_millis(1), ..Patience::default() };
     let spans = sample_spans();
     let exported = Exporter::connect_within(&address.to_string(), timeout)

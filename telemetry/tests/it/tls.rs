@@ -1,6 +1,6 @@
-//! Exports over HTTPS to a collector with a self-signed certificate.
+//! The span exporter works over HTTPS, with a self-signed server certificate and with a client certificate.
 //!
-//! `grpc_collector` and `http_collector` start plain mock collectors, and `serve_request` serves one HTTP request on any streams.
+//! The mock collectors speak no TLS, so each test puts a TLS server in front of one. The tests need the `openssl` program.
 use std::{
     fs,
     io::{self, BufReader},
@@ -42,13 +42,13 @@ fn tls_proxy(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketAdd
     serve(async move |incoming| {
         let listener = incoming.into_inner();
         loop {
-            let (outside, _) = listener.accept().await.expect("a client connects");
+            let (client_stream, _) = listener.accept().await.expect("a client connects");
             let acceptor = acceptor.clone();
             tokio::spawn(async move {
                 // A client that does not trust the certificate disconnects.
-                let Ok(mut outside) = acceptor.accept(outside).await else { return };
-                let mut inside = TcpStream::connect(collector).await.expect("it listens");
-                let _ = copy_bidirectional(&mut outside, &mut inside).await;
+                let Ok(mut client_stream) = acceptor.accept(client_stream).await else { return };
+                let mut collector_stream = TcpStream::connect(collector).await.expect("it listens");
+                let _ = copy_bidirectional(&mut client_stream, &mut collector_stream).await;
             });
         }
     })
@@ -58,9 +58,10 @@ fn tls_proxy(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketAdd
 fn a_collector_behind_https_gets_the_run_if_its_certificate_is_trusted() {
     let (certificate, key) = certificate("secured");
     let spans = sample_spans();
-    let (grpc, at_grpc) = grpc_collector(|_| Reply::Accepts);
-    let (http, at_http) = http_collector(|_| Reply::Accepts);
-    for (received, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
+    let (grpc_log, grpc_address) = grpc_collector(|_| Reply::Accepts);
+    let (http_log, http_address) = http_collector(|_| Reply::Accepts);
+    for (received, collector, path) in [(grpc_log, grpc_address, ""), (http_log, http_address, "/v1/traces")]
+    {
         let endpoint = format!("https://{}{path}", tls_proxy(collector, &certificate, &key));
         let error = Exporter::connect(&endpoint).expect_err("nobody knows the certificate");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
@@ -79,22 +80,23 @@ fn a_collector_behind_https_gets_the_run_if_its_certificate_is_trusted() {
 
 /// OpenSSL's own server refuses a client without a trusted certificate.
 #[test]
-fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
+fn a_collector_that_requires_a_client_certificate_gets_one() {
     let (certificate, key) = certificate("identity");
     let port =
         std::net::TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound").port();
     let mut server = Program::new("openssl");
     server.args(["s_server", "-quiet", "-naccept", "1", "-Verify", "1", "-verify_return_error", "-accept"]);
     server.arg(format!("127.0.0.1:{port}")).arg("-CAfile").arg(&certificate).arg("-cert").arg(&certificate);
-    let (asks, stdout) = io::pipe().expect("a pipe");
-    let (stdin, mut answers) = io::pipe().expect("a pipe");
-    let running = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();
+    // `s_server` prints what it receives and sends what it reads, so the mock collector serves HTTP on these pipes.
+    let (decrypted_requests, stdout) = io::pipe().expect("a pipe");
+    let (stdin, mut responses) = io::pipe().expect("a pipe");
+    let server_process = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();
     drop(server);
     let received = RequestLog::default();
     let request_log = received.clone();
     thread::spawn(move || {
-        let mut asks = BufReader::new(asks);
-        while serve_request(&request_log, |_| Reply::Accepts, &mut asks, &mut answers) {}
+        let mut decrypted_requests = BufReader::new(decrypted_requests);
+        while serve_request(&request_log, |_| Reply::Accepts, &mut decrypted_requests, &mut responses) {}
     });
 
     let text = |path: &Path| Some(path.to_str().expect("a path in text").to_owned());
@@ -105,12 +107,12 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
             _ => None,
         });
     let mut target = target.expect("an endpoint");
-    // The server takes its time to start.
+    // The exporter retries its connection until the server has started.
     target.patience.connect = Duration::from_secs(60);
     target.backoff.first = Duration::from_millis(20);
     let spans = sample_spans();
     let delivery = Exporter::to(&target).and_then(|mut exporter| exporter.deliver(&spans, export_time()));
-    drop(running);
+    drop(server_process);
     assert_eq!(delivery.expect("it accepts").accepted, spans.count() as u64);
     assert!(!received.requests().is_empty());
 }

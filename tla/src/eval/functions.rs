@@ -1,6 +1,9 @@
 //! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the evaluator's `Machine`.
 //!
-//! After an `undefined`, the verdict is left to TLC.
+//! Each case first compiles its operands, with `Compiler::value` or, for a condition, `Compiler::test`. The closure that it returns runs
+//! them on the machine `m`, which stores each bound variable in a numbered slot.
+//!
+//! Evaluation fails with `invalid` where TLC would reject the spec too. With `undefined`, this engine gives up and leaves the spec to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, run_all},
@@ -22,29 +25,32 @@ impl Compiler {
                     let keys = keys.run(m)?;
                     let values = keys.mapped(slot, &body, m)?;
                     Ok(match keys {
+                        // In TLA+, a function with the domain `1..n` is a tuple.
                         Elements::Range(1, _) => Value::tuple(values),
                         _ => Value::function(&keys.into_set(), values),
                     })
                 })
             }
-            Expr::FnApp(function, key) => self.application(function, key),
+            Expr::FnApp(function, key) => self.compile_application(function, key),
             Expr::Domain(function) => match function.unshared() {
                 Expr::FnDef(_, keys, _) => self.value(keys),
                 _ => self.unary(function, values::domain),
             },
             Expr::Except(function, updates) => {
                 let function = self.value(function);
-                let update = |Update { path, old, new }: &Update| {
-                    (
-                        self.compile_all(path),
-                        self.binding(old, |it| it.in_uncertain_order(|it| it.value(new))),
-                    )
+                let compile_update = |Update { path, old: old_value_name, new: new_value }: &Update| {
+                    let path = self.compile_all(path);
+                    // The new value may use the old one, as `@`. TLC may evaluate it in another order, or not at all.
+                    let (slot, new_value) = self.binding(old_value_name, |compiler| {
+                        compiler.in_uncertain_order(|compiler| compiler.value(new_value))
+                    });
+                    (path, slot, new_value)
                 };
-                let updates: Vec<_> = updates.iter().map(update).collect();
+                let updates: Vec<_> = updates.iter().map(compile_update).collect();
                 Code::new(move |m| {
                     let mut whole = function.run(m)?;
-                    for (path, (slot, new)) in &updates {
-                        whole = updated(&whole, path, *slot, new, m)?;
+                    for (path, slot, new_value) in &updates {
+                        whole = updated(&whole, path, *slot, new_value, m)?;
                     }
                     Ok(whole)
                 })
@@ -59,6 +65,7 @@ impl Compiler {
             Expr::FnMerge(a, b) => self.binary(a, b, |a, b, m| {
                 let merged = values::merge(&a, &b)?;
                 if let View::Function(keys, _) = merged.view() {
+                    // The merge fails if the keys of the two functions cannot be compared.
                     m.order.comparable(keys.items())?;
                 }
                 Ok(merged)
@@ -67,14 +74,18 @@ impl Compiler {
         }
     }
 
-    fn application(&mut self, function: &Expr, key: &Expr) -> Code {
+    /// Compiles `function[key]`.
+    fn compile_application(&mut self, function: &Expr, key: &Expr) -> Code {
         let key = self.value(key);
         // As in TLC, only the value for this key is computed.
         if let Expr::FnDef(name, keys, body) = function {
             let (keys, slot, body) = self.compile_binder(name, keys, body);
             return Code::new(move |m| match (key.run(m)?, keys.run(m)?) {
                 (key, keys) if keys.contains(&key) => m.with_binding(slot, key, |m| body.run(m)),
-                (key, _) => values::missing_key_error(&key, "the function", false),
+                (key, _) => {
+                    let is_index_0 = false;
+                    values::missing_key_error(&key, "the function", is_index_0)
+                }
             });
         }
         let function = self.value(function);
@@ -116,7 +127,7 @@ impl Compiler {
             }
             Expr::SelectSeq(name, items, test) => {
                 let items = self.value(items);
-                let (slot, test) = self.binding(name, |it| it.test(test));
+                let (slot, test) = self.binding(name, |compiler| compiler.test(test));
                 Code::new(move |m| {
                     let items = items.run(m)?;
                     sequence(&items)?;

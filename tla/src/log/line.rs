@@ -1,4 +1,10 @@
-//! Parses one line of a log, and checks its action and variables against the names that the spec has.
+//! Parses one line of a program's log for `synod conform`, which validates the log against a TLA+ spec.
+//!
+//! A line names an action of the spec, and may give its arguments and the values of variables. All names must exist in the spec:
+//!
+//! ```text
+//! {"action": "Acquire", "args": ["ann"], "state": {"token": 4}}
+//! ```
 use std::{collections::BTreeMap, fmt};
 
 use serde_json::Value as Json;
@@ -25,7 +31,7 @@ pub(super) struct LogLine {
     pub(super) arguments: Option<Vec<Json>>,
     /// The logged values, by the index of their variable.
     pub(super) state: BTreeMap<usize, Json>,
-    /// A variable that the line has beside `action` and not in `state`, so that its value is not compared.
+    /// The index of a variable that was logged at the top level of the line instead of in `state`, so that its value is not compared.
     pub(super) misplaced: Option<usize>,
 }
 
@@ -45,16 +51,17 @@ pub(super) struct Vocabulary<'a> {
 }
 
 impl<'a> Vocabulary<'a> {
+    /// Collects the actions that the model's next-state relation calls.
     pub(super) fn of(model: &'a TranslatedModel) -> Self {
         let mut actions = BTreeMap::<_, Vec<_>>::new();
-        let mut open: Vec<_> = model.spec.next.iter().collect();
-        while let Some(formula) = open.pop() {
+        let mut unvisited: Vec<_> = model.spec.next.iter().collect();
+        while let Some(formula) = unvisited.pop() {
             if let Expr::Action(label, _) = formula
-                && let Some(title) = model.actions[label.action].qualified_name()
+                && let Some(name) = model.actions[label.action].qualified_name()
             {
-                actions.entry(title).or_default().push(label.arguments.as_ref().map(Vec::len));
+                actions.entry(name).or_default().push(label.arguments.as_ref().map(Vec::len));
             }
-            open.extend(subactions(formula));
+            unvisited.extend(subactions(formula));
         }
         Vocabulary { model, actions }
     }
@@ -74,7 +81,9 @@ impl<'a> Vocabulary<'a> {
         };
         let arguments = match arguments {
             Json::Null => None,
-            Json::Array(all) => self.check_count(action.as_deref(), all.len()).map(|()| Some(all))?,
+            Json::Array(all) => {
+                self.check_argument_count(action.as_deref(), all.len()).map(|()| Some(all))?
+            }
             other => {
                 return Err(format!(
                     "`args` must be an array in the order of the parameters, and not {}",
@@ -85,6 +94,7 @@ impl<'a> Vocabulary<'a> {
         let state: BTreeMap<_, _> = match state {
             Json::Null => BTreeMap::new(),
             Json::Object(members) => {
+                // States in the Informal Trace Format (ITF) have a member `#meta`, which is not a variable.
                 let variables = members.into_iter().filter(|(name, _)| name != "#meta");
                 variables.map(|(name, it)| Ok((self.variable(&name)?, it))).collect::<Result<_, String>>()?
             }
@@ -110,8 +120,8 @@ impl<'a> Vocabulary<'a> {
             return Ok(name.into());
         }
         let known = || self.actions.keys().map(String::as_str);
-        let is_meant = |it: &&str| it.strip_suffix(name).is_some_and(|it| it.ends_with('!'));
-        match known().filter(is_meant).collect::<Vec<_>>()[..] {
+        let is_qualified_form = |it: &&str| it.strip_suffix(name).is_some_and(|it| it.ends_with('!'));
+        match known().filter(is_qualified_form).collect::<Vec<_>>()[..] {
             [] => Err(unknown_name_error(
                 "the next-state relation has no action",
                 name,
@@ -122,7 +132,8 @@ impl<'a> Vocabulary<'a> {
         }
     }
 
-    fn check_count(&self, action: Option<&str>, count: usize) -> Result<(), String> {
+    /// Checks that the spec calls the action with this many arguments somewhere. `None` is the initial state, which takes no arguments.
+    fn check_argument_count(&self, action: Option<&str>, count: usize) -> Result<(), String> {
         let counts = action.map_or(&[Some(0)][..], |it| &self.actions[it]);
         let name = action.unwrap_or(INIT);
         match counts.iter().min().copied().flatten() {
@@ -137,6 +148,7 @@ impl<'a> Vocabulary<'a> {
         }
     }
 
+    /// Returns the variable's index in the spec.
     fn variable(&self, name: &str) -> Result<usize, String> {
         let known = || self.model.spec.vars.iter().map(|it| &**it);
         known()

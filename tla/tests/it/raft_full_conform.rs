@@ -1,11 +1,11 @@
-//! Trace validation of the full Raft: `FullRaft.tla` accepts simulated runs, and rejects traces that break a rule beyond Figure 2.
+//! Trace validation of the full Raft, with snapshots, membership changes, leases and lost disks: `FullRaft.tla` accepts simulated runs, and
+//! rejects traces that were edited to break a rule of these features.
 //!
-//! Each run is converted to JSON events, one for each action of the spec; `m` is the message that an event handles, and `post` is the
-//! node's state after it.
+//! `record_trace` converts a run to JSON events, one per action of the spec. In an event, `m` is the handled message, and `post` is the
+//! node's state afterwards. `Original::follow` validates a trace, and `accepts_copy` validates an edited copy of it.
 //!
-//! Figure 2 is the core algorithm in Ongaro and Ousterhout 2014. `Original::follow` validates a trace, and `accepts_copy` an edited copy.
-//! With early sends, a leader sends entries before its own disk has them. A blank server has lost its disk. Once it is admitted again, it
-//! may not campaign until its log has reached a given position, its floor.
+//! A server that has lost its disk restarts blank, with a new disk number, and asks to join. The leader appends an admission entry for that
+//! disk. Once admitted, the server may not campaign until its log has reached a given position, its floor.
 use std::{collections::BTreeSet, fs, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -20,7 +20,7 @@ use crate::conform::{
     record_trace,
 };
 
-/// Disks lag, and servers and members change often enough for a short run.
+/// These settings slow the disks down, and make membership changes, leadership transfers, crashes and disk losses frequent.
 const BUSY_OVERRIDES: &[(&str, &str)] = &[
     ("disk.sync", "5ms..40ms"),
     ("load.churn", "4"),
@@ -78,6 +78,7 @@ fn assert_busy_runs_conform(change: fn(&mut Settings), required_actions: &[&str]
     );
 }
 
+/// With `send_early` off, a leader sends entries only after its own disk has them.
 #[test]
 #[ignore = "slow"]
 fn runs_without_early_sends_are_behaviours_of_the_spec() {
@@ -96,8 +97,10 @@ fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
 fn busy_runs_take_every_action_and_their_corrupted_traces_are_rejected() {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let setup = RunSetup { overrides: BUSY_OVERRIDES, ..BUSY_RUNS.setup_with(with_all_features) };
-    let mut missing: BTreeSet<_> =
-        spec_actions(&specs).into_iter().chain(CORRUPTIONS.iter().map(|it| it.0.to_owned())).collect();
+    let mut missing: BTreeSet<_> = spec_actions(&specs)
+        .into_iter()
+        .chain(CORRUPTIONS.iter().map(|&(name, ..)| name.to_owned()))
+        .collect();
     for seed in 0..5 * BUSY_RUNS.seeds {
         // A change of the code changes the runs, and then a rare action may need further seeds.
         if seed >= BUSY_RUNS.seeds && missing.is_empty() {
@@ -123,7 +126,7 @@ fn busy_runs_take_every_action_and_their_corrupted_traces_are_rejected() {
     assert!(missing.is_empty(), "no run had {missing:?}");
 }
 
-/// Earlier versions named no disk in an election, and their traces are still accepted.
+/// Vote messages carry the number of a replaced disk. Traces of earlier versions lack it throughout, and are still accepted.
 #[test]
 #[ignore = "slow"]
 fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
@@ -152,7 +155,7 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
 
-/// The admissions of earlier versions are no-ops, and their traces are still accepted.
+/// An admission entry must have the number of the disk that asked to join. Earlier versions appended a no-op, which is accepted too.
 #[test]
 #[ignore = "slow"]
 fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
@@ -234,7 +237,7 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     }),
 ];
 
-/// The same node goes on with this action, and with the same arguments.
+/// Appends a copy of the last event under another action name, so that the same node takes that action with the same arguments.
 fn append_action(trace: &mut Vec<Json>, at: usize, action: &str) {
     trace.push(trace[at].clone());
     trace[at + 1]["action"] = json!(action);
@@ -245,7 +248,7 @@ fn read_by_lease(trace: &mut Vec<Json>, at: usize) {
     trace[at + 1]["id"] = json!({ "call": "a read", "via": trace[at]["node"] });
 }
 
-/// The sender of the last message has synced nothing since its first action of this name.
+/// Removes the `Sync` events of the last message's sender, from its first action named `since` on.
 fn remove_senders_syncs(trace: &mut Vec<Json>, at: usize, since: &str) {
     let sender = trace[at]["m"]["from"].clone();
     let mut has_begun = false;

@@ -1,8 +1,10 @@
 //! Reads and shrinks the Byzantine behaviour in a counterexample.
 //!
-//! A liar is a Byzantine node, and the plan (`Liars`) says how each misbehaves. A twin is a second copy of a liar with the same identity;
-//! for each period, the plan says which nodes hear which copy. A rule mutates a liar's messages to some receivers. A timed counterexample
-//! keeps the plan in the simulator's configuration, and a list of actions keeps it in the node settings.
+//! The plan (`Liars`) lets a Byzantine node misbehave in two ways. The node may run two copies with one identity (twins), which different
+//! peers hear in different periods. Or rules may mutate its messages to some receivers.
+//!
+//! A counterexample's schedule (`course`) is either a simulator configuration, which includes the plan, or a list of actions. With a list,
+//! the plan is stored in the JSON of the node settings (`node`).
 use synod_protocol::liars::Liars;
 use synod_simulator::untimed::is_same;
 
@@ -10,7 +12,7 @@ use super::{Counterexample, Schedule, actions::Line, file::check_nodes_exist, re
 use crate::{byzantine, subject::Subject};
 
 impl Counterexample {
-    /// Returns the plan of the liars, which is empty in most counterexamples.
+    /// Returns the plan of the Byzantine nodes, which is empty in most counterexamples.
     pub fn liars(&self) -> Liars {
         match &self.course {
             // The plan was checked when the file was read.
@@ -19,27 +21,28 @@ impl Counterexample {
         }
     }
 
-    /// Returns the number of nodes, twins and old disks.
+    /// Returns the number of simulated processes: the nodes, their twins, and a replaced disk that has booted again.
     pub fn places(&self) -> u32 {
         self.liars().places(self.nodes) + u32::from(self.old_disk_of().is_some())
     }
 
-    /// Replaces the schedule by a list of actions, and keeps the liars.
+    /// Replaces the schedule by a list of actions, and keeps the Byzantine nodes.
     #[must_use]
     pub fn with_actions(self, actions: Vec<Line>) -> Counterexample {
         let plan = self.liars().untimed();
         Counterexample { course: Schedule::Actions(actions), ..self }.with_liars(plan)
     }
 
+    /// Returns a copy with this plan.
     fn with_liars(&self, plan: Liars) -> Counterexample {
-        let mut other = self.clone();
-        match &mut other.course {
+        let mut changed = self.clone();
+        match &mut changed.course {
             Schedule::Actions(_) => {
-                other.node = byzantine::with_plan(byzantine::without_plan(&self.node).clone(), &plan)
+                changed.node = byzantine::with_plan(byzantine::without_plan(&self.node).clone(), &plan)
             }
             Schedule::Timed(config) => config.liars.plan = plan,
         }
-        other
+        changed
     }
 }
 
@@ -47,17 +50,17 @@ impl Counterexample {
 pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
     let mut has_shrunk = false;
     loop {
-        let old = &found.counterexample;
+        let current = &found.counterexample;
         // Take the first simpler plan that still reproduces the violation.
-        let simpler = byzantine::simpler_plans(&old.liars()).into_iter().find_map(|plan| {
-            let other = old.with_liars(plan);
+        let simpler = byzantine::simpler_plans(&current.liars()).into_iter().find_map(|plan| {
+            let changed = current.with_liars(plan);
             // A replay file must not name the node id of a twin that was removed.
-            if let Schedule::Timed(config) = &other.course {
+            if let Schedule::Timed(config) = &changed.course {
                 check_nodes_exist(config).ok()?;
             }
-            let replayed = (subject.replay)(&other, Until::default()).ok()?;
-            let violation = replayed.violation.filter(|violation| is_same(violation, &old.violation))?;
-            Some(Counterexample { violation, ..other })
+            let replayed = (subject.replay)(&changed, Until::default()).ok()?;
+            let violation = replayed.violation.filter(|violation| is_same(violation, &current.violation))?;
+            Some(Counterexample { violation, ..changed })
         });
         let Some(simpler) = simpler else { break };
         found.counterexample = simpler;

@@ -1,8 +1,12 @@
-//! Draws the mixed run of a seed: its timed run once more, while the nodes change from `old` settings to `new` ones.
+//! Draws a rolling change of configuration for a sweep. This "mixed run" repeats a seed's ordinary simulation (`base_run`), but each node
+//! boots with either the old settings or new ones.
 //!
-//! Settings often depend on each other in ways that no validation states. So the new ones are never put together value by value. They
-//! are either those of another seed that agrees in all that must not differ, or the old ones times one factor. Only for an algorithm
-//! that draws no settings is a single value changed, because nothing else would vary its flags and options.
+//! Settings often depend on each other in ways that no validation states, so drawing each new value separately could break a correct
+//! algorithm. The new settings come from one of three sources instead:
+//!
+//! 1. The settings that the algorithm draws for another seed, if they differ only where nodes may differ.
+//! 2. The old settings, with numbers and durations multiplied by one factor.
+//! 3. The old settings with one value changed. This is for an algorithm that draws no settings, whose flags would never vary otherwise.
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
 use serde_json::Value as Json;
@@ -32,50 +36,55 @@ const BOOTS: usize = 6;
 /// Returns the mixed run for this share of the seeds, unless no setting can differ.
 pub(crate) fn mixed_run(
     subject: &Subject,
-    timed: &Config,
+    base_run: &Config,
     faults: &[Fault],
     overrides: &Overrides,
     share: f64,
 ) -> Option<Config> {
-    let mixing = &subject.table().mixing;
-    let draws = &mut Draws::new(timed.seed, Site::Swarm, MIXED_KEY, 0);
-    // If the user has given both the values and the nodes, the timed run is the mixed one.
-    if !draws.chance(share) || timed.is_mixed() || (mixing.declared)().free().next().is_none() {
+    let mixing_rules = &subject.table().mixing;
+    let draws = &mut Draws::new(base_run.seed, Site::Swarm, MIXED_KEY, 0);
+    let has_changeable_setting = || (mixing_rules.declared)().free().next().is_some();
+    // The base run is already mixed if the user has given both the new values and the nodes that get them.
+    if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
         return None;
     }
-    let old = overrides.node(subject, timed).ok()?.unwrap_or_else(|| (subject.drawn_node)(timed));
-    let search = SettingsSearch { subject, timed, overrides, old: &old };
+    let old = overrides.node(subject, base_run).ok()?.unwrap_or_else(|| (subject.drawn_node)(base_run));
+    let search = SettingsSearch { subject, base_run, overrides, old: &old };
     // In an isolating run, one node is cut off while all others restart with other values.
-    let isolates = draws.chance(0.4) && isolated::is_allowed(timed, faults, overrides);
+    let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
-    let has_user_values = timed.new_values().next().is_some();
+    let has_user_values = base_run.new_values().next().is_some();
     let mut config = if has_user_values {
-        timed.clone()
-    } else if let Some(config) = search.of_one_setting() {
+        base_run.clone()
+    } else if let Some(config) = search.with_one_setting_changed() {
         config
     } else {
         let config = if draws.chance(if isolates { 0.8 } else { 0.2 }) {
-            search.scaled(factor, Duration::ZERO).or_else(|| search.of_another_seed(draws))
+            search.scaled(factor, Duration::ZERO).or_else(|| search.with_settings_of_another_seed(draws))
         } else {
-            search.of_another_seed(draws).or_else(|| search.scaled(factor, Duration::ZERO))
+            search.with_settings_of_another_seed(draws).or_else(|| search.scaled(factor, Duration::ZERO))
         };
         config.or_else(|| search.partly_scaled(factor))?
     };
     if isolates {
         // Scaled values are the larger ones, so a run that starts with them lowers its timeouts.
         let starts_new = !has_user_values || draws.chance(0.5);
-        config = isolated::run(&config, mixing.has_leader, starts_new, draws).unwrap_or(config);
+        config = isolated::run(&config, mixing_rules.has_leader, starts_new, draws).unwrap_or(config);
     }
     if !config.is_mixed() {
         draw_boots(&mut config, draws);
     }
-    // These bounds were chosen for the old settings.
+    // Requirements such as the longest allowed outage were chosen for the old settings.
     remove_requirements(&mut config);
-    if may_prevent_progress(&differences(&old, &mixing.new_settings(&config, &old).ok()??)) {
-        config.liveness.operations = 0;
+    if may_prevent_progress(&differences(&old, &mixing_rules.new_settings(&config, &old).ok()??)) {
+        skip_liveness_check(&mut config);
     }
     Some(config)
+}
+
+fn skip_liveness_check(config: &mut Config) {
+    config.liveness.operations = 0;
 }
 
 /// Starts some nodes with the new values, because many runs have no restart. A restart then changes a node's values in either direction.
@@ -96,78 +105,80 @@ fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
     let has_time = |value| !durations::in_settings(value).is_empty();
     let numbers: Vec<(f64, f64)> =
         changed.iter().filter_map(|it| it.old.as_f64().zip(it.new.as_f64())).collect();
-    let come_close = |(old, new): (f64, f64), (other_old, other_new): (f64, f64)| {
+    let may_lose_their_margin = |(old, new): (f64, f64), (other_old, other_new): (f64, f64)| {
         old < other_old && new < other_new && 2.0 * old.max(new) > other_old.min(other_new)
     };
     changed.iter().any(|it| has_time(it.old) || has_time(it.new))
-        || numbers.iter().any(|one| numbers.iter().any(|other| come_close(*one, *other)))
+        || numbers.iter().any(|one| numbers.iter().any(|other| may_lose_their_margin(*one, *other)))
 }
 
-/// The search for new values. Its methods return the timed run with those values.
+/// The search for new values. Its methods return the base run with those values.
 struct SettingsSearch<'a> {
     subject: &'a Subject,
-    timed: &'a Config,
+    base_run: &'a Config,
     overrides: &'a Overrides,
     old: &'a Json,
 }
 
 impl SettingsSearch<'_> {
-    fn of_another_seed(&self, draws: &mut Draws) -> Option<Config> {
-        let mut other = self.timed.clone();
+    fn with_settings_of_another_seed(&self, draws: &mut Draws) -> Option<Config> {
+        let mut other = self.base_run.clone();
         (0..CANDIDATES).find_map(|_| {
             other.seed = draws.bits();
-            self.run_with(self.overrides.drawn_node(self.subject, &other))
+            self.config_changing_to(self.overrides.drawn_node(self.subject, &other))
         })
     }
 
     /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four mixed runs of an algorithm
     /// that draws no settings.
-    fn of_one_setting(&self) -> Option<Config> {
-        let mixing = &self.subject.table().mixing;
-        let draws = &mut Draws::new(self.timed.seed, Site::Swarm, MIXED_KEY, 1);
-        let drawn = |seed| (self.subject.drawn_node)(&Config { seed, ..self.timed.clone() });
+    fn with_one_setting_changed(&self) -> Option<Config> {
+        let mixing_rules = &self.subject.table().mixing;
+        let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
+        let drawn = |seed| (self.subject.drawn_node)(&Config { seed, ..self.base_run.clone() });
         if !draws.chance(0.25) || (1..CANDIDATES as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
         }
-        let with = |setting: &str, value: Json| {
+        let try_value = |setting: &str, value: Json| {
             let mut new = self.old.clone();
             *field(&mut new, setting).ok()? = value;
             // This call fails if the new settings are invalid.
-            (mixing.has_same_model)(self.old, &new, self.timed.nodes).ok()?;
-            self.run_with((mixing.adapted_to_faults)(self.timed, &new)?)
+            (mixing_rules.has_same_model)(self.old, &new, self.base_run.nodes).ok()?;
+            self.config_changing_to((mixing_rules.adapted_to_faults)(self.base_run, &new)?)
         };
         let mut settings = leaves(self.old);
         draws.shuffle(&mut settings);
         let mut config =
             settings.into_iter().find_map(|(setting, value)| match (value.as_bool(), value.as_u64()) {
-                (Some(flag), _) => with(&setting, Json::Bool(!flag)),
-                (_, Some(number @ 2..)) if with(&setting, number.saturating_mul(2).into()).is_none() => {
-                    with(&setting, (number / 2).into())
+                (Some(flag), _) => try_value(&setting, Json::Bool(!flag)),
+                (_, Some(number @ 2..)) if try_value(&setting, number.saturating_mul(2).into()).is_none() => {
+                    try_value(&setting, (number / 2).into())
                 }
-                _ => with(&setting, Json::Null),
+                _ => try_value(&setting, Json::Null),
             })?;
         // The algorithm has not promised to serve in time with this value.
-        config.liveness.operations = 0;
+        skip_liveness_check(&mut config);
         Some(config)
     }
 
-    /// Leaves the shortest durations as they are, as few as possible, because one of them would outgrow a duration that must not differ.
+    /// Scales all but the shortest durations, and exempts as few as possible. This helps where a scaled short duration would exceed one
+    /// that must be equal on all nodes.
     fn partly_scaled(&self, factor: u32) -> Option<Config> {
         let lengths: BTreeSet<_> =
             durations::in_settings(self.old).into_iter().map(|(_, it)| it.end).collect();
         lengths.into_iter().find_map(|unscaled_up_to| self.scaled(factor, unscaled_up_to))
     }
 
-    /// Multiplies the whole numbers, and the durations above `unscaled_up_to`, which also varies those that the algorithm does not draw. Nothing is
-    /// divided, because a shorter timeout or a smaller margin could be wrong for the run's network and clocks.
+    /// Multiplies the integers, and the durations above `unscaled_up_to`. Nothing is divided, because a shorter timeout or a smaller
+    /// margin could be wrong for the run's network and clocks.
     fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
-        let mixing = &self.subject.table().mixing;
+        let mixing_rules = &self.subject.table().mixing;
         // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the properties.
-        let has_same_model = |new: &Json| (mixing.has_same_model)(self.old, new, self.timed.nodes);
+        let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
         let mut all_scaled = self.old.clone();
         let mut valid_alone = self.old.clone();
-        for (setting, value) in leaves(self.old).into_iter().filter(|(setting, _)| mixing.may_differ(setting))
+        for (setting, value) in
+            leaves(self.old).into_iter().filter(|(setting, _)| mixing_rules.may_differ(setting))
         {
             let mut scaled =
                 value.as_u64().map_or_else(|| value.clone(), |it| it.saturating_mul(factor.into()).into());
@@ -187,40 +198,44 @@ impl SettingsSearch<'_> {
         }
         let mut config =
             [all_scaled, valid_alone].iter().filter(|new| has_same_model(new).is_ok()).find_map(|new| {
-                let new = self.with_overrides((mixing.adapted_to_faults)(self.timed, new)?)?;
+                let new = self.with_overrides((mixing_rules.adapted_to_faults)(self.base_run, new)?)?;
                 // A lease that is scaled must not outgrow a timeout that is not.
-                (order_of_times(&new) == order_of_times(self.old)).then(|| self.run_with(new))?
+                (order_of_durations(&new) == order_of_durations(self.old))
+                    .then(|| self.config_changing_to(new))?
             })?;
         // The algorithm has not promised to serve in time with these values.
-        config.liveness.operations = 0;
+        skip_liveness_check(&mut config);
         Some(config)
     }
 
     /// Applies the user's node settings.
     fn with_overrides(&self, node: Json) -> Option<Json> {
-        node_knobs::turned_from(self.subject, node, self.timed.nodes, &self.overrides.node_overrides()).ok()
+        node_knobs::turned_from(self.subject, node, self.base_run.nodes, &self.overrides.node_overrides())
+            .ok()
     }
 
-    /// Returns `None` unless these settings differ from the old ones, and can be in one cluster with them.
-    fn run_with(&self, new: Json) -> Option<Config> {
-        let mixing = &self.subject.table().mixing;
+    /// Returns the base run with a change to these settings, or `None` if they equal the old ones or cannot share a cluster with them.
+    fn config_changing_to(&self, new: Json) -> Option<Config> {
+        let mixing_rules = &self.subject.table().mixing;
         let new = self.with_overrides(new)?;
         let changed = differences(self.old, &new);
         // A list may name nodes, and the fault model depends on their roles.
-        if changed.iter().any(|it| it.old.is_array() || it.new.is_array() || !mixing.may_differ(&it.setting))
+        if changed
+            .iter()
+            .any(|it| it.old.is_array() || it.new.is_array() || !mixing_rules.may_differ(&it.setting))
         {
             return None;
         }
-        let mut config = self.timed.clone();
+        let mut config = self.base_run.clone();
         for Difference { setting, new, .. } in changed {
             config.set_new_value(&setting, Some(format_value(new)));
         }
-        (mixing.new_settings(&config, self.old).ok()?? == new).then_some(config)
+        (mixing_rules.new_settings(&config, self.old).ok()?? == new).then_some(config)
     }
 }
 
 /// Compares each duration in the settings with each other one.
-fn order_of_times(node: &Json) -> Vec<Ordering> {
+fn order_of_durations(node: &Json) -> Vec<Ordering> {
     let times = durations::in_settings(node);
     times.iter().flat_map(|(_, one)| times.iter().map(|(_, other)| one.end.cmp(&other.start))).collect()
 }

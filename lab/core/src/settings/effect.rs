@@ -1,7 +1,5 @@
 //! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
 //! which, so it also covers the settings of a user's algorithm.
-//!
-//! A `(Config, Json)` holds the settings of the simulator and of the nodes. An `Override` is a name and a value.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -32,57 +30,86 @@ const PREFIX_STEPS: [usize; 2] = [1_000, 20_000];
 /// Longer runs are not compared, because that would take too long.
 const MAX_STEPS: &str = "2000000";
 
+/// The settings of the simulator, and those of the algorithm's nodes.
+type RunSettings = (Config, Json);
+
 /// Makes the configuration of a seed from a scenario and the settings of the command line. `None`: they are invalid.
-type Configure<'a> = dyn Fn(Option<&Scenario>, &[Override], u64) -> Option<(Config, Json)> + 'a;
+type Configure<'a> = dyn Fn(Option<&Scenario>, &[Override], u64) -> Option<RunSettings> + 'a;
 
 /// Returns those settings, of the user's scenario and of the command line, without which each of these seeds makes the same run.
 /// A setting that only repeats its default is not among them.
 pub fn without_effect(
-    subject: &Subject,
-    (scenario, set): (Option<&Scenario>, &[Override]),
+    algorithm: &Subject,
+    (scenario, command_line): (Option<&Scenario>, &[Override]),
     seeds: &[u64],
     configure: &Configure<'_>,
 ) -> Vec<Override> {
-    let mut given: Vec<&Override> = Vec::new();
+    let mut candidates: Vec<&Override> = Vec::new();
     // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
-    let of_scenario = scenario.into_iter().flat_map(|it| &it.knobs).filter(|it| !it.0.starts_with("load."));
+    let of_scenario =
+        scenario.into_iter().flat_map(|it| &it.knobs).filter(|(name, _)| !name.starts_with("load."));
     // A scripted call always has an effect, and a scenario may have thousands. The target of a rule may equal a random one by chance.
-    let of_scenario = of_scenario.filter(|it| !it.0.starts_with("target."));
-    for setting in of_scenario.chain(set).rev().filter(|it| !it.0.starts_with("client.call.")) {
-        if !LIMIT_SETTINGS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
-            given.insert(0, setting);
+    let of_scenario = of_scenario.filter(|(name, _)| !name.starts_with("target."));
+    for setting in of_scenario.chain(command_line).rev().filter(|(name, _)| !name.starts_with("client.call."))
+    {
+        let (name, _) = setting;
+        // Only the last value of a setting counts.
+        if !LIMIT_SETTINGS.contains(&name.as_str())
+            && candidates.iter().all(|(later_name, _)| later_name != name)
+        {
+            candidates.insert(0, setting);
         }
     }
     let has_no_effect = |(name, _): &&Override| {
-        let others = |all: &[Override]| all.iter().filter(|it| it.0 != *name).cloned().collect::<Vec<_>>();
-        let smaller = scenario.map(|it| Scenario { knobs: others(&it.knobs), ..it.clone() });
+        let other_settings = |all: &[Override]| {
+            all.iter().filter(|(other_name, _)| other_name != name).cloned().collect::<Vec<_>>()
+        };
+        let scenario_without = scenario.map(|it| Scenario { knobs: other_settings(&it.knobs), ..it.clone() });
         let mut is_default = true;
         let runs_are_alike = seeds.iter().all(|seed| {
-            let both = configure(scenario, set, *seed).zip(configure(smaller.as_ref(), &others(set), *seed));
+            let both = configure(scenario, command_line, *seed).zip(configure(
+                scenario_without.as_ref(),
+                &other_settings(command_line),
+                *seed,
+            ));
             let Some((with, mut without)) = both else { return false };
-            without.0.scenario.clone_from(&with.0.scenario);
+            // The scenarios differ by the removed setting, which must not count as a difference between the configurations.
+            let (config_with, _) = &with;
+            let (config_without, _) = &mut without;
+            config_without.scenario.clone_from(&config_with.scenario);
             is_default &= with == without;
-            with == without || are_alike(subject, &with, &without)
+            with == without || are_alike(algorithm, &with, &without)
         });
         runs_are_alike && !is_default
     };
-    given.into_iter().filter(has_no_effect).cloned().collect()
+    candidates.into_iter().filter(has_no_effect).cloned().collect()
 }
 
-/// Says whether two configurations make the same run: they check the same properties, their first 20,000 steps are equal, and so are their verdicts, their lengths
-/// and all their counts. The trace hashes cannot tell, because they cover the settings that nodes keep in their states.
-pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
+/// Returns whether two configurations, each of the simulator and of the nodes, make the same run. They must agree in the checked
+/// properties, the first 20,000 steps, the verdict, the length and all counts. The hashes of the whole runs cannot be used, because they
+/// cover the settings that nodes keep in their states.
+pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
     // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one without a violation.
-    let prefix_hash = |(config, node): &(Config, Json), steps| {
-        TraceHasher::of(subject, &Counterexample::timed(config.clone(), node.clone(), nothing("")), steps)
+    let prefix_hash = |(config, node_settings): &RunSettings, steps| {
+        let no_violation = nothing("");
+        TraceHasher::of(
+            algorithm,
+            &Counterexample::timed(config.clone(), node_settings.clone(), no_violation),
+            steps,
+        )
     };
-    let ending = |(config, node): &(Config, Json)| {
+    // A run that is stopped by the step limit has no final result.
+    let final_result = |(config, node_settings): &RunSettings| {
         let mut config = config.clone();
         config.set_knob("max_steps", MAX_STEPS).ok()?;
-        let ended = (subject.run)(&config, node).ok().filter(|it| !config.has_stopped(&it.counts, it.end))?;
+        let ended = (algorithm.run)(&config, node_settings)
+            .ok()
+            .filter(|it| !config.has_stopped(&it.counts, it.end))?;
         Some((ended.violation, ended.counts, ended.end))
     };
-    (subject.properties)(&one.1) == (subject.properties)(&other.1)
+    let (_, one_node_settings) = one;
+    let (_, other_node_settings) = other;
+    (algorithm.properties)(one_node_settings) == (algorithm.properties)(other_node_settings)
         && PREFIX_STEPS.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
-        && ending(one).is_some_and(|end| Some(end) == ending(other))
+        && final_result(one).is_some_and(|end| Some(end) == final_result(other))
 }

@@ -1,7 +1,7 @@
-//! Runs seeds on all cores, and delivers the results in a deterministic order.
+//! The thread pool of a sweep: runs seeds in parallel, and delivers their results in the order of the seeds.
 //!
-//! With several threads, the violation that happens first varies. So each result waits for those of earlier seeds, which costs a little
-//! memory.
+//! Threads finish in a varying order, but a sweep must always report the same first failure. Each result is therefore buffered until those
+//! of all earlier seeds are delivered.
 use std::{
     collections::BTreeMap,
     ops::ControlFlow,
@@ -12,32 +12,32 @@ use std::{
     thread,
 };
 
-/// Calls `run` for each seed and passes the results to `take` in seed order, until `take` stops or the user interrupts. Without an
+/// Calls `run_seed` for each seed and passes the results to `on_result` in seed order, until that breaks or the user interrupts. Without an
 /// interruption, the results depend only on the seeds.
 pub fn hunt<R: Send>(
     seeds: impl Iterator<Item = u64> + Send,
-    jobs: usize,
+    threads: usize,
     interrupted: &AtomicBool,
-    run: &(dyn Fn(u64) -> R + Sync),
-    take: &mut dyn FnMut(u64, R) -> ControlFlow<()>,
+    run_seed: &(dyn Fn(u64) -> R + Sync),
+    on_result: &mut dyn FnMut(u64, R) -> ControlFlow<()>,
 ) {
     let seeds = std::sync::Mutex::new(seeds.zip(0u64..));
     let stop = AtomicBool::new(false);
-    let taken = AtomicU64::new(0);
-    let next = || -> Option<(u64, u64)> {
+    let next_index = AtomicU64::new(0);
+    let next_seed = || -> Option<(u64, u64)> {
         if stop.load(Ordering::Relaxed) || interrupted.load(Ordering::Relaxed) {
             return None;
         }
         seeds.lock().ok()?.next()
     };
     thread::scope(|scope| {
-        let (to_main, results) = mpsc::sync_channel(64 * jobs);
-        for _ in 0..jobs {
+        let (to_main, results) = mpsc::sync_channel(64 * threads);
+        for _ in 0..threads {
             let to_main = to_main.clone();
-            let next = &next;
+            let next_seed = &next_seed;
             scope.spawn(move || {
-                while let Some((seed, index)) = next() {
-                    if to_main.send((index, seed, run(seed))).is_err() {
+                while let Some((seed, index)) = next_seed() {
+                    if to_main.send((index, seed, run_seed(seed))).is_err() {
                         return;
                     }
                 }
@@ -48,9 +48,9 @@ pub fn hunt<R: Send>(
         let mut out_of_order = BTreeMap::new();
         for (index, seed, result) in results {
             out_of_order.insert(index, (seed, result));
-            while let Some((seed, result)) = out_of_order.remove(&taken.load(Ordering::Relaxed)) {
-                taken.fetch_add(1, Ordering::Relaxed);
-                if !stop.load(Ordering::Relaxed) && take(seed, result).is_break() {
+            while let Some((seed, result)) = out_of_order.remove(&next_index.load(Ordering::Relaxed)) {
+                next_index.fetch_add(1, Ordering::Relaxed);
+                if !stop.load(Ordering::Relaxed) && on_result(seed, result).is_break() {
                     stop.store(true, Ordering::Relaxed);
                 }
             }
@@ -63,24 +63,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_taken_does_not_depend_on_the_cores() {
-        let taken = |jobs| {
-            let mut taken = Vec::new();
+    fn the_delivered_results_do_not_depend_on_the_number_of_threads() {
+        let delivered_with = |threads| {
+            let mut delivered = Vec::new();
             let interrupted = AtomicBool::new(false);
-            hunt(0..500, jobs, &interrupted, &|seed| seed % 97 == 96, &mut |seed, found| {
-                taken.push(seed);
-                if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            hunt(0..500, threads, &interrupted, &|seed| seed % 97 == 96, &mut |seed, has_failed| {
+                delivered.push(seed);
+                if has_failed { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
             });
-            taken
+            delivered
         };
-        assert_eq!(taken(1), (0..=96).collect::<Vec<_>>());
-        assert_eq!(taken(3), taken(1));
+        assert_eq!(delivered_with(1), (0..=96).collect::<Vec<_>>());
+        assert_eq!(delivered_with(3), delivered_with(1));
     }
 
     #[test]
-    fn an_interruption_ends_it_with_what_is_done() {
+    fn an_interruption_still_delivers_the_finished_seeds() {
         let interrupted = AtomicBool::new(false);
-        let mut taken = Vec::new();
+        let mut delivered = Vec::new();
         hunt(
             0..u64::MAX,
             2,
@@ -92,10 +92,10 @@ mod tests {
                 seed
             },
             &mut |seed, _| {
-                taken.push(seed);
+                delivered.push(seed);
                 ControlFlow::Continue(())
             },
         );
-        assert!(taken.len() >= 41 && taken == (0..taken.len() as u64).collect::<Vec<_>>());
+        assert!(delivered.len() >= 41 && delivered == (0..delivered.len() as u64).collect::<Vec<_>>());
     }
 }

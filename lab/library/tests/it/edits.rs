@@ -1,7 +1,7 @@
-//! A sweep of a hosted replicated data type finds lost edits, even if all replicas agree.
+//! A sweep of a replicated data type finds acknowledged edits that were lost, even if all replicas agree.
 //!
-//! That check needs `DataType::version`, a version vector of the edits that a replica includes. The library here is a grow-only counter,
-//! whose messages are pairs of key and count, 8 bytes each.
+//! The fixture is `GrowOnlyCounter`, with two planted bugs. On each tick it sends a random peer all its pairs of key and count, 8 bytes a
+//! number. The check for lost edits needs the version vector from `DataType::version`, which the setting `version` can switch off.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -9,6 +9,9 @@ use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 use synod_tests_child::{Program, labelled};
 
 use crate::{assert_seeds_pass, failure_report, headline, replicas::decode_u64};
+
+const ON: u64 = 1;
+const OFF: u64 = 0;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Bug {
@@ -20,6 +23,7 @@ enum Bug {
 /// A grow-only counter with an entry for each incarnation (`life`) of each node.
 struct GrowOnlyCounter {
     counts: BTreeMap<u64, u64>,
+    /// The node's id, peers, disk and settings.
     boot: Boot,
     bug: Bug,
 }
@@ -30,7 +34,7 @@ fn counter_cluster(bug: Bug) -> Cluster {
         boot: boot.clone(),
         bug,
     };
-    Cluster::data_type("counts", boot).setting("version", [1])
+    Cluster::data_type("counts", boot).setting("version", [ON])
 }
 
 impl Library for GrowOnlyCounter {
@@ -54,7 +58,8 @@ impl Library for GrowOnlyCounter {
 
 impl DataType for GrowOnlyCounter {
     fn edit(&mut self, _: u64, _: &mut Io) {
-        *self.counts.entry(self.boot.life * self.boot.nodes + self.boot.id).or_default() += 1;
+        let unique_incarnation = self.boot.life * self.boot.nodes + self.boot.id;
+        *self.counts.entry(unique_incarnation).or_default() += 1;
         self.boot.disk.save(&self.counts);
         if self.bug != Bug::NeverSyncs {
             self.boot.disk.sync();
@@ -72,7 +77,8 @@ impl DataType for GrowOnlyCounter {
 
 #[test]
 fn synced_edits_survive() {
-    assert_seeds_pass(counter_cluster(Bug::None), 10);
+    let seeds = 10;
+    assert_seeds_pass(counter_cluster(Bug::None), seeds);
 }
 
 #[test]
@@ -84,21 +90,22 @@ fn edits_that_are_never_synced_or_that_a_merge_wipes_are_lost() {
 
 #[test]
 fn without_a_version_lost_edits_pass() {
-    assert_seeds_pass(counter_cluster(Bug::MergeClearsCounts).setting("version", [0]), 2);
+    let seeds = 2;
+    assert_seeds_pass(counter_cluster(Bug::MergeClearsCounts).setting("version", [OFF]), seeds);
 }
 
-/// The note bypasses the capture of the test harness, so only another process can read it.
+/// A sweep writes its notes directly to stderr, past the test harness's capture. This test therefore runs others in child processes.
 #[test]
 #[ignore = "slow"]
 fn a_sweep_notes_what_it_has_not_checked() {
-    let printed = |test: &str| {
+    let stderr_of_test = |test: &str| {
         let output = Program::test(test).output();
         assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
-    assert_snapshot!(labelled(&printed("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
-    assert_eq!(labelled(&printed("edits::synced_edits_survive"), "note:"), "");
-    let notes = printed("services::a_service_is_checked_against_its_model");
+    assert_snapshot!(labelled(&stderr_of_test("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
+    assert_eq!(labelled(&stderr_of_test("edits::synced_edits_survive"), "note:"), "");
+    let notes = stderr_of_test("services::a_service_is_checked_against_its_model");
     assert!(!notes.contains("warning"), "{notes}");
     assert_snapshot!(labelled(&notes, "note:"), @"note: services-a_service_is_checked_against_its_model: not checked: Election Safety (needs `leads`, `term`)");
 }

@@ -5,6 +5,9 @@
 //! same name. The rules tell them apart by `disk`, which counts a node's replacements, by the random id of each `folder`, and by the
 //! [`Lineage`], which has the earliest known folder of every node. The status `DataLoss` tells a process that its folder is the wrong
 //! one.
+//!
+//! In a peer's `Hello`, `from` is the peer and `to` is this node. Its `origin` describes the folder's past: the data that it began with,
+//! and a random stamp for each recent boot. Nodes of the first release send no origin.
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
@@ -19,7 +22,7 @@ use crate::{
     proto::Hello,
 };
 
-/// Calls from peers.
+/// The checks of an incoming handshake.
 impl TableState {
     /// Refuses the peer, or returns what has to be persisted about it.
     pub(super) fn check(
@@ -32,8 +35,10 @@ impl TableState {
         self.check_disk(&handshake.hello, handshake.has_records())?;
         self.check_folder(handshake, takes_replaced_disks)?;
         self.check_first_data(handshake)?;
-        // A new disk of Raft may be a mistake, and its number must not shut out the node's real disk.
+        // With replicated membership, as in Raft, a replacement disk is empty until the cluster admits it. The operator may have started
+        // it by mistake, and persisting its number would then lock out the node's real disk.
         let awaits_admission = self.first_members.are_replicated() && disk > 0 && !handshake.has_records();
+        // A probe only asks whether the peer would be admitted.
         if handshake.is_probe() || awaits_admission {
             return Ok(Changes::default());
         }
@@ -52,7 +57,7 @@ impl TableState {
     fn check_cluster(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
         let Some(Profile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
-        // A first disk that is empty, or has met none of its peers, is a lost folder and no cluster.
+        // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a peer is no second cluster.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
         let has_cluster = has_met_peers && (*has_records || *disk > 0);
         if has_cluster && lineage.is_foreign_to(&self.lineage()) {
@@ -88,12 +93,12 @@ impl TableState {
     fn check_folder(&self, handshake: &PeerHandshake, takes_replaced_disks: bool) -> Result<(), Status> {
         let Hello { from, to, disk, folder, .. } = handshake.hello;
         let known = self.folders.get(&from);
-        let is_later = disk > known.map_or(0, |known| known.disk);
-        let is_wrong = match known {
+        let is_newer_disk = disk > known.map_or(0, |known| known.disk);
+        let is_wrong_folder = match known {
             Some(known) => {
-                !is_later && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
+                !is_newer_disk && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
             }
-            // Another node's report is enough to refuse a folder that has nothing to lose.
+            // This node has never met the peer, and knows its folder only through others. That suffices to refuse an empty folder.
             None => {
                 !handshake.has_records() && self.lineage().folder(from, disk).is_some_and(|it| it != folder)
             }
@@ -102,11 +107,11 @@ impl TableState {
         // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
         let has_first_release_node = handshake.origin.is_none()
             || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
-        if (is_later || is_wrong) && has_first_release_node && !takes_replaced_disks {
+        if (is_newer_disk || is_wrong_folder) && has_first_release_node && !takes_replaced_disks {
             let remedy = "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk";
             return Err(Status::data_loss(wrong_folder_message(to, from, remedy)));
         }
-        match is_wrong {
+        match is_wrong_folder {
             true => Err(Status::data_loss(lost_folder_message(to, from, self.last_disk(from).unwrap_or(0)))),
             false => Ok(()),
         }
@@ -146,9 +151,9 @@ fn wrong_folder_message(peer: u32, node: u32, remedy: &str) -> String {
     )
 }
 
-/// The knowledge of this node.
+/// Queries about the disks and members that this node knows.
 impl TableState {
-    /// A folder of an earlier release has no stored lineage, and begins with the peers that it has met.
+    /// Returns the earliest known folder of each node. An earlier release stored no lineage, so the peers that were met count too.
     fn lineage(&self) -> Lineage {
         let mut lineage = Lineage::default();
         if self.hello.disk == 0 {
@@ -162,9 +167,9 @@ impl TableState {
 
     /// Returns the later of the disk that the algorithm has committed, and the one that this node has seen take part.
     fn admitted_disk(&self, node: u32) -> DiskId {
-        let met = self.folders.get(&node).map(|known| disk_id(known.disk, known.folder));
+        let seen_in_handshake = self.folders.get(&node).map(|known| disk_id(known.disk, known.folder));
         let committed = self.report.as_ref().and_then(|report| disk_of(&report.admitted_disks, node));
-        met.into_iter().chain(committed).max_by_key(|disk| disk.number).unwrap_or_default()
+        seen_in_handshake.into_iter().chain(committed).max_by_key(|disk| disk.number).unwrap_or_default()
     }
 
     /// Returns the highest known number of the node's disks, admitted or not.
@@ -220,7 +225,7 @@ impl PeerTable {
         sender.disk > self.lock().admitted_disk(sender.from).number
     }
 
-    /// Reads the answer of a process that has accepted this node's call. It is an error if that process no longer stands for the peer.
+    /// Reads the profile of a process that has accepted this node's call. Fails if a newer disk has replaced that process as the peer.
     pub(in crate::node) fn check_answer(
         &self,
         peer: u32,
@@ -246,24 +251,24 @@ impl PeerTable {
 
     /// Returns the refusal in a peer's error, if this node has to stop for it.
     ///
-    /// A folder with records gives way only to a member. The exception is a replacement, because the old disk's log may lack all of
-    /// today's members, and a peer tells only of a disk that was admitted.
+    /// A node with an empty folder stops for any refusal. A node with records stops only if a current member refuses it, or if it learns
+    /// that its disk was replaced. Any peer may report the latter, because the old disk's log may name none of the current members.
     pub(in crate::node) fn refusal_in(&self, peer: NodeId, error: &Status) -> Option<Refusal> {
         if error.code() != Code::DataLoss {
             return None;
         }
         let table = self.lock();
         let profile = Profile::read(error.metadata());
-        let own = disk_id(table.hello.disk, table.hello.folder);
-        let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own));
-        let stands_for_peer = match &profile {
+        let own_disk = disk_id(table.hello.disk, table.hello.folder);
+        let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
+        let is_genuine_peer = match &profile {
             Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
             // An earlier release does not check the lineage, so it may be a stranger unless this cluster has met it.
             None => table.last_disk(peer.0).is_some() || table.first_members.ids.contains(&peer),
         };
-        let is_binding =
-            !table.has_records || replacement.is_some() || stands_for_peer && table.is_member(peer.0);
-        is_binding.then(|| Refusal {
+        let must_stop =
+            !table.has_records || replacement.is_some() || is_genuine_peer && table.is_member(peer.0);
+        must_stop.then(|| Refusal {
             // On an open stream the peer cannot tell that this folder is empty.
             why: match replacement {
                 Some(disk) if !table.has_records => {
