@@ -1,10 +1,9 @@
-//! Branches over the random choices of nodes.
+//! Makes the model checker explore every outcome of a node's random choices.
 //!
-//! A step is first taken without a choice. If the node asks for one, the step leads to a state with a violation that lists all
-//! combinations, and [`Cluster::branch`] replaces the action by one [`Action::Choosing`] for each. That takes every action twice, so a
-//! search does it only after it has met a choice.
-//!
-//! The opening is the scripted sequence of actions between the first boots and the start of the search.
+//! A step is first tried without values for its choices. If the node asks for one, the resulting state is only a placeholder: it is marked
+//! as a violation, and its `Choosing::Open` lists all combinations of values. [`Cluster::branch`] then replaces the action by one
+//! [`Action::Choosing`] for each. For example, a timer whose handler calls `choose(2)` and `choose(3)` becomes six actions.
+//! This executes every action twice, so a search does it only after it has met a choice.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::{Choice, Node, NodeId};
@@ -41,7 +40,8 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
         };
         // For a random duration, try only the shortest and the longest. This covers both sides of one threshold, but not the range between
         // two.
-        let (count, stride) = if among == Choice::QUANTILES { (2, among - 1) } else { (among, 1) };
+        let is_duration = among == Choice::QUANTILES;
+        let (count, stride) = if is_duration { (2, among - 1) } else { (among, 1) };
         if complete.len() + prefixes.len() + count as usize > MAX_COMBINATIONS {
             return None;
         }
@@ -51,14 +51,16 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Boots all nodes and executes the opening. If a node chooses in its boot, the initial state comes before that, and has an
+    /// Boots all nodes, executes the scope's scripted first steps (the opening), and stores the result in `self.start`.
+    ///
+    /// If a node chooses in its boot, `self.start` stays unbooted instead. `self.starts` then lists its successors, with an
     /// [`Action::Start`] for each combination.
     pub(crate) fn build_initial_states(&mut self) {
         let unbooted = self.start.clone();
         // Each entry has the choices of the nodes that have booted so far, and the state after those boots.
-        let mut starts = vec![(Vec::new(), unbooted.clone())];
+        let mut boot_outcomes = vec![(Vec::new(), unbooted.clone())];
         for id in (1..=self.scope.nodes).map(NodeId) {
-            let earlier = std::mem::take(&mut starts);
+            let earlier = std::mem::take(&mut boot_outcomes);
             let is_within_limit = |alternatives: &[Vec<u32>], earlier_count: usize| {
                 alternatives.len() * earlier_count <= MAX_COMBINATIONS
             };
@@ -74,14 +76,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                             after.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
                             self.boot(&mut after, id);
                             chosen.push((id, values.clone()));
-                            starts.push((chosen, after));
+                            boot_outcomes.push((chosen, after));
                         }
                     }
-                    _ => starts.push((chosen, after)),
+                    _ => boot_outcomes.push((chosen, after)),
                 }
             }
         }
-        for (chosen, booted) in starts {
+        for (chosen, booted) in boot_outcomes {
             self.start = booted;
             // The opening runs on `self.start`, and records its actions in `self.opening`.
             self.run_opening();
@@ -138,7 +140,7 @@ mod tests {
     use super::*;
 
     /// Returns the combinations of a step that chooses among `among(values so far)`, until that is 0.
-    fn all(among: fn(&[u32]) -> u32) -> Option<Vec<Vec<u32>>> {
+    fn combinations_of(among: fn(&[u32]) -> u32) -> Option<Vec<Vec<u32>>> {
         combinations(&|values| {
             let known = values.iter().map(|&value| Choice { value, among: 2 });
             known.chain((among(values) > 0).then(|| Choice { value: 0, among: among(values) })).collect()
@@ -147,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_choice_may_depend_on_the_one_before() {
-        let found = all(|values| match values {
+        let found = combinations_of(|values| match values {
             [] => 2,
             [1] => 3,
             _ => 0,
@@ -157,17 +159,17 @@ mod tests {
 
     #[test]
     fn a_random_time_is_the_shortest_or_the_longest() {
-        let found = all(|values| if values.is_empty() { Choice::QUANTILES } else { 0 });
+        let found = combinations_of(|values| if values.is_empty() { Choice::QUANTILES } else { 0 });
         assert_eq!(found, Some(vec![vec![0], vec![Choice::QUANTILES - 1]]));
     }
 
     #[test]
     fn the_limit_is_exact_and_ends_a_loop_that_draws_until_one_fits() {
         assert_eq!(
-            all(|values| if values.len() < 2 { 32 } else { 0 }).map(|all| all.len()),
+            combinations_of(|values| if values.len() < 2 { 32 } else { 0 }).map(|all| all.len()),
             Some(MAX_COMBINATIONS)
         );
-        assert_eq!(all(|values| if values.is_empty() { 1_025 } else { 0 }), None);
-        assert_eq!(all(|values| if values.last() == Some(&1) { 0 } else { 2 }), None);
+        assert_eq!(combinations_of(|values| if values.is_empty() { 1_025 } else { 0 }), None);
+        assert_eq!(combinations_of(|values| if values.last() == Some(&1) { 0 } else { 2 }), None);
     }
 }

@@ -1,6 +1,7 @@
 //! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in [`synod_protocol`]).
 //!
-//! An output may leave only when the records written before it are durable. With `Cursors::Records`, a crash chooses only how many
+//! An output, that is, a message or a reply, may leave only when the disk records written before it are durable.
+//! With `Cursors::Records`, a crash chooses only how many
 //! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
 use synod_protocol::{Node, NodeId, Place, Shared};
 
@@ -20,14 +21,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if self.may_wipe(state, node) {
             actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
         }
-        let written = server.unsynced.len() as u32;
+        let unsynced_records = server.unsynced.len() as u32;
         if self.scope.cursors == Cursors::Records {
-            for lose in 0..=written {
+            for lose in 0..=unsynced_records {
                 actions.push(Action::Crash { node, lose, unsent: 0 });
             }
             return;
         }
-        for (lose, unsent) in crash_choices(written, &state.network.unsent(node), self.scope.cursors) {
+        for (lose, unsent) in crash_choices(unsynced_records, &state.network.unsent(node), self.scope.cursors)
+        {
             actions.push(Action::Crash { node, lose, unsent });
         }
     }
@@ -36,15 +38,17 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         if lose == WHOLE_DISK {
             // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.
-            let has_crashed = self.crash(state, node, 0, 0);
+            let lost_records = 0;
+            let unsent_outputs = 0;
+            let has_crashed = self.crash(state, node, lost_records, unsent_outputs);
             self.wipe(state, node);
             return has_crashed;
         }
         let index = node.0 as usize - 1;
         let server = &state.servers[index];
-        let written = server.unsynced.len() as u32;
-        let Some(kept) = written.checked_sub(lose).filter(|_| server.is_up()) else { return false };
-        let Some(crashes) = state.budget_left.crashes.checked_sub(1) else { return false };
+        let unsynced_records = server.unsynced.len() as u32;
+        let Some(kept) = unsynced_records.checked_sub(lose).filter(|_| server.is_up()) else { return false };
+        let Some(crashes_left) = state.budget_left.crashes.checked_sub(1) else { return false };
         let mut crashed = Server::down(server.disk.clone(), server.wipes);
         crashed.unsynced = server.unsynced[..kept as usize].to_vec();
         crashed.sync(kept as usize);
@@ -59,10 +63,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.network.retain(|flight| !is_from_node(flight) || flight.send_order < first_unsent);
         }
         // The node's surviving outputs count as sent, and wait for nothing.
-        state.network.mark_sent(node, u32::MAX, u32::MAX);
-        state.budget_left.crashes = crashes;
+        let all_records = u32::MAX;
+        let all_outputs = u32::MAX;
+        state.network.mark_sent(node, all_records, all_outputs);
+        state.budget_left.crashes = crashes_left;
         state.reached_goals |= goal::CRASHED | if lose > 0 { goal::LOST_A_RECORD } else { 0 };
-        if crashes == 0 {
+        if crashes_left == 0 {
             self.discard_disks(state);
         }
         true
@@ -80,12 +86,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-/// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `written` unsynced records. `outputs` holds the
+/// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to lose. `outputs` holds the
 /// position of each pending output, and the number of records that it waits for.
-fn crash_choices(written: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32)> {
+fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32)> {
     let mut crash_choices = Vec::new();
-    for lose in 0..=written {
-        let kept = written - lose;
+    for lose in 0..=unsynced_records {
+        let kept = unsynced_records - lose;
         // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix may be sent.
         let max_sent = outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept).count();
         for sent in 0..=max_sent {

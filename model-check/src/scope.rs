@@ -41,7 +41,7 @@ pub struct Scope<N: Node> {
     pub due: Option<fn(NodeId, &N::Timer) -> u32>,
     /// Whether requests cross the network like messages, and can be delayed, duplicated or lost. Otherwise they arrive at once.
     pub requests_travel: bool,
-    /// How a crash truncates records and outputs.
+    /// Whether the search varies only the disk records that a crash loses, or also the messages and replies that stay unsent.
     pub cursors: Cursors,
 }
 
@@ -108,7 +108,10 @@ impl<N: Node> Opening<N> {
     }
 }
 
-/// How a crash truncates a node's records and outputs (rule 2 of the contract).
+/// Selects the crashes that the search tries.
+///
+/// A crash keeps a prefix of the node's unsynced disk records, and a prefix of its outputs (messages and replies). A cursor marks the end
+/// of such a prefix, and the variants say which of the two cursors the search moves. See rule 2 of the contract of `Node`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cursors {
     /// A crash loses a suffix of the records, and every output that does not wait for a lost record is sent. An undelivered output is

@@ -1,4 +1,7 @@
 //! Crashes and restarts of nodes. A crash happens at once, or at a [`CrashPoint`].
+//!
+//! The fault injector (`nemesis`) calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a run with faults.
+//! A crash carries the schedule or rule that caused it, its `FaultSource`, which plans its next fault once the victims have restarted.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -83,7 +86,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Crashes a node. This replaces a pending crash, whose restart is still scheduled.
+    /// Crashes a node now. If a crash was pending, this one takes its place, and the restart is scheduled as that crash had planned.
     pub(crate) fn take_down(&mut self, id: NodeId) {
         let pending = self.servers[node_index(id)].pending_crash.take();
         self.crash(id);
@@ -104,12 +107,13 @@ impl Engine<'_> {
 
     /// Draws a count from 0 to `max` for the crash that ends the node's present incarnation.
     #[cold]
-    pub(crate) fn draw_for_crash(&mut self, id: NodeId, what: CrashDraw, max: u64) -> u64 {
+    pub(crate) fn draw_for_crash(&mut self, id: NodeId, purpose: CrashDraw, max: u64) -> u64 {
         let incarnation = self.servers[node_index(id)].incarnation;
-        let bits = DrawKey::new(self.config.seed, Site::Crash, id.0.into(), incarnation).bits(what as u64);
+        let bits = DrawKey::new(self.config.seed, Site::Crash, id.0.into(), incarnation).bits(purpose as u64);
         let drawn = DrawRange::of(0, max + 1).at(bits);
-        let at = DrawPlace::of_node(id, incarnation, what as u64);
-        self.deviation_log.as_mut().map_or(drawn, |log| log.crash(at, drawn, max))
+        // A run that is being shrunk has a log, which records the draw under this key, or replaces it in a replay.
+        let log_key = DrawPlace::of_node(id, incarnation, purpose as u64);
+        self.deviation_log.as_mut().map_or(drawn, |log| log.crash(log_key, drawn, max))
     }
 
     /// Crashes a node whose step was interrupted by a pending crash or a full disk.
@@ -139,6 +143,7 @@ impl Engine<'_> {
             let server = &mut self.servers[node_index(id)];
             // A crash that was decided on while the node was down belongs to this incarnation.
             let pending = server.pending_crash.map(|_| CRASHES_WITHIN);
+            // A node in a crash loop has a random stream, which draws its uptimes and downtimes.
             let crash_loop = server.crash_loop.as_mut();
             let until_next_crash =
                 crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);

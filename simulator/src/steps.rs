@@ -1,6 +1,10 @@
 //! Delivers inputs to nodes, and executes their effects.
 //!
 //! Outputs (messages and replies) wait until the node's earlier disk records are fsynced, except for early sends.
+//!
+//! The event loop calls `message_arrives`, `request_arrives` and `timer_due`. If the node is paused or slow (`stalls`), they hold the event
+//! for later. Otherwise `handle` runs one step. `self.cluster` has the algorithm's nodes, `self.servers` their simulated disks, clocks and
+//! timers, and `self.stream` passes each step to the observers.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -55,7 +59,9 @@ impl<'a> Engine<'a> {
             return self.hold_timer(id, timer);
         }
         let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
-        if alarm.ring(self.now, &mut self.queue, || Event::Timer(id, timer)) {
+        // A timer that was postponed since this event was queued is not due, and is queued again.
+        let is_due = alarm.ring(self.now, &mut self.queue, || Event::Timer(id, timer));
+        if is_due {
             self.counts.timers += 1;
             self.handle(id, Input::Timer(timer));
         }
@@ -73,12 +79,12 @@ impl<'a> Engine<'a> {
     pub(crate) fn handle(&mut self, id: NodeId, input: Input) {
         let clock = self.servers[node_index(id)].clock.read(self.now);
         let (cluster, context) = self.context(id, clock);
-        let Some(cause) = cluster.step(context, input) else { return };
+        let Some(step_number) = cluster.step(context, input) else { return };
         // A node with a new disk may have joined the cluster in this step.
         if self.servers[node_index(id)].is_joining {
             self.check_joined(id);
         }
-        self.execute_effects(id, cause, clock);
+        self.execute_effects(id, step_number, clock);
     }
 
     /// Boots a node that is down, from what its disk holds.
@@ -110,9 +116,9 @@ impl<'a> Engine<'a> {
         self.refresh_fault_effects(id);
         let (cluster, context) = self.context(id, clock);
         // Only now do observers see the boot, and the node as up.
-        let cause = cluster.finish_boot(context);
+        let step_number = cluster.finish_boot(context);
         self.check_joined(id);
-        self.execute_effects(id, cause, clock);
+        self.execute_effects(id, step_number, clock);
     }
 
     /// Executes the effects of the step with the number `cause`, in order. `clock` is the node's own time.
@@ -149,6 +155,7 @@ impl<'a> Engine<'a> {
                 Effect::Persist => {
                     self.counts.records += 1;
                     let disk = &mut self.servers[node_index(id)].disk;
+                    // If the run simulates the disk's bytes, the record is encoded. Built-in algorithms omit the names of fields.
                     if let Some(store) = &mut disk.store
                         && let Err(violation) = self.cluster.write_newest(id, store, self.is_built_in)
                     {
@@ -171,9 +178,11 @@ impl<'a> Engine<'a> {
         }
     }
 
+    /// Arms a timer with a delay that is drawn from `after`, and measured on the node's own clock.
     fn set_timer(&mut self, id: NodeId, clock: Time, timer: TimerId, after: &Range<Duration>) {
         let server = &mut self.servers[node_index(id)];
         let mut delay_ns = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
+        // A run that is being shrunk records the drawn delay, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let draw_place = DrawPlace::of_node(id, server.incarnation, server.timers_set);
             delay_ns = log.timer(id, draw_place, after, delay_ns);
@@ -186,7 +195,7 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// Frees the ids that no alarm and no inbox names. Otherwise a timer for each transaction would fill the memory of a long run.
+    /// Frees the ids of timers that are neither armed nor held. Otherwise a timer per transaction would fill a long run's memory.
     #[cold]
     fn free_timer_ids(&mut self, greatest: TimerId) {
         let mut is_used = vec![false; greatest.0 as usize + 1];

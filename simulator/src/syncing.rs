@@ -1,6 +1,9 @@
-//! Syncs of disks, the outputs that they release, and what a crash leaves.
+//! Simulates a node's fsyncs, and decides which of its disk records survive a crash.
 //!
 //! A node's outputs (messages and replies) wait until the records written before them are fsynced.
+//!
+//! A `Disk` counts records from the start of the log: `written` in all, `synced` that are durable, and `syncing` that will be durable when
+//! the running fsync completes.
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::compat::DrawPlace;
@@ -21,8 +24,10 @@ impl Engine<'_> {
 
     fn begin_next_sync(&mut self, id: NodeId) {
         let server = &mut self.servers[node_index(id)];
-        let durations = if server.disk.is_slow { self.slow_sync } else { self.sync };
-        let mut duration_ns = durations.at(server.keys.sync.bits(server.disk.syncs));
+        let duration_range = if server.disk.is_slow { self.slow_sync } else { self.sync };
+        // The n-th fsync of a node takes the n-th number of its random stream.
+        let random_bits = server.keys.sync.bits(server.disk.syncs);
+        let mut duration_ns = duration_range.at(random_bits);
         // For shrinking, this log records the drawn duration, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let range =
@@ -30,10 +35,10 @@ impl Engine<'_> {
             duration_ns =
                 log.sync(DrawPlace::of_node(id, server.incarnation, server.disk.syncs), range, duration_ns);
         }
-        let at = Time(self.now.0 + duration_ns);
+        let completes_at = Time(self.now.0 + duration_ns);
         server.disk.syncs += 1;
         server.disk.syncing = Some(server.disk.written);
-        self.queue.push(at, Event::Synced(id, server.incarnation));
+        self.queue.push(completes_at, Event::Synced(id, server.incarnation));
     }
 
     /// Completes an fsync that the node began in this incarnation.
@@ -75,10 +80,10 @@ impl Engine<'_> {
         let Disk { synced, written, refused_records, .. } = self.servers[node_index(id)].disk;
         // The records that a full disk refused cannot survive.
         let unsynced = (written - refused_records).saturating_sub(synced);
-        let records = synced + self.draw_for_crash(id, CrashDraw::Records, unsynced);
-        self.servers[node_index(id)].end_incarnation(id, records, &mut self.queue, &mut self.cluster);
+        let surviving = synced + self.draw_for_crash(id, CrashDraw::Records, unsynced);
+        self.servers[node_index(id)].end_incarnation(id, surviving, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;
-        self.counts.records_lost += written - records;
-        self.emit(Place::Node(id), UntypedStep::Crashed { records });
+        self.counts.records_lost += written - surviving;
+        self.emit(Place::Node(id), UntypedStep::Crashed { records: surviving });
     }
 }

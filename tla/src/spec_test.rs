@@ -1,7 +1,8 @@
-//! Model-based testing: takes each transition of a model on the user's code, and compares the states.
+//! Model-based testing: takes each transition of a TLA+ model on the user's code, and compares the states.
 //!
-//! `graph` has the transitions of the model. `walk` takes them on a subject, which is a `driver` or the writer of `traces`. `cover`
-//! chooses the paths, and `shrink` minimises one that fails.
+//! This file has the builder `SpecTest`. The module `graph` computes the model's transitions, `cover` chooses paths that cover them, and
+//! `walk` executes each path. The steps go either to the user's `Driver`, which wraps the code under test, or to a `TraceWriter`, which
+//! saves them as files. `shrink` minimises a path on which the code and the model differ.
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -141,7 +142,7 @@ impl SpecTest {
         SpecTest { replay: Some(report.clone()), ..self }
     }
 
-    /// Runs the test. `new` makes a fresh object for each path, and may read the initial state with [`Step::var`].
+    /// Runs the test. `new_driver` makes a fresh object for each path, and may read the initial state with [`Step::var`].
     ///
     /// All objects live on one thread that the test starts. They need not be `Send`, and may block on an async runtime.
     ///
@@ -149,10 +150,10 @@ impl SpecTest {
     /// The code does not follow the spec, or the built-in engine cannot evaluate the model, or there is nothing to test.
     pub fn run<D: Driver>(
         &self,
-        new: impl FnMut(&Step) -> Result<D, DriverError> + Send,
+        new_driver: impl FnMut(&Step) -> Result<D, DriverError> + Send,
     ) -> Result<Coverage, TestError> {
         self.with_graph(|graph| {
-            let mut subject = DriverSubject::new(new, &graph.model.spec.vars);
+            let mut subject = DriverSubject::new(new_driver, &graph.model.spec.vars);
             let mut walk = Walk::new(graph, &mut subject, self);
             match walk.run() {
                 Ok(coverage) => Ok(subject.with_unobserved_variables(coverage)),
@@ -180,6 +181,7 @@ impl SpecTest {
         })
     }
 
+    /// Loads the spec, and runs `work` on its state graph, on a thread whose stack is large enough for the recursive evaluator.
     fn with_graph<T: Send>(
         &self,
         work: impl FnOnce(Graph<'_>) -> Result<T, TestError> + Send,

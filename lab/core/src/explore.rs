@@ -56,6 +56,9 @@ pub trait Explored: Simulated {
 /// One step of the opening of this algorithm's scopes.
 pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
 
+/// A search can also return a path to a named coverage goal. The empty name asks for none.
+const NO_GOAL: &str = "";
+
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
 
 /// A scope with the fault model under which it is searched.
@@ -135,13 +138,13 @@ pub fn scopes<A: Explored>() -> Vec<Listed> {
 }
 
 fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
-    let list = |scope: Scope<N>| {
+    let to_listing = |scope: Scope<N>| {
         let Scope { name, about, budget, scripts, opening, .. } = scope;
         let opening_calls = opening.iter().filter(|part| matches!(part, Opening::Call(..))).count();
         let calls = scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(opening_calls);
         Listed { name, about, budget, clients: scripts.len(), calls }
     };
-    scopes.into_iter().map(list).collect()
+    scopes.into_iter().map(to_listing).collect()
 }
 
 /// Builds the model of a scope, with the check of the algorithm's consistency guarantee.
@@ -155,9 +158,9 @@ pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) ->
 /// Returns the violation if these calls break what clients were promised.
 fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
     // The model has no time, so each position in the order of events becomes one millisecond.
-    let seen: Vec<_> =
+    let history: Vec<_> =
         calls.iter().map(|call| call.to_owned_at(|position| Time(position * 1_000_000))).collect();
-    match verdict::history_verdict::<A>(&seen) {
+    match verdict::history_verdict::<A>(&history) {
         HistoryVerdict::Violated(violation) => Some(violation),
         HistoryVerdict::Consistent | HistoryVerdict::Undecided => None,
     }
@@ -228,8 +231,9 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
 pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
-    // The empty name asks for no path to a coverage goal, so only the first half of the result is of use.
-    Ok(cluster.check_showing("", options.engine, options.threads, &options.limits, &|_| true)?.0)
+    let (checked, _goal_path) =
+        cluster.check_showing(NO_GOAL, options.engine, options.threads, &options.limits, &|_| true)?;
+    Ok(checked)
 }
 
 /// Explores one scope breadth first, under the algorithm's [invariants](Simulated::invariants) and its promise. It uses one thread, so
@@ -281,9 +285,17 @@ type SearchResult<N> = Result<(Checked<N>, Option<Way<N>>), CheckError>;
 
 /// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the verdicts each of those invariants
 /// that some path did not check.
-type Search<N, M> =
-    fn(Cluster<N, M>, &str, Engine, usize, &Limits, &Progress<'_>, &mut Verdicts) -> SearchResult<N>;
+type Search<N, M> = fn(
+    cluster: Cluster<N, M>,
+    goal: &str,
+    engine: Engine,
+    threads: usize,
+    limits: &Limits,
+    progress: &Progress<'_>,
+    skipped: &mut Verdicts,
+) -> SearchResult<N>;
 
+/// Runs `search` on a scope, and builds the report: the bounds, the checked and unchecked properties, and any counterexample.
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     faults: FaultModel<A::Node>,
@@ -299,7 +311,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let opening_steps = cluster.opening().len() as u64;
     let goal = match &options.show {
         Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
-        None => "",
+        None => NO_GOAL,
     };
     // The search sets this flag if it reaches a quiescent state.
     let has_settled = cluster.has_settled();
@@ -321,9 +333,10 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         Engine::Dfs { symmetry: true } => "interchangeable nodes (symmetry)",
         _ => "nodes",
     };
-    let lies = scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
+    let byzantine_nodes =
+        scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
     let bounds = format!(
-        "{} {nodes}, {opening}; {}{restrictions}; {} with {} in all{lies}",
+        "{} {nodes}, {opening}; {}{restrictions}; {} with {} in all{byzantine_nodes}",
         scope.nodes,
         scope.budget,
         count(scope.scripts.len() as u64, "client"),

@@ -20,64 +20,75 @@ pub fn is_of_nodes((name, _): &Override) -> bool {
 }
 
 /// Returns the settings of the nodes in a scenario and on the command line, in the order in which they apply.
-pub(crate) fn node_overrides(scenario: Option<&Scenario>, set: &[Override]) -> Vec<Override> {
-    scenario.into_iter().flat_map(|it| &it.knobs).chain(set).filter(|it| is_of_nodes(it)).cloned().collect()
+pub(crate) fn node_overrides(scenario: Option<&Scenario>, overrides: &[Override]) -> Vec<Override> {
+    scenario
+        .into_iter()
+        .flat_map(|it| &it.knobs)
+        .chain(overrides)
+        .filter(|it| is_of_nodes(it))
+        .cloned()
+        .collect()
 }
 
-/// Corrects the names of settings that belong to the load: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`
-/// and the load has one.
-pub fn named(subject: &Subject, set: impl IntoIterator<Item = Override>) -> Vec<Override> {
-    let node = (subject.node)(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
+/// Corrects the names of settings that belong to the workload: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`
+/// and the workload has one.
+pub fn named(subject: &Subject, overrides: impl IntoIterator<Item = Override>) -> Vec<Override> {
+    let node_config = (subject.node)(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
     let corrected = |(name, value): Override| {
-        let Some(word) = name.strip_prefix(PREFIX).filter(|path| !path.contains('.')) else {
+        let Some(field) = name.strip_prefix(PREFIX).filter(|path| !path.contains('.')) else {
             return (name, value);
         };
-        let load = WorkloadParams::from([(word.to_owned(), value.clone())]);
+        let load = WorkloadParams::from([(field.to_owned(), value.clone())]);
         // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it knows the name.
-        let is_of_load = !matches!((subject.check_load)(&load), Err(KnobError::Load { .. }));
-        match node.get(word) {
-            None if is_of_load => (format!("load.{word}"), value),
+        let is_workload_param = !matches!((subject.check_load)(&load), Err(KnobError::Load { .. }));
+        match node_config.get(field) {
+            None if is_workload_param => (format!("load.{field}"), value),
             _ => (name, value),
         }
     };
-    set.into_iter().map(corrected).collect()
+    overrides.into_iter().map(corrected).collect()
 }
 
-/// Returns the default node settings of this run, with `set` applied.
+/// Returns the default node settings of this run, with `overrides` applied.
 ///
 /// # Errors
 /// Fails if a setting is unknown, has an invalid value, or conflicts with the others.
-pub fn turned(subject: &Subject, run: &Config, set: &[Override]) -> Result<Json, String> {
-    turned_from(subject, (subject.node)(run), run.nodes, set)
+pub fn turned(subject: &Subject, run: &Config, overrides: &[Override]) -> Result<Json, String> {
+    turned_from(subject, (subject.node)(run), run.nodes, overrides)
 }
 
-/// Changes the settings `node` as `set` says.
+/// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster of this size.
 ///
 /// # Errors
 /// Fails as [`turned`] does.
-pub fn turned_from(subject: &Subject, node: Json, nodes: u32, set: &[Override]) -> Result<Json, String> {
-    apply(subject, node, nodes, set).map_err(|error| error.describe(&format!("--set {PREFIX}")))
+pub fn turned_from(
+    subject: &Subject,
+    node_config: Json,
+    nodes: u32,
+    overrides: &[Override],
+) -> Result<Json, String> {
+    apply(subject, node_config, nodes, overrides).map_err(|error| error.describe(&format!("--set {PREFIX}")))
 }
 
 /// Works like [`turned_from`], and leaves the wording of an error to the caller.
 #[doc(hidden)]
 pub fn apply(
     subject: &Subject,
-    mut node: Json,
+    mut node_config: Json,
     nodes: u32,
-    set: &[Override],
+    overrides: &[Override],
 ) -> Result<Json, InvalidSettings> {
     let mut applied = Vec::new();
-    for (name, value) in set {
+    for (name, value) in overrides {
         let Some(path) = name.strip_prefix(PREFIX) else { continue };
         let setting = (path.to_owned(), value.clone());
-        if let Err(reason) = set_field(subject.read_node, &mut node, path, value.trim()) {
+        if let Err(reason) = set_field(subject.read_node, &mut node_config, path, value.trim()) {
             return Err(InvalidSettings { blamed: vec![setting], reason });
         }
         applied.push(setting);
     }
-    (subject.validate)(&node, nodes).map_err(|reason| InvalidSettings { blamed: applied, reason })?;
-    Ok(node)
+    (subject.validate)(&node_config, nodes).map_err(|reason| InvalidSettings { blamed: applied, reason })?;
+    Ok(node_config)
 }
 
 /// Why settings of the nodes were refused.
@@ -99,7 +110,7 @@ impl InvalidSettings {
 }
 
 /// Lists the settings of a node, one per line, as `--set` takes them: `node.window = 8`.
-pub fn listed(node: &Json) -> String {
-    let fields = node.as_object().into_iter().flatten();
+pub fn listed(node_config: &Json) -> String {
+    let fields = node_config.as_object().into_iter().flatten();
     fields.map(|(name, value)| format!("{PREFIX}{name} = {}\n", format_value(value))).collect()
 }

@@ -44,9 +44,23 @@ pub struct Promise<N: Node> {
 /// The checker of a promise.
 pub(crate) enum Kind<N: Node> {
     Nothing,
-    Objects { data_type: Option<DataType>, operation: Interpreter<N> },
-    Transactions { model: Model, transaction: fn(&ClientCall<N>) -> Transaction },
-    Own { name: &'static str, property: &'static str, judge: Judge<N>, line: fn(&ClientCall<N>) -> Json },
+    /// Linearizability. Without a `data_type`, the checker infers the type of the object from the operations.
+    Objects {
+        data_type: Option<DataType>,
+        operation: Interpreter<N>,
+    },
+    /// The isolation level `model`.
+    Transactions {
+        model: Model,
+        transaction: fn(&ClientCall<N>) -> Transaction,
+    },
+    /// A custom checker, `judge`. The function `line` formats a call for the history file.
+    Own {
+        name: &'static str,
+        property: &'static str,
+        judge: Judge<N>,
+        line: fn(&ClientCall<N>) -> Json,
+    },
 }
 
 /// Maps a request and its response, if any, to an operation on a standard object such as a register.
@@ -167,8 +181,8 @@ impl<N: Node> Promise<N> {
 
     /// Returns whether the call may change an object. Other promises do not tell reads from writes.
     pub(crate) fn is_write(&self, call: &ClientCall<N>) -> bool {
-        let Kind::Objects { operation, .. } = self.kind else { return false };
-        operation.interpret(call).is_some_and(|operation| !operation.op.function().is_read())
+        let Kind::Objects { operation: interpreter, .. } = self.kind else { return false };
+        interpreter.interpret(call).is_some_and(|operation| !operation.op.function().is_read())
     }
 
     pub(crate) fn is_nothing(&self) -> bool {
@@ -209,14 +223,18 @@ impl<N: Node> Promise<N> {
     ///
     /// # Errors
     /// Fails if a client has two concurrent calls, which is a bug in the harness.
-    pub(crate) fn judge(&self, calls: &[ClientCall<N>], steps: u64) -> Result<(Judged, Anomalies), String> {
+    pub(crate) fn judge(
+        &self,
+        calls: &[ClientCall<N>],
+        max_search_steps: u64,
+    ) -> Result<(Judged, Anomalies), String> {
         let history = match &self.kind {
             Kind::Own { judge, .. } => {
                 History::Own(judge(&possibly_executed(calls).collect::<Vec<_>>()), Vec::new())
             }
             _ => self.raw_history(calls)?,
         };
-        Ok(anomalies::judge(&history, self.property(), self.expected_anomalies, steps))
+        Ok(anomalies::judge(&history, self.property(), self.expected_anomalies, max_search_steps))
     }
 
     /// Returns the clients' history, without the calls that no node got. If anomalies are [expected](Self::expecting), the history is
@@ -246,11 +264,11 @@ impl<N: Node> Promise<N> {
         };
         Ok(match &self.kind {
             Kind::Nothing => History::Nothing(possibly_executed.count()),
-            Kind::Objects { data_type, operation } => {
+            Kind::Objects { data_type, operation: interpreter } => {
                 let mut operations = Vec::new();
                 for call in possibly_executed {
                     operations.extend(
-                        operation
+                        interpreter
                             .operation(call)
                             .map(|it| Operation { client: history_client(call, it.client), ..it }),
                     );
@@ -290,7 +308,7 @@ fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BT
     abandoned_calls
 }
 
-/// Returns the calls that a node may have carried out.
+/// Returns the calls that a node may have carried out: those that were answered, or whose request reached a node.
 fn possibly_executed<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
     calls.iter().filter(|call| call.returned.is_some() || call.reached)
 }
@@ -345,21 +363,23 @@ pub enum Judged {
 }
 
 impl History {
-    /// Checks the history. `steps` bounds the search.
-    pub fn judge(&self, steps: u64) -> Judged {
+    /// Checks the history. `max_search_steps` bounds the search.
+    pub fn judge(&self, max_search_steps: u64) -> Judged {
         match self {
             History::Nothing(calls) => Judged::Kept(format!("nothing is promised; {calls} calls were made")),
-            History::Objects(history) => match lin::check(history, &lin::Options::default().steps(steps)) {
-                lin::Verdict::Linearizable { .. } => Judged::Kept(format!(
-                    "an order of all {} operations explains every answer",
-                    history.len()
-                )),
-                lin::Verdict::NotLinearizable(violation) => Judged::Broken(violation.to_string()),
-                lin::Verdict::Unknown { why, .. } => {
-                    Judged::Undecided(compat::undecided_text(&why.to_string()))
+            History::Objects(history) => {
+                match lin::check(history, &lin::Options::default().steps(max_search_steps)) {
+                    lin::Verdict::Linearizable { .. } => Judged::Kept(format!(
+                        "an order of all {} operations explains every answer",
+                        history.len()
+                    )),
+                    lin::Verdict::NotLinearizable(violation) => Judged::Broken(violation.to_string()),
+                    lin::Verdict::Unknown { why, .. } => {
+                        Judged::Undecided(compat::undecided_text(&why.to_string()))
+                    }
+                    other => Judged::Undecided(format!("{other:?}")),
                 }
-                other => Judged::Undecided(format!("{other:?}")),
-            },
+            }
             History::Transactions(model, history) => check_isolation(*model, history),
             History::Own(result, _) => result.clone(),
         }

@@ -57,7 +57,9 @@ pub(crate) fn play<A: Simulated>(
     let actions = actions::from_lines::<A::Node>(session.actions());
     // The nodes repeat the random choices that the actions record.
     let random_choices = actions::random_choices(&actions);
+    // `world` boots a fresh untimed cluster.
     let mut cluster = checker.world(session.nodes, &observers, random_choices);
+    // An action is skipped if it is not enabled when its turn comes.
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
     let further_actions = cluster.go_on(&auto_steps.cut_off, auto_steps.most);
@@ -77,10 +79,12 @@ fn header(algorithm: &str, session: &Counterexample) -> Header {
     let mut header = Header::new(algorithm, session.seed.unwrap_or(0), session.nodes, config)
         .with_node_config(crate::byzantine::without_plan(&session.node).clone())
         .with_liars(&session.liars());
+    // The trace also counts the second copies of Byzantine nodes, and an old disk that boots again.
     header.nodes = session.places();
     header
 }
 
+/// Writes each step to the trace. The writer is `None` if the header could not be written.
 struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);
 
 impl<N: Node> Observer<N> for TraceSink<'_> {
@@ -94,11 +98,11 @@ impl<N: Node> Observer<N> for TraceSink<'_> {
 
 /// Lists the actions that the user can take next, each with its text.
 fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node, O>) -> Vec<Choice> {
-    let mut possible = cluster.possible();
-    possible.extend(retries(cluster));
-    possible.extend(requests::<A, O>(cluster));
-    let lines = actions::to_lines(&possible);
-    let choices = possible.iter().zip(lines).map(|(action, Line { json, text })| {
+    let mut enabled = cluster.possible();
+    enabled.extend(retries(cluster));
+    enabled.extend(requests::<A, O>(cluster));
+    let lines = actions::to_lines(&enabled);
+    let choices = enabled.iter().zip(lines).map(|(action, Line { json, text })| {
         let node_at = |place| if let Place::Node(id) = place { Some(id) } else { None };
         let (kind, node) = match action {
             Action::Deliver(address) | Action::Drop(address) => ("deliver", node_at(address.to)),
@@ -109,6 +113,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => ("choose", Some(*node)),
             Action::Request { via, .. } | Action::Retry { via, .. } => ("ask", Some(*via)),
         };
+        // A delivery is labelled with the contents of the packet in flight.
         let text = match action {
             Action::Deliver(address) => match cluster.on_its_way(address) {
                 Some(Input::Message(_, message)) => format!("{text}: {}", A::label(message)),
@@ -130,14 +135,17 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
 
 /// Lists the possible retries. After a redirect or a timeout, a client may retry its pending call at any running node.
 fn retries<N: Node, O: Observer<N>>(cluster: &UntimedCluster<N, O>) -> Vec<Action<N>> {
-    let up: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
-    let open = cluster.calls().iter().filter(|call| call.returned.is_none());
-    let retries = open.flat_map(|call| {
+    let running_nodes: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
+    let pending_calls = cluster.calls().iter().filter(|call| call.returned.is_none());
+    let retries = pending_calls.flat_map(|call| {
         let client = call.client;
-        up.iter().map(move |via| Action::Retry { client, via: *via, arrives: true })
+        running_nodes.iter().map(move |via| Action::Retry { client, via: *via, arrives: true })
     });
     retries.collect()
 }
+
+/// The number of requests that are drawn from the workload to find one of each kind.
+const REQUEST_SAMPLES: usize = 32;
 
 /// Lists a request of each kind for each running node, from a client without a pending call.
 fn requests<A: Simulated, O: Observer<A::Node>>(
@@ -153,7 +161,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
     let mut kinds = Vec::new();
     let mut requests = Vec::new();
     // The kinds of request cannot be enumerated, so sample the workload.
-    for _ in 0..32 {
+    for _ in 0..REQUEST_SAMPLES {
         let mut request = A::request(client, nth, &mut draws);
         // Some requests quote an earlier response, such as a fencing token.
         if let Some(repeat) = A::repeats() {
@@ -168,8 +176,8 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
             requests.push(request);
         }
     }
-    let up: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
-    let request_actions = up.into_iter().flat_map(|via| {
+    let running_nodes: Vec<_> = cluster.nodes().iter().map(|(id, _)| id).collect();
+    let request_actions = running_nodes.into_iter().flat_map(|via| {
         let to_action =
             |request: &_| Action::Request { client, via, request: Clone::clone(request), arrives: true };
         requests.iter().map(to_action).collect::<Vec<_>>()

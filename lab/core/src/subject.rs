@@ -3,6 +3,9 @@
 //! Sweeps, shrinking, replays and the program are written over a [`Subject`], so they are compiled once for all algorithms. Only
 //! the functions here need the node's own type. They take the simulator's settings as a `Config`, and those of the nodes as
 //! `Json`.
+//!
+//! A seed has one timed run, in virtual time, and several untimed runs, which are lists of actions such as deliveries and crashes.
+//! The names of the fields are released API: `seed` makes the timed run, `moves` the untimed ones, and `stage` serves the debugger.
 use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
@@ -60,7 +63,7 @@ pub struct Subject {
     /// The settings of the nodes that the seed draws.
     pub drawn_node: fn(&Config) -> Json,
     /// Adapts settings of the nodes from a cluster of the first size to one of the second.
-    pub resized: fn(&Json, u32, u32) -> Json,
+    pub resized: fn(node_config: &Json, old_size: u32, new_size: u32) -> Json,
     /// Checks whether settings of the nodes can be read, and says why not.
     pub read_node: fn(&Json) -> Result<(), String>,
     /// Checks whether a cluster of this size works with these settings, and says why not.
@@ -77,8 +80,8 @@ pub struct Subject {
     /// Runs a configuration.
     pub run: fn(&Config, &Json) -> Result<Ended, ConfigError>,
     /// Runs a configuration and measures it, with or without the bytes of its messages.
-    pub sample: fn(&Config, &Json, bool) -> Result<Sample, ConfigError>,
-    /// Runs a configuration, and describes the run as a list of deviations.
+    pub sample: fn(config: &Config, node_config: &Json, counts_bytes: bool) -> Result<Sample, ConfigError>,
+    /// Runs a configuration, and returns one that lists the run's deviations from a fault-free run, such as late packets and crashes.
     pub deviations: fn(&Config, &Json) -> Option<Config>,
     /// Runs a configuration, and shrinks its list of actions.
     pub shrink_run: fn(&Config, &Json) -> Shrunk,
@@ -96,28 +99,29 @@ pub struct Subject {
     pub replay: fn(&Counterexample, Until) -> Result<Replayed, ConfigError>,
 }
 
-/// The key of the draws for the nodes' settings.
+/// Selects the random stream for the nodes' settings, among the streams from which a seed draws its configuration (`Site::Swarm`).
 const NODE_SETTINGS_KEY: u64 = 1_001;
 
 /// Returns the seed's random node configuration, adapted to the run's faults.
 pub(crate) fn drawn_node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
-    let node = A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
-    adapted_to_faults::<A>(config, node)
+    let node_config =
+        A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODE_SETTINGS_KEY, 0));
+    adapted_to_faults::<A>(config, node_config)
 }
 
-pub(crate) fn node_config_to_json<A: Simulated>(node: &ConfigOf<A>) -> Json {
-    to_json(node)
+pub(crate) fn node_config_to_json<A: Simulated>(node_config: &ConfigOf<A>) -> Json {
+    to_json(node_config)
         .unwrap_or_else(|error| panic!("{}: its settings cannot be serialized as JSON: {error}", A::NAME))
 }
 
-pub(crate) fn try_node_config_from_json<A: Simulated>(node: &Json) -> Result<ConfigOf<A>, String> {
-    from_json(byzantine::without_plan(node)).map_err(|error| error.to_string())
+pub(crate) fn try_node_config_from_json<A: Simulated>(node_config: &Json) -> Result<ConfigOf<A>, String> {
+    from_json(byzantine::without_plan(node_config)).map_err(|error| error.to_string())
 }
 
 /// Reads settings into the algorithm's own type. The lab has written or validated them, so this cannot fail.
 #[doc(hidden)]
-pub fn node_config_from_json<A: Simulated>(node: &Json) -> ConfigOf<A> {
-    try_node_config_from_json::<A>(node)
+pub fn node_config_from_json<A: Simulated>(node_config: &Json) -> ConfigOf<A> {
+    try_node_config_from_json::<A>(node_config)
         .unwrap_or_else(|error| panic!("{}: its settings cannot be read back: {error}", A::NAME))
 }
 
@@ -128,22 +132,22 @@ pub use node_config_from_json as typed;
 /// Runs to the end, under the algorithm's invariants and one more observer, and checks all properties.
 pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     observer: O,
 ) -> Result<(Ended, Verdicts, O), ConfigError> {
-    run_with_liveness::<A, O>(config, node, observer)
+    run_with_liveness::<A, O>(config, node_config, observer)
         .map(|(ended, verdicts, observer, _)| (ended, verdicts, observer))
 }
 
 /// Does the same as [`run`], and also returns the result of the liveness phase.
 fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
-    node: ConfigOf<A>,
+    node_config: ConfigOf<A>,
     observer: O,
 ) -> Result<(Ended, Verdicts, O, Liveness), ConfigError> {
-    let properties = Properties::of::<A>(&node);
+    let properties = Properties::of::<A>(&node_config);
     let observers = RefCell::new((observer, safety_checks::<A>()));
-    let finished = simulation::<A>(config, node, &observers)?.run_to_end();
+    let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
     let (observer, invariants) = observers.into_inner();
     let CheckedRun { ended, verdicts, .. } =
         CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
@@ -160,10 +164,13 @@ pub(crate) struct TimedRun {
 
 /// Runs a seed of a sweep. The history is checked at the end, because checking it online would cost a third of the throughput.
 #[inline(never)]
-pub(crate) fn timed_run<A: Simulated>(config: &Config, node: Option<&Json>) -> Result<TimedRun, ConfigError> {
-    let node = node.map_or_else(|| drawn_node_config::<A>(config), node_config_from_json::<A>);
+pub(crate) fn timed_run<A: Simulated>(
+    config: &Config,
+    node_config: Option<&Json>,
+) -> Result<TimedRun, ConfigError> {
+    let node_config = node_config.map_or_else(|| drawn_node_config::<A>(config), node_config_from_json::<A>);
     let (ended, verdicts, mut counting, liveness) =
-        run_with_liveness::<A, _>(config, node, Counting::new(A::sometimes()))?;
+        run_with_liveness::<A, _>(config, node_config, Counting::new(A::sometimes()))?;
     if liveness.is_overloaded(&config.liveness) {
         counting.tally.reach(OVERLOADED);
     }
@@ -171,14 +178,14 @@ pub(crate) fn timed_run<A: Simulated>(config: &Config, node: Option<&Json>) -> R
 }
 
 /// Simulates the run, and returns a configuration that lists its deviations explicitly, so that the shrinker can remove some.
-pub(crate) fn deviations<A: Simulated>(config: &Config, node: &Json) -> Option<Config> {
+pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> Option<Config> {
     let invariants = RefCell::new(safety_checks::<A>());
     let observer: DynObserver<'_, A::Node> = &invariants;
     let load = simulated::load::<A>(config);
-    let node = node_config_from_json::<A>(node);
+    let node_config = node_config_from_json::<A>(node_config);
     // Some boots of the run may get changed node settings.
-    let changed_settings = new_config::<A>(config, &node).ok()?;
-    let (with_deviations, _) = deviations::record_deviations(config, node, load, observer, |run| {
+    let changed_settings = new_config::<A>(config, &node_config).ok()?;
+    let (with_deviations, _) = deviations::record_deviations(config, node_config, load, observer, |run| {
         with_hooks::<A>(run).mixed_with(changed_settings)
     })
     .ok()?;

@@ -4,7 +4,8 @@
 //! - [`Storyteller`] is the observer that collects these lines, and adds those of faults, crashes and restarts.
 //! - [`Story`] is the resulting list of lines.
 //!
-//! A moment is a step around which the trace of a long run keeps an excerpt.
+//! The trace of a long run is too large to write in full, so its files keep only excerpts around notable steps. The summary selects those
+//! steps too: a line marks its step with `is_moment`, and `Story::moments` lists them.
 pub(crate) mod compat;
 mod first_events;
 mod leaders;
@@ -102,7 +103,7 @@ pub struct Line {
     pub text: Cow<'static, str>,
     /// Only `--verbose` shows it.
     pub is_detail: bool,
-    /// The files of a long run keep the steps around this line.
+    /// Whether the shortened trace of a long run keeps an excerpt around this line's step.
     pub is_moment: bool,
 }
 
@@ -112,12 +113,13 @@ impl Line {
         if note.importance == Importance::Minor {
             return None;
         }
-        // Capitals make an event stand out among all others in a diagram, and a summary has only events that stand out.
-        let stands_out =
+        // Diagrams emphasise important events in capitals, such as `LEADS`. A summary has only important events, so it uses lower case.
+        let is_in_capitals =
             |word: &str| !word.contains(char::is_lowercase) && word.matches(char::is_uppercase).count() > 1;
         let mut text = if note.has_subject { String::new() } else { format!("{node} ") };
+        // `explained` gives the note's text followed by its reason.
         for word in note.explained()?.split_inclusive(' ') {
-            match stands_out(word) {
+            match is_in_capitals(word) {
                 true => text += &word.to_lowercase(),
                 false => text += word,
             }
@@ -214,7 +216,7 @@ pub struct Story {
     lines: Vec<(Time, Line)>,
     /// The last lines of a summary that is too long to be printed as a whole.
     tail: VecDeque<(Time, Line)>,
-    /// The steps around which the files of a long run keep others.
+    /// The numbers of the steps whose lines have `is_moment` set.
     moments: Vec<u64>,
     /// The number of lines other than details, including those that were dropped.
     main_line_count: usize,
@@ -247,7 +249,7 @@ impl Story {
         }
     }
 
-    /// Returns the steps around which the files of a long run keep others.
+    /// Returns the numbers of the notable steps. The shortened trace of a long run keeps an excerpt around each.
     pub fn moments(&self) -> &[u64] {
         &self.moments
     }

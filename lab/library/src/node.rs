@@ -1,7 +1,11 @@
-//! The one [`Node`] that hosts every library. The harnesses are compiled for it, and never for an adapter.
+//! Wraps a third-party library, such as raft-rs, as a [`Node`], so that the simulator can test it.
 //!
-//! The node calls the user's adapter, and `Io` collects the effects. To flush is to have the library hand over its queued writes
-//! and messages. A chore is an operator's periodic action, and `life` counts a node's earlier boots.
+//! The user writes an adapter for the library, which is a replicated log, a service, a membership protocol or a replicated data type.
+//! `Hosted` calls the adapter through `dyn`, so the harnesses are compiled once for all libraries. Each step has three parts:
+//!
+//! 1. The adapter gets the input: a message, a request, a tick, or a periodic action of an operator (`chore`).
+//! 2. The node flushes the library, which hands its queued writes and messages to `Io`. They become the step's effects.
+//! 3. The node copies the library's role, members or value into `Observed`, where the invariants read them.
 use std::{
     collections::BTreeMap,
     fmt,
@@ -94,6 +98,7 @@ impl Node for Hosted {
         let id = id.0.into();
         let nodes = settings.get(NODES);
         let incarnation = records.boots;
+        // A library persists either bytes, which are in `records`, or clones of a Rust value, which `settings.clones` keeps.
         let disk = Disk::recovered(id, records, &settings.clones);
         let seed = digest(&(settings.get(SEED), id, incarnation));
         let boot = Boot { id, nodes, life: incarnation, seed, disk, values: settings.values.clone() };
@@ -108,7 +113,7 @@ impl Node for Hosted {
         adapter.library().flush(&mut io);
         io.persist();
         let view = view(&adapter, &io);
-        let led_term = note_led_term(None, &adapter, &mut io);
+        let led_term = report_led_term(None, &adapter, &mut io);
         *out = mem::take(&mut io.out);
         let batches_inputs = settings.get(BATCH_INPUTS) != 0;
         Hosted {
@@ -143,6 +148,7 @@ impl Node for Hosted {
             match message {
                 Message::Library { bytes, .. } => adapter.library().receive(from.0.into(), &bytes.0, io),
                 Message::Reconnected => adapter.library().reconnected(from.0.into(), io),
+                // The node has sent this message to itself. Messages wait for earlier writes, so its `nth` fsync is now complete.
                 Message::Synced { life: incarnation, nth } => {
                     while let Some(number) = io.next_synced(*incarnation, *nth) {
                         adapter.library().synced(number, io);
@@ -183,12 +189,18 @@ impl Node for Hosted {
                 (AnyAdapter::Log(log), Request::Store(command), _) => {
                     io.read_or_propose(&mut **log, from, command)
                 }
-                (AnyAdapter::Service(service), Request::Own(json), _) => service.call_with(json, io),
+                (AnyAdapter::Service(service), Request::Own(request_json), _) => {
+                    service.call_with(request_json, io)
+                }
                 (_, Request::Members, View::Membership { members }) => {
                     io.answer(from, Response::Shows(node_names(members)));
                 }
-                (AnyAdapter::DataType(replica), Request::Edit(draw), View::DataType { value: before }) => {
-                    replica.edit(*draw, io);
+                (
+                    AnyAdapter::DataType(replica),
+                    Request::Edit(edit_seed),
+                    View::DataType { value: before },
+                ) => {
+                    replica.edit(*edit_seed, io);
                     let value = replica.value();
                     *ineffective_edits = if *value == **before { *ineffective_edits + 1 } else { 0 };
                     if *ineffective_edits == MAX_INEFFECTIVE_EDITS {
@@ -271,7 +283,7 @@ impl Observed {
         let was_leader = self.leads();
         let before = mem::replace(&mut self.view, view(adapter, io));
         self.version = version(adapter);
-        self.led_term = note_led_term(self.led_term, adapter, io);
+        self.led_term = report_led_term(self.led_term, adapter, io);
         match &self.view {
             View::Log { .. } if was_leader != self.leads() && self.led_term.is_none() => {
                 io.note(if was_leader { Event::Resigns } else { Event::Leads })
@@ -297,20 +309,26 @@ impl Observed {
 }
 
 /// Returns the term that the node leads, and reports it if it is new.
-fn note_led_term(before: Option<u64>, adapter: &AnyAdapter, io: &mut Io) -> Option<u64> {
-    let (true, Some(term)) = adapter.leadership() else { return None };
+fn report_led_term(before: Option<u64>, adapter: &AnyAdapter, io: &mut Io) -> Option<u64> {
+    let (is_leader, term) = adapter.leadership();
+    let term = term.filter(|_| is_leader)?;
     if before != Some(term) {
         io.note(Event::LeadsTerm(term));
     }
     Some(term)
 }
 
+fn role(adapter: &AnyAdapter) -> Role {
+    let (is_leader, _term) = adapter.leadership();
+    if is_leader { Role::Leader } else { Role::Follower }
+}
+
+/// Returns the part of the library's state that traces and invariants see.
 fn view(adapter: &AnyAdapter, io: &Io) -> View {
     match adapter {
-        AnyAdapter::Log(_) | AnyAdapter::Service(_) => View::Log {
-            role: if adapter.leadership().0 { Role::Leader } else { Role::Follower },
-            applied: io.applied(),
-        },
+        AnyAdapter::Log(_) | AnyAdapter::Service(_) => {
+            View::Log { role: role(adapter), applied: io.applied() }
+        }
         AnyAdapter::Membership(membership) => {
             let mut members = membership.members();
             members.push(io.id);

@@ -19,11 +19,11 @@ const STATES_KEPT: usize = 32;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Services {
     random: Random,
-    /// The values of each key of each service.
+    /// The stored versions, by the service's index and the key as JSON.
     keys: BTreeMap<(usize, String), Versions>,
-    /// The number of changes to each service.
+    /// The number of changes to each service, which also serves as its current version number.
     changes: [usize; 4],
-    /// The latest state of `seq-kv` that each node has seen.
+    /// For each node, the highest version number of `seq-kv` that it has seen. The node never reads an older state.
     seen: Vec<usize>,
 }
 
@@ -71,24 +71,31 @@ impl Services {
         let replicas = if name == "lww-kv" { 2 } else { 1 };
         let versions = self.keys.entry((service, request["key"].to_string()));
         let versions = versions.or_insert_with(|| vec![(0, None); replicas]);
-        let mut index = versions.len() - 1;
+        // The request uses the newest version, or in `lww-kv` that of a random replica.
+        let mut slot = versions.len() - 1;
         if name == "lww-kv" {
-            index = self.random.below(2);
+            slot = self.random.below(2);
+            let (own_version, _) = versions[slot];
+            let (other_version, _) = versions[1 - slot];
             // The replica has heard from the other one since the last request in a third of the cases.
-            if self.random.below(3) == 0 && versions[1 - index].0 > versions[index].0 {
-                versions[index] = versions[1 - index].clone();
+            if self.random.below(3) == 0 && other_version > own_version {
+                versions[slot] = versions[1 - slot].clone();
             }
         } else if name == "seq-kv" {
             // A request that changes nothing may take effect in any state that its node has not yet left behind.
             let oldest = self.seen[node].max(changes.saturating_sub(STATES_KEPT - 1));
-            let state = oldest + self.random.below(*changes - oldest + 1);
-            let then = versions.iter().rfind(|(change, _)| *change <= state).and_then(|it| it.1.as_ref());
-            if let (reply, None) = apply(request, then) {
-                self.seen[node] = state;
+            let read_version = oldest + self.random.below(*changes - oldest + 1);
+            let value_at_version = versions
+                .iter()
+                .rfind(|(change, _)| *change <= read_version)
+                .and_then(|(_, value)| value.as_ref());
+            if let (reply, None) = apply(request, value_at_version) {
+                self.seen[node] = read_version;
                 return reply;
             }
         }
-        let (reply, written) = apply(request, versions[index].1.as_ref());
+        let (_, current) = &versions[slot];
+        let (reply, written) = apply(request, current.as_ref());
         // A blind write to `lww-kv` must win over the other replica, even if it changes nothing here.
         let is_blind = name == "lww-kv" && request["type"] == "write";
         if let Some(value) = written.or(is_blind.then(|| &request["value"])) {
@@ -98,7 +105,7 @@ impl Services {
                 versions.drain(..versions.len().saturating_sub(STATES_KEPT));
                 versions.push(version);
             } else {
-                versions[index] = version;
+                versions[slot] = version;
             }
         }
         if name == "seq-kv" {

@@ -14,6 +14,7 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 type CallResult = Result<(Session, Option<Answer<String>>), Status>;
 
+/// A leadership transfer in progress. `answer` receives the algorithm's response to the transfer request.
 pub(super) struct HandOver {
     to: NodeId,
     deadline: Instant,
@@ -21,6 +22,8 @@ pub(super) struct HandOver {
 }
 
 impl HandOver {
+    /// Returns the error if the algorithm has refused the transfer.
+    ///
     /// Raft denies a transfer during a change of members. To wait then would only prolong the outage, because the node takes no calls.
     fn denial(&mut self) -> Option<Status> {
         let Ok(Ok((_, Some(Answer::Done(json))))) = self.answer.try_recv() else { return None };
@@ -38,24 +41,27 @@ impl EventLoop {
         // Prefer a ready voter, and then the highest commit index. A peer that sends no reports counts as ready.
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
-        let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0) && self.pause_reason.is_none())
-        else {
+        // A node is paused while its disk hangs or its clock is wrong, and then takes no step.
+        let is_active_leader = status.leader_id == Some(id.0) && self.pause_reason.is_none();
+        let Some((to, _)) = best.filter(|_| is_active_leader) else {
             return;
         };
-        // A recording needs calls that are numbered from 1, so each boot has a client for this one. `Calls::open` gives out no such
-        // client, because its clients have a node's id in the bits 10 to 16.
+        // The node requests the transfer as its own client. Recorded calls must be numbered from 1 for each client, so the id includes the
+        // boot count. The id cannot collide with a real client's, whose bits 10 to 16 hold a node's id and are zero here.
         let client = ClientId(0b111 << 29 | (self.info.boots as u32 & 0xfff) << 17 | id.0);
         let caller = Caller { client, number: 1, via: id };
         let request = json!({ "transfer_leadership": to.0 }).to_string();
         let (reply, answer) = oneshot::channel();
+        let no_deadline = None;
+        let no_parent_span = None;
         // A node with too many calls still transfers leadership, and only misses a denial.
         let _ = self.outputs.calls.admit(
             Some(Session { client: client.0, number: 1 }),
-            None,
+            no_deadline,
             reply,
             Instant::now(),
         );
-        if self.machine.request(self.now(), caller, &request, None, &mut self.outputs).is_ok() {
+        if self.machine.request(self.now(), caller, &request, no_parent_span, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
             self.hand_over = Some(HandOver { to, deadline: Instant::now() + TIMEOUT, answer });
         } else {

@@ -99,9 +99,11 @@ impl Startup<'_> {
     /// is first moved aside.
     pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let id = self.options.id;
-        let own = self.read_folder(self.data, id.0).transpose()?;
-        self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
-        let Some((identity, mut meta)) = own else { return self.join(self.disk_of_empty_folder()?, replay) };
+        let existing_folder = self.read_folder(self.data, id.0).transpose()?;
+        self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
+        let Some((identity, mut meta)) = existing_folder else {
+            return self.join(self.disk_of_empty_folder()?, replay);
+        };
         if let Some(stored) = &meta.settings {
             let warnings =
                 self.members.check_stored(&format!("the data folder {}", self.data.display()), stored);
@@ -128,8 +130,9 @@ impl Startup<'_> {
         Some(Meta::read(data, &identity).map(|meta| (identity, meta)))
     }
 
-    /// A folder that has no first members yet is compared with those of the peers' folders on this machine, whose nodes may be down.
-    fn check_first_members(&self, own: Option<&Meta>) -> Result<(), Error> {
+    /// Checks that the config names the same first members as this node's folder. If that folder is not bound yet, the config is compared
+    /// with the peers' folders on this machine, because their nodes may be down and unable to object.
+    fn check_first_members(&self, own_meta: Option<&Meta>) -> Result<(), Error> {
         let check = |data: &Path, stored: &str| {
             let folder = format!("the data folder {}", data.display());
             let ours = &*self.members.text;
@@ -140,11 +143,12 @@ impl Startup<'_> {
                 }
             }
         };
-        if let Some(stored) = own.and_then(Meta::bound_to) {
+        if let Some(stored) = own_meta.and_then(Meta::bound_to) {
             return check(self.data, stored);
         }
         self.options.config.nodes.iter().try_for_each(|peer| {
-            let stored = self.read_folder(&peer.data, peer.id.0).and_then(|it| it.ok()?.1.first_members);
+            let peer_folder = self.read_folder(&peer.data, peer.id.0).and_then(Result::ok);
+            let stored = peer_folder.and_then(|(_, meta)| meta.first_members);
             stored.map_or(Ok(()), |stored| check(&peer.data, &stored))
         })
     }
@@ -168,7 +172,7 @@ impl Startup<'_> {
             ));
         }
         if is_unbound && is_empty && self.begins_with_all {
-            // `wait_for_all` greets the peers.
+            // The caller greets the peers later, while it waits for all first members to start.
             return Ok(data_folder);
         }
         let answers = (self.greet)(
@@ -185,24 +189,26 @@ impl Startup<'_> {
         Ok(data_folder)
     }
 
+    /// Opens and replays the log, and records this boot in `meta`. `replaced_disk` is the number of the new disk, if the old one was lost.
     fn boot(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let NodeOptions { config, id, algorithm, node_config, .. } = self.options;
         let owner =
             Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
         let span = debug_span!("recovery", node = %id, records = Empty);
         let opened = span.in_scope(|| Log::open(self.folder.clone(), &owner, self.segment_bytes, replay))?;
+        // The identity has the disk's number, the folder's id, and the count of boots.
         let &Identity { disk, folder, boots, .. } = &opened.identity;
         let records = opened.log.records();
         span.record("records", records);
         let mut meta = Meta::read(self.data, &opened.identity)?;
-        // Record whether this node ever ran in a chain without the setting `rejoins`, because that restricts the admission of replaced
-        // disks.
+        // In chain replication, the setting `rejoins` lets a server return with a replaced disk. If the node ever ran without it, a master
+        // of the first release could mistake a replaced disk for the original one. `meta` therefore remembers such a run.
         for name in ["rejoins", "chain.rejoins"] {
             // A folder with records but no stamps is from the first release, in which `rejoins` was off unless the config set it.
-            let had_default =
+            let was_off_by_default =
                 meta.stamps.is_empty() && records > 0 && config.settings.iter().all(|(set, _)| set != name);
             meta.ran_without_rejoins |=
-                setting(node_config, name).is_some_and(|it| it != true || had_default);
+                setting(node_config, name).is_some_and(|it| it != true || was_off_by_default);
         }
         // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
         meta.stamp_boot(boots);

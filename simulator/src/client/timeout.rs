@@ -26,32 +26,34 @@ impl Engine<'_> {
     }
 
     pub(super) fn time_out(&mut self, slot: u32) {
-        let Some(open) = &self.clients.slots[slot as usize].open else { return };
+        let Some(pending_call) = &self.clients.slots[slot as usize].open else { return };
         let Some(healed) = self.retries_for_ever_at(slot) else { return self.give_up(slot) };
         // Stale redirects may lead a client in circles among the nodes that are cut off, so it starts at each healed node in turn.
-        let via = healed[(slot as usize + open.restarts) % healed.len()];
+        let next_node = healed[(slot as usize + pending_call.restarts) % healed.len()];
         let deadline = self.call_deadline();
-        if let Some(open) = &mut self.clients.slots[slot as usize].open {
-            open.restarts += 1;
-            open.give_up_at = deadline;
+        if let Some(pending_call) = &mut self.clients.slots[slot as usize].open {
+            pending_call.restarts += 1;
+            pending_call.give_up_at = deadline;
         }
-        self.send_attempt(slot, via);
+        self.send_attempt(slot, next_node);
     }
 
     /// Gives up a call. A new client takes the slot, unless clients keep their ids.
     fn give_up(&mut self, slot: u32) {
         let client = &mut self.clients.slots[slot as usize];
-        let Some(open) = client.open.take() else { return };
+        let Some(pending_call) = client.open.take() else { return };
         let caller = Caller { client: client.id, number: client.number, via: client.via };
         if !self.extra.clients_keep_ids {
             self.replace_client(slot);
-        } else if client.via == open.first_via {
-            // A deadline may be shorter than one attempt's timeout, and the client must not stay with a dead node.
+        } else if client.via == pending_call.first_via {
+            // The client still talks to the node (`via`) at which the call began, because the deadline may be shorter than one attempt's
+            // timeout. That node may be dead, so the client moves on to the next one.
             client.via = NodeId(client.via.0 % self.config.nodes + 1);
         }
         self.emit(Place::Client(caller.client), UntypedStep::GaveUp { caller });
-        self.count_unanswered(&open);
-        self.availability.call_ended(self.now, open.is_write, false);
+        self.count_unanswered(&pending_call);
+        let is_success = false;
+        self.availability.call_ended(self.now, pending_call.is_write, is_success);
         self.count_ended_call();
         self.schedule_next_call(slot);
     }

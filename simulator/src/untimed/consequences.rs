@@ -1,6 +1,7 @@
-//! A pass of the shrinker that removes an action together with everything that follows from it: an election with its votes and with the
-//! messages of its winner. If only the election was removed, the votes would answer the election before, and the list would not fail any
-//! more.
+//! A pass of the shrinker that removes an action together with all deliveries that it causes.
+//!
+//! For example, an election timeout is removed with its vote requests, the votes, and the messages of the winner. If the timeout alone
+//! were removed, those deliveries could match the packets of an earlier election, and the list would no longer fail.
 use std::collections::BTreeSet;
 
 use super::interning::InternedAction;
@@ -15,29 +16,30 @@ pub(super) fn remove_with_consequences(
     if actions.len() > MAX_LENGTH_FOR_SINGLES || shrinker.is_budget_spent() {
         return;
     }
-    let mut sets = consequences(shrinker, nodes, actions);
-    let mut first = 0;
-    while first < sets.len() {
-        if try_without(shrinker, nodes, actions, &sets[first]) {
-            sets = consequences(shrinker, nodes, actions);
+    let mut causal_sets = consequences(shrinker, nodes, actions);
+    let mut next = 0;
+    while next < causal_sets.len() {
+        if try_without(shrinker, nodes, actions, &causal_sets[next]) {
+            causal_sets = consequences(shrinker, nodes, actions);
         } else {
-            first += 1;
+            next += 1;
         }
     }
     if actions.len() > MAX_LENGTH_FOR_PAIRS {
         return;
     }
-    let mut pair = (0, 1);
-    while pair.0 < sets.len() && !shrinker.is_budget_spent() {
-        let (one, other) = pair;
-        pair = if other + 1 < sets.len() { (one, other + 1) } else { (one + 1, one + 2) };
-        if other >= sets.len() || sets[one].contains(&(other as u32)) {
+    let mut next_pair = (0, 1);
+    while next_pair.0 < causal_sets.len() && !shrinker.is_budget_spent() {
+        let (one, other) = next_pair;
+        next_pair = if other + 1 < causal_sets.len() { (one, other + 1) } else { (one + 1, one + 2) };
+        // If one action causes the other, their union is the first set, which was already tried.
+        if other >= causal_sets.len() || causal_sets[one].contains(&(other as u32)) {
             continue;
         }
-        let both = &sets[one] | &sets[other];
+        let both = &causal_sets[one] | &causal_sets[other];
         if try_without(shrinker, nodes, actions, &both) {
-            sets = consequences(shrinker, nodes, actions);
-            pair = (0, 1);
+            causal_sets = consequences(shrinker, nodes, actions);
+            next_pair = (0, 1);
         }
     }
 }
@@ -46,6 +48,7 @@ pub(super) fn remove_with_consequences(
 const MAX_LENGTH_FOR_SINGLES: usize = 1_000;
 const MAX_LENGTH_FOR_PAIRS: usize = 200;
 
+/// Removes the actions with these indices if the rest still fails, and returns whether it did.
 fn try_without(
     shrinker: &mut Shrinker<'_>,
     nodes: u32,
@@ -59,14 +62,14 @@ fn try_without(
 
 /// Returns, for each action, its own index and those of all deliveries that it causes, directly or indirectly.
 fn consequences(shrinker: &Shrinker<'_>, nodes: u32, actions: &[InternedAction]) -> Vec<BTreeSet<u32>> {
-    let mut sets: Vec<BTreeSet<u32>> = Vec::new();
-    for (index, sender) in (0..).zip(shrinker.runner.senders(nodes, actions)) {
-        if let Some(sender) = sender {
-            for set in sets.iter_mut().filter(|set| set.contains(&sender)) {
+    let mut causal_sets: Vec<BTreeSet<u32>> = Vec::new();
+    for (index, sending_action) in (0..).zip(shrinker.runner.senders(nodes, actions)) {
+        if let Some(sending_action) = sending_action {
+            for set in causal_sets.iter_mut().filter(|set| set.contains(&sending_action)) {
                 set.insert(index);
             }
         }
-        sets.push(BTreeSet::from([index]));
+        causal_sets.push(BTreeSet::from([index]));
     }
-    sets
+    causal_sets
 }

@@ -20,7 +20,7 @@ pub struct LivenessCheck<'a, N: Node> {
     pub unsettled: fn(&N) -> Option<String>,
     /// The convergence check, which must eventually pass.
     pub disagreement: Option<Disagreement<N>>,
-    /// The deadline for all these requirements. Clients that still wait then go on for the overtime of a timed run.
+    /// The deadline for all these requirements. Clients that still wait then get extra time (overtime), because the cluster may be slow.
     pub within: Duration,
 }
 
@@ -82,6 +82,8 @@ struct LivenessPhase<'a, N: Node, O> {
 }
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
+    /// Boots all nodes. Each round then delivers all packets, checks for success or a missed deadline, and advances time to the next
+    /// timer or the clients' next attempt, whichever comes first.
     fn run(&mut self) -> Liveness {
         let mut healed = self.cluster.ids();
         // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a fault too, so it is switched off.
@@ -94,12 +96,13 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         }
         let began = self.cluster.now();
         let mut next_try = began;
-        let mut end = began.after(within);
+        let mut deadline = began.after(within);
+        // An algorithm that promises to keep up with its load gets no extra time.
         let overtime = match self.cluster.promise {
             LivenessPromise::UnderLoad => Duration::ZERO,
             _ => default_overtime(within),
         };
-        let mut settles_by = None;
+        let mut extended_deadline = None;
         loop {
             self.deliver_all();
             if self.cluster.violation().is_some() {
@@ -114,15 +117,15 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 let after = self.cluster.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
-            let due = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
-            let is_late = self.cluster.now() > end;
+            let next_timer = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
+            let is_late = self.cluster.now() > deadline;
             if is_late && !waiting.is_empty() {
                 // The cluster may only be slow. After the last answer, its nodes get a new deadline for their remaining work.
-                settles_by = Some(self.cluster.now().after(within));
+                extended_deadline = Some(self.cluster.now().after(within));
             }
             let is_over = match waiting.is_empty() {
-                true => due.is_none() || self.cluster.now() > settles_by.unwrap_or(end),
-                false => self.cluster.now() > end.after(overtime),
+                true => next_timer.is_none() || self.cluster.now() > extended_deadline.unwrap_or(deadline),
+                false => self.cluster.now() > deadline.after(overtime),
             };
             if is_over {
                 if !waiting.is_empty() {
@@ -130,14 +133,14 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                     let succeeded = wanted - waiting.len() as u64;
                     return Liveness::Stuck { core: healed, succeeded, wanted, within: within + overtime };
                 }
-                if let Some((who, owes)) = unfinished {
-                    return Liveness::Unsettled { core: healed, who, owes, within };
+                if let Some((node, work)) = unfinished {
+                    return Liveness::Unsettled { core: healed, who: node, owes: work, within };
                 }
                 let message = format!("{within:?} after all were healed, {}", divergence.unwrap_or_default());
                 self.cluster.fail(Violation::new(CONVERGENCE, message));
                 return Liveness::NotJudged;
             }
-            match due.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
+            match next_timer.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
                 Some((at, node, timer)) => {
                     self.cluster.wait_until(at);
                     self.act(Action::Fire { node, timer });
@@ -146,23 +149,24 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                     self.cluster.wait_until(next_try);
                     let pause = ATTEMPT_TIMEOUT * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
                     next_try = next_try.after(if is_late { pause * OVERTIME_FACTOR } else { pause });
-                    let mut asking = waiting;
+                    let mut retrying_clients = waiting;
                     if self.awaits_every_call && !self.has_new_call.contains(&true) {
                         // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
                         // answered first, and the new ones then get a deadline of their own.
                         let is_open = |client: &ClientId| self.cluster.asked_last(*client).is_some();
-                        if asking.iter().any(is_open) {
-                            asking.retain(is_open);
+                        if retrying_clients.iter().any(is_open) {
+                            retrying_clients.retain(is_open);
                         } else {
-                            end = self.cluster.now().after(within);
+                            deadline = self.cluster.now().after(within);
                         }
                     }
-                    asking.into_iter().for_each(|client| self.retry_or_call(client));
+                    retrying_clients.into_iter().for_each(|client| self.retry_or_call(client));
                 }
             }
         }
     }
 
+    /// Describes the work that a node has yet to finish, which includes rejoining after a restart.
     /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other could fail again.
     fn unfinished_work(&self, node: &N) -> Option<String> {
         let is_recovering = self.cluster.max_down.is_some() && !(self.cluster.has_rejoined)(node);
@@ -223,9 +227,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         *tries += 1;
         // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected
         // to the same silent node.
-        let first = self.redirected_by[client.0 as usize].drain(..).next();
+        let first_redirector = self.redirected_by[client.0 as usize].drain(..).next();
         let max_tries = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES };
-        if let Some(via) = self.cluster.asked_last(client).map(|last| first.unwrap_or(last))
+        if let Some(via) = self.cluster.asked_last(client).map(|last| first_redirector.unwrap_or(last))
             && (self.awaits_every_call || *tries <= max_tries)
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });

@@ -14,7 +14,7 @@ use crate::DynObserver;
 pub(super) trait Runner {
     fn least_nodes(&self) -> u32;
 
-    /// Returns the numbers of the two timers of nodes that count ticks, as far as the list has them.
+    /// Returns the interned tick timer and flush timer, each if the list fires it. Only nodes that measure time in ticks have these.
     fn tick_and_flush(&self) -> [Option<u32>; 2];
 
     /// Executes the actions with these indices, up to a violation. With `needs_final_checks`, [`Judge::end`] follows.
@@ -45,6 +45,7 @@ pub(super) struct Run {
 
 /// The algorithm under test, and the timers and requests of the list that is shrunk.
 pub(super) struct TypedRunner<'a, N: Node, J> {
+    /// Builds the cluster (`world`) and the observer of its invariants (`watch`), and makes the final checks of a run (`end`).
     pub(super) judge: &'a J,
     pub(super) interner: Interner<N>,
     /// What each client asked in the first list that was run, which is the one to be shrunk.
@@ -54,7 +55,7 @@ pub(super) struct TypedRunner<'a, N: Node, J> {
 }
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
-    /// Returns whether the requests of each client are those with which some client began in the original list.
+    /// Returns whether each client's requests are a prefix of some client's requests in the original list.
     fn keeps_request_order(&self, calls: &[ClientCall<N>]) -> bool {
         // Some clients' requests make sense only after their earlier ones, such as a release after an acquire. A list that drops an
         // earlier one could fail for a reason that the original run did not have.
@@ -62,17 +63,19 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
             return true;
         }
         let mut clients = Vec::new();
-        let mut asked = Vec::<Vec<N::Request>>::new();
+        let mut requests_by_client = Vec::<Vec<N::Request>>::new();
         for call in calls {
             let index = clients.iter().position(|client| *client == call.client).unwrap_or(clients.len());
             if index == clients.len() {
                 clients.push(call.client);
-                asked.push(Vec::new());
+                requests_by_client.push(Vec::new());
             }
-            asked[index].push(self.with_fixed_response(&call.request, calls));
+            requests_by_client[index].push(self.with_fixed_response(&call.request, calls));
         }
-        let original = self.original_requests.get_or_init(|| asked.clone());
-        asked.iter().all(|asked| original.iter().any(|original| original.starts_with(asked)))
+        let original = self.original_requests.get_or_init(|| requests_by_client.clone());
+        requests_by_client
+            .iter()
+            .all(|requests| original.iter().any(|original| original.starts_with(requests)))
     }
 }
 
@@ -102,7 +105,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
         self.judge.world(nodes, observer, random_choices.same_in_every_step())
     }
 
-    /// Returns the actions as they are when the list is executed.
+    /// Converts interned actions back to typed ones. If requests quote earlier responses, the list is executed to obtain those.
     pub(super) fn resolve_actions(&self, nodes: u32, actions: &[InternedAction]) -> Vec<Action<N>> {
         let no_observer = RefCell::new(());
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
@@ -143,12 +146,12 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         // A pin (`Action::Choose`) fixes the random choices of the next action. It counts as used only if a node chooses in that action.
         let mut pin = None;
         for index in indices {
-            let happens = match (&actions[index as usize], self.judge.tick_and_flush()) {
-                // This pseudo-timer fires ticks until the node sends a packet, which takes the next ticket.
+            let was_executed = match (&actions[index as usize], self.judge.tick_and_flush()) {
+                // This pseudo-timer fires ticks until the node sends a packet. Each packet advances `next_ticket`.
                 (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
-                    let ticket = cluster.flights().next_ticket;
+                    let sent_before = cluster.flights().next_ticket;
                     timers.into_iter().for_each(|timer| _ = cluster.act(&Action::Fire { node, timer }));
-                    cluster.flights().next_ticket != ticket || cluster.violation().is_some()
+                    cluster.flights().next_ticket != sent_before || cluster.violation().is_some()
                 }),
                 (Action::Wipe { node }, _) if !self.judge.may_wipe(cluster.nodes(), nodes, *node) => false,
                 (action, _) => self
@@ -158,7 +161,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
             };
             if let Action::Choose { .. } = actions[index as usize] {
                 pin = Some(index);
-            } else if happens {
+            } else if was_executed {
                 executed.extend(pin.take().filter(|_| cluster.has_chosen()));
                 executed.push(index);
             } else {

@@ -1,8 +1,10 @@
-//! Links like TCP: in the simulator, in an untimed cluster, and in shrunk lists. The contract's checker checks the order of every message.
+//! Links like TCP keep messages in order: in the simulator, in an untimed cluster, and in shrunk counterexamples.
 //!
-//! A notice (`CounterMessage::Reconnected`) tells a node that its connection to a peer was replaced. `Extract` records a list of actions
-//! from a run, `random_walk` and `with_late_replies` generate one, and `minimise` shrinks one to the counterexample in its field `tale`. A
-//! violation's `story` is its message. `handled_messages` lists the handled messages as `(time, sender, receiver, message)`.
+//! The nodes run `Counter`, which panics on a message out of order. `CounterMessage::Reconnected` is the notice that a connection was
+//! replaced. `Checker` verifies the contract of `Node`, and with it the order of every message.
+//!
+//! An untimed cluster executes a list of actions, which `Extract` records from a timed run, or `random_walk` and `with_late_replies`
+//! generate. `minimise` returns the shrunk counterexample in its field `tale`, and a violation's `story` is its message.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -132,11 +134,12 @@ fn short_config(seed: u64) -> Config {
 /// Draws classes of faults, and injects them often.
 fn with_frequent_faults(seed: u64) -> Config {
     let mut config = short_config(seed).swarm(&Fault::WITH_DISCONNECT);
+    // Some seeds also deliver packets by priority, as in a sweep.
     config.network.priorities = Config::new(seed).swarm_of_all(&[]).network.priorities;
-    for (_, strikes) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
+    for (_, schedule) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
     {
-        strikes.pause = MS(100)..MS(3_000);
-        strikes.lasts = MS(5)..MS(500);
+        schedule.pause = MS(100)..MS(3_000);
+        schedule.lasts = MS(5)..MS(500);
     }
     config
 }
@@ -146,6 +149,7 @@ fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>)
     Simulation::new(config, settings, workload, observer).expect("valid config").run()
 }
 
+/// Lists the handled messages as `(receiver, sender, message)`.
 fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, CounterMessage)> {
     handled_messages(recording.steps())
         .into_iter()
@@ -158,21 +162,22 @@ fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
     let mut numbers = 0;
     let mut notices = 0;
     for seed in 0..100 {
-        let mut watch = (Recording::default(), (Extract::default(), Checker::new(CORRECT)));
-        let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), CORRECT, &mut watch);
+        let mut observers = (Recording::default(), (Extract::default(), Checker::new(CORRECT)));
+        let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), CORRECT, &mut observers);
         assert_eq!(violation, None, "seed {seed}");
         let ended = counts.delivered + counts.lost + counts.partitioned + counts.down;
         assert_eq!(counts.sent + counts.duplicated, ended + counts.in_flight, "seed {seed}");
 
         let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
-        let (extract, _) = &watch.1;
+        let (timed_recording, (extract, _)) = &observers;
         for action in extract.actions() {
             cluster.act(action);
         }
         assert_eq!(cluster.violation(), None, "seed {seed}");
-        let transcript = received(&watch.0);
+        let transcript = received(timed_recording);
+        let (untimed_recording, _) = cluster.observer();
         assert!(
-            received(&cluster.observer().0) == transcript,
+            received(untimed_recording) == transcript,
             "seed {seed} is another run in an untimed cluster"
         );
         notices += transcript.iter().filter(|(.., message)| *message == CounterMessage::Reconnected).count();
@@ -200,6 +205,7 @@ fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
     let last = steps.pop().expect("the second number arrives");
     steps.last_mut().expect("the first number arrives").what = last.what;
     let mut checker = Checker::new(CORRECT);
+    // The checker needs the nodes' states after each step, so the boots and the timer are repeated here.
     let mut nodes = vec![None, None, None];
     let breach = steps.iter().find_map(|step| {
         let mut out = Effects::default();
@@ -267,9 +273,11 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
             0 => random_walk(&mut cluster, seed, &options),
             _ => with_late_replies(&mut cluster, seed, &options, None, None),
         };
-        assert!(!run_fault_free(&mut cluster, &check).0.is_stuck(), "seed {seed}");
+        let (liveness, _actions) = run_fault_free(&mut cluster, &check);
+        assert!(!liveness.is_stuck(), "seed {seed}");
         assert_eq!(cluster.violation(), None, "seed {seed}");
-        notices += received(&cluster.observer().0)
+        let (recording, _) = cluster.observer();
+        notices += received(recording)
             .iter()
             .filter(|(.., message)| *message == CounterMessage::Reconnected)
             .count();
@@ -318,6 +326,7 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
 
 const PANICS_ON_RECONNECT: Settings = Settings { panics_after: Some(3), ..CORRECT };
 
+/// Tells the shrinker how to build the buggy cluster. There is no invariant, because the node's own panic is the violation.
 fn panic_judge() -> impl Judge<Counter> {
     ObserverJudge { least_nodes: 1, config: |nodes| Settings { nodes, ..PANICS_ON_RECONNECT }, watch: || () }
 }
@@ -330,10 +339,10 @@ fn counterexample_of(seed: u64) -> Option<Counterexample<Counter>> {
 
 #[test]
 fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
-    let lists: Vec<_> = (0..10).filter_map(counterexample_of).collect();
-    assert!(lists.len() > 5);
-    for list in lists {
-        let shrunk = minimise(&panic_judge(), list, 100_000).expect("the list fails").tale;
+    let counterexamples: Vec<_> = (0..10).filter_map(counterexample_of).collect();
+    assert!(counterexamples.len() > 5);
+    for counterexample in counterexamples {
+        let shrunk = minimise(&panic_judge(), counterexample, 100_000).expect("the list fails").tale;
         let message = &shrunk.violation.story;
         assert!(
             message.starts_with("a used connection broke; n") && message.contains("connections.rs:"),
@@ -352,7 +361,7 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
 
 #[test]
 fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
-    let list = (0..10).find_map(counterexample_of).expect("a seed fails");
+    let counterexample = (0..10).find_map(counterexample_of).expect("a seed fails");
     let calls = Rc::new(Cell::new(0));
     let counted = calls.clone();
     // The monitor is called after each trial, and `false` asks the shrinker to stop.
@@ -360,9 +369,9 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
         counted.set(counted.get() + 1);
         false
     });
-    let cut = minimise(&panic_judge(), list.clone(), 100_000).expect("the list fails");
+    let cut = minimise(&panic_judge(), counterexample.clone(), 100_000).expect("the list fails");
     drop(monitoring);
-    let whole = minimise(&panic_judge(), list, 100_000).expect("the list fails");
+    let whole = minimise(&panic_judge(), counterexample, 100_000).expect("the list fails");
     assert!(cut.is_cut_short && !whole.is_cut_short && cut.tale.actions.len() > whole.tale.actions.len());
     assert_snapshot!(redacted(&cut.tale.violation.story), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
     assert_eq!((cut.tries, calls.get()), (2, 2), "only the first and the last run are made");

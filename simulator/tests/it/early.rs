@@ -1,5 +1,5 @@
-//! Early sends, messages to oneself and the number of a disk: in the simulator, in an untimed cluster, by hand, and before the contract's
-//! checker.
+//! Tests `send_early`, a node's messages to itself, and disk numbers. The fixture `EarlySender` runs in the simulator, in an untimed
+//! cluster, and in the manually stepped `by_hand::Cluster`. `Checker` verifies that a run keeps the contract of `Node`.
 //!
 //! An ordinary send waits until the node's earlier disk records are fsynced (rule 1 of the contract), and an early send does not. Neither
 //! may leave twice (rule 5). A disk's number counts how often it was replaced.
@@ -125,7 +125,9 @@ fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() 
         let mut observers = (Extract::default(), NothingForgotten);
         let Some(violation) = run(seed, &[Fault::Crash, Fault::Disk], &mut observers) else { continue };
         let mut cluster = UntimedCluster::new(3, (), (Checker::new(()), NothingForgotten));
-        for action in observers.0.actions() {
+        // `Extract` has recorded the timed run as a list of actions.
+        let (extract, _) = &observers;
+        for action in extract.actions() {
             cluster.act(action);
         }
         assert_eq!((cluster.violation(), &*violation.property), (Some(&violation), "Nothing forgotten"));
@@ -139,12 +141,12 @@ const CALL: Action<EarlySender> =
 
 #[test]
 fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
-    let newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
+    let deliver_newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
     let crash = || Action::Crash { node: N1, lose: 1 };
     // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1 itself is ordinary, so its
     // delivery makes the record durable.
-    for (first, second, kept) in
-        [(newest(N2), crash(), 0), (crash(), newest(N2), 0), (newest(N1), crash(), 1)]
+    for (first, second, durable_count) in
+        [(deliver_newest(N2), crash(), 0), (crash(), deliver_newest(N2), 0), (deliver_newest(N1), crash(), 1)]
     {
         let mut cluster = UntimedCluster::new(2, (), Checker::new(()));
         for action in [CALL, first, second, Action::Boot { node: N1 }] {
@@ -152,20 +154,21 @@ fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_c
         }
         assert_eq!(
             (cluster.violation(), cluster.nodes().get(N1).map(|node| node.count.0)),
-            (None, Some(kept))
+            (None, Some(durable_count))
         );
     }
 }
 
 /// Forges a trace in which these effects of a call are sent before and after the fsync, and returns the rule that the checker finds
 /// broken. Steps 0 to 3 are the two boots, the call and its handling.
-fn broken_rule(before: &[u32], after: &[u32]) -> Option<String> {
+fn broken_rule(sent_before_fsync: &[u32], sent_after_fsync: &[u32]) -> Option<String> {
     let mut cluster = UntimedCluster::new(2, (), Recording::default());
-    let booted = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
+    let nodes_after_boot = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
     cluster.act(&CALL);
-    let called = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
+    let nodes_after_call = [N1, N2].map(|id| cluster.nodes().get(id).cloned());
     let mut steps = cluster.observer().steps()[..4].to_vec();
-    let effects = before.iter().map(Some).chain([None]).chain(after.iter().map(Some));
+    // `None` stands for the fsync.
+    let effects = sent_before_fsync.iter().map(Some).chain([None]).chain(sent_after_fsync.iter().map(Some));
     for (effect, number) in effects.zip(4..) {
         let what = effect.map_or(StepKind::Synced { records: 1 }, |&effect| {
             let to = Place::Node(if effect == TO_ITSELF { N1 } else { N2 });
@@ -174,7 +177,7 @@ fn broken_rule(before: &[u32], after: &[u32]) -> Option<String> {
         steps.push(Step { number, at: cluster.now(), place: Place::Node(N1), what });
     }
     let mut checker = Checker::new(());
-    let nodes = |step: u64| Nodes::new(if step < 3 { &booted } else { &called });
+    let nodes = |step: u64| Nodes::new(if step < 3 { &nodes_after_boot } else { &nodes_after_call });
     steps.iter().find_map(|step| checker.observe(step, nodes(step.number)).err()).map(|it| it.property.into())
 }
 
@@ -192,8 +195,10 @@ fn the_contract_lets_an_early_send_leave_at_any_time_and_no_other() {
 fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself() {
     let mut cluster = Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()));
     cluster.slow_disk(1);
-    // n1 gets call 1 of client 1.
-    cluster.call(1, 1, 1, ());
+    let node = 1;
+    let client = 1;
+    let call_number = 1;
+    cluster.call(node, client, call_number, ());
     assert_eq!((cluster.kinds_on_the_way(), cluster.disk(1).0), (vec![(1, 2, "Count")], 0));
     cluster.isolate(1);
     cluster.sync(1);

@@ -3,6 +3,13 @@
 //! A summary is a tree of [`Row`]s, each of which becomes a span. It is derived from the run's [`MessageTraces`], in which a `Producer`
 //! span is a packet, and from their `summary_input`: the calls and the labels of replies that were collected during the run. A round is a
 //! wait for a quorum of broadcast votes, as in PBFT.
+//!
+//! ```text
+//! the call
+//! ├─ n1  sends the client to n2     one row for each attempt
+//! └─ n2  answers
+//!    └─ n3  …                       the requests that n2 sent for this attempt
+//! ```
 use synod_protocol::Time;
 
 use super::{
@@ -15,53 +22,60 @@ use crate::{
     span::{Event, Kind, Span},
 };
 
+/// Messages back to a requesting node are replies, and get no row. No node has requested a client's call, so none is excluded.
+const NO_REQUESTER: Option<&str> = None;
+
 /// Returns the summary of each call, in the order in which they began.
-pub(super) fn summaries(recorded: &MessageTraces<'_>, leader_changes: &[Row]) -> Vec<Row> {
-    (0..recorded.summary_input.calls.len()).map(|nth| summary(recorded, nth, leader_changes)).collect()
+pub(super) fn summaries(message_traces: &MessageTraces<'_>, leader_changes: &[Row]) -> Vec<Row> {
+    (0..message_traces.summary_input.calls.len())
+        .map(|nth| summary(message_traces, nth, leader_changes))
+        .collect()
 }
 
-fn summary(recorded: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> Row {
-    let (call, trace) = &recorded.summary_input.calls[nth];
+fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> Row {
+    let (call, trace) = &message_traces.summary_input.calls[nth];
     // A `SpanIndex` is a trace and a position in it, and the root comes first.
     let root_index = (*trace, 0);
-    let root = recorded.span(root_index);
-    let is_last = |event: &&Event| ["returned", "gave_up"].contains(&&*event.name);
+    let root = message_traces.span(root_index);
+    let ends_call = |event: &&Event| ["returned", "gave_up"].contains(&&*event.name);
     // Without such an event, the call was still open when the run ended.
-    let end = root.events.iter().find(is_last).map_or(recorded.end, |event| event.at);
+    let end = root.events.iter().find(ends_call).map_or(message_traces.end, |event| event.at);
     let name = match text_attribute(root, key::OUTCOME) {
         None | Some("done") => root.name.clone(),
         Some(outcome) => format!("{}: {outcome}", root.name),
     };
-    let mut row = Row::new(recorded.service(root), name, root.start, end);
+    let mut row = Row::new(message_traces.service(root), name, root.start, end);
     row.attributes = root.attributes.clone();
     // If the recording omits steps during the call, an attribute says so.
-    row.attributes.extend(recorded.gap_attribute(root.start, end));
+    row.attributes.extend(message_traces.gap_attribute(root.start, end));
     row.error = root.error.clone();
-    row.links.push(recorded.link(root_index));
+    row.links.push(message_traces.link(root_index));
     // The call waited for each election that overlaps it.
-    let waited = leader_changes.iter().enumerate().filter(|(_, it)| it.start < end && root.start < it.end);
-    for (nth, change) in waited {
-        row.links.push(link_to_summary(recorded.ids, nth));
+    let overlapping_changes =
+        leader_changes.iter().enumerate().filter(|(_, it)| it.start < end && root.start < it.end);
+    for (nth, change) in overlapping_changes {
+        row.links.push(link_to_summary(message_traces.ids, nth));
         if row.attributes.iter().all(|attribute| attribute.key != key::CAUSE) {
             row.attributes.push(Attribute::new(key::CAUSE, change.name.clone()));
         }
     }
     let is_attempt = |index: &SpanIndex| {
-        let span = recorded.span(*index);
+        let span = message_traces.span(*index);
         let is_copy = span.attributes.iter().any(|attribute| attribute.key == key::DUPLICATE);
         span.kind == Kind::Producer && span.name == "request" && !is_copy && span.start < end
     };
-    let attempts: Vec<SpanIndex> = recorded.children_of(root_index).filter(is_attempt).collect();
-    let end_of_attempt = |nth: usize| attempts.get(nth + 1).map_or(end, |next| recorded.span(*next).start);
+    let attempts: Vec<SpanIndex> = message_traces.children_of(root_index).filter(is_attempt).collect();
+    let end_of_attempt =
+        |nth: usize| attempts.get(nth + 1).map_or(end, |next| message_traces.span(*next).start);
     row.children = attempts
         .iter()
         .enumerate()
-        .map(|(nth, index)| attempt_row(recorded, *index, &root.events, end_of_attempt(nth)))
+        .map(|(nth, index)| attempt_row(message_traces, *index, &root.events, end_of_attempt(nth)))
         .collect();
     // A phase is the name of a round, which is also the kind of its requests.
-    let (phases, rounds): (Vec<_>, Vec<_>) = recorded.round_rows(call).unzip();
+    let (phases, rounds): (Vec<_>, Vec<_>) = message_traces.round_rows(call).unzip();
     // Each of these rows goes under the last attempt that began before it.
-    for child in indirect_work(recorded, root_index, call, end).into_iter().chain(rounds) {
+    for child in indirect_work(message_traces, root_index, call, end).into_iter().chain(rounds) {
         match row.children.iter_mut().rfind(|attempt| attempt.start <= child.start) {
             Some(attempt) => attempt.children.push(child),
             None => row.children.push(child),
@@ -71,13 +85,13 @@ fn summary(recorded: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> 
         remove_phases(&mut attempt.children, &phases);
         attempt.children.sort_by_key(|row| row.start);
         // The node waited for no peer, but its response still waits until its records are durable.
-        let step = recorded
+        let step = message_traces
             .receiving_step(*index)
-            .map(|index| recorded.span(index))
+            .map(|index| message_traces.span(index))
             .filter(|step| step.end > step.start);
         if let Some(step) = step.filter(|_| attempt.children.is_empty()) {
             attempt.children.push(Row::new(
-                recorded.service(step),
+                message_traces.service(step),
                 "waits for its disk",
                 step.start,
                 step.end,
@@ -96,58 +110,79 @@ fn remove_phases(rows: &mut Vec<Row>, phases: &[&str]) {
 }
 
 /// Returns the rows of work that steps of other traces did for this call: in a batch, as a retransmission, or after a timeout.
-fn indirect_work(recorded: &MessageTraces<'_>, root_index: SpanIndex, call: &str, until: Time) -> Vec<Row> {
-    let mut rows = tasks::of_call(recorded, call);
+fn indirect_work(
+    message_traces: &MessageTraces<'_>,
+    root_index: SpanIndex,
+    call: &str,
+    until: Time,
+) -> Vec<Row> {
+    let mut rows = tasks::of_call(message_traces, call);
     let is_timer = |index: &SpanIndex| {
-        recorded.span(*index).kind == Kind::Internal && recorded.span(*index).start < until
+        message_traces.span(*index).kind == Kind::Internal && message_traces.span(*index).start < until
     };
     // `reply_labels` also has the outcomes that a step reports as events, so a timer's step can have a label.
-    let has_outcome =
-        |index: &SpanIndex| recorded.summary_input.reply_labels.contains_key(&recorded.span(*index).id);
+    let has_outcome = |index: &SpanIndex| {
+        message_traces.summary_input.reply_labels.contains_key(&message_traces.span(*index).id)
+    };
     let (outcomes, timers): (Vec<SpanIndex>, Vec<SpanIndex>) =
-        recorded.children_of(root_index).filter(is_timer).partition(has_outcome);
+        message_traces.children_of(root_index).filter(is_timer).partition(has_outcome);
     // A call that runs as tasks, such as a MapReduce job, already has its requests under their rows.
     if rows.is_empty() {
         // These messages serve this call but belong to another trace.
-        let linked_messages =
-            recorded.linked_messages.get(&recorded.span(root_index).id).into_iter().flatten().copied();
-        let after_timers = timers.into_iter().flat_map(|timer| recorded.children_of(timer));
-        rows = recorded.rows_of_caused_requests(
-            recorded.children_of(root_index).chain(linked_messages).chain(after_timers),
-            None,
+        let linked_messages = message_traces
+            .linked_messages
+            .get(&message_traces.span(root_index).id)
+            .into_iter()
+            .flatten()
+            .copied();
+        let after_timers = timers.into_iter().flat_map(|timer| message_traces.children_of(timer));
+        rows = message_traces.rows_of_caused_requests(
+            message_traces.children_of(root_index).chain(linked_messages).chain(after_timers),
+            NO_REQUESTER,
             until,
         );
     }
-    rows.extend(outcomes.into_iter().map(|timer| timeout_row(recorded, timer, until)));
+    rows.extend(outcomes.into_iter().map(|timer| timeout_row(message_traces, timer, until)));
     rows
 }
 
 /// Returns the row of the action that a node took after a timeout.
-fn timeout_row(recorded: &MessageTraces<'_>, timer: SpanIndex, until: Time) -> Row {
-    let step = recorded.span(timer);
-    let what = recorded.summary_input.reply_labels.get(&step.id).map_or("", |reply_label| &*reply_label.text);
-    let mut row = Row::new(recorded.service(step), what, step.start, step.end);
-    row.links.push(recorded.link(timer));
-    row.children = recorded.rows_of_caused_requests(recorded.children_of(timer), None, until);
+fn timeout_row(message_traces: &MessageTraces<'_>, timer: SpanIndex, until: Time) -> Row {
+    let step = message_traces.span(timer);
+    let what =
+        message_traces.summary_input.reply_labels.get(&step.id).map_or("", |reply_label| &*reply_label.text);
+    let mut row = Row::new(message_traces.service(step), what, step.start, step.end);
+    row.links.push(message_traces.link(timer));
+    row.children =
+        message_traces.rows_of_caused_requests(message_traces.children_of(timer), NO_REQUESTER, until);
     row.end = row.children.iter().map(|child| child.end).fold(row.end, Time::max);
     row
 }
 
 /// Returns the row of one attempt, in which the client sends a request to a server and waits for the response or a timeout.
-fn attempt_row(recorded: &MessageTraces<'_>, request_index: SpanIndex, events: &[Event], until: Time) -> Row {
-    let request = recorded.span(request_index);
+fn attempt_row(
+    message_traces: &MessageTraces<'_>,
+    request_index: SpanIndex,
+    events: &[Event],
+    until: Time,
+) -> Row {
+    let request = message_traces.span(request_index);
     let is_answer = |event: &&Event| ["returned", "redirected"].contains(&&*event.name);
     let answer = events.iter().filter(is_answer).find(|event| event.at > request.start && event.at <= until);
     let to = text_attribute(request, key::TO).unwrap_or_default();
     let mut row = Row::new(to, "", request.start, answer.map_or(until, |event| event.at));
-    row.links.push(recorded.link(request_index));
-    let receiving_step = recorded.receiving_step(request_index);
+    row.links.push(message_traces.link(request_index));
+    let receiving_step = message_traces.receiving_step(request_index);
     let is_its_answer = |span: &&Span| {
         let is_in_time = request.start < span.start && span.start <= until;
-        span.kind == Kind::Producer && span.name == "answer" && recorded.service(span) == to && is_in_time
+        span.kind == Kind::Producer
+            && span.name == "answer"
+            && message_traces.service(span) == to
+            && is_in_time
     };
     let (trace, _) = request_index;
-    let lost_answer = || recorded.traces[trace].spans.iter().filter(is_its_answer).find_map(loss_reason);
+    let lost_answer =
+        || message_traces.traces[trace].spans.iter().filter(is_its_answer).find_map(loss_reason);
     row.name = match answer {
         Some(event) if event.name == "returned" => "answers".to_owned(),
         Some(event) => match event.attributes.first().map(|hint| &hint.value) {
@@ -155,9 +190,9 @@ fn attempt_row(recorded: &MessageTraces<'_>, request_index: SpanIndex, events: &
             _ => "sends the client elsewhere".to_owned(),
         },
         None => {
-            let step = receiving_step.map(|step| recorded.span(step));
+            let step = receiving_step.map(|step| message_traces.span(step));
             let (why, is_lost) = match (step, lost_answer()) {
-                (None, _) => (recorded.why_undelivered(request), loss_reason(request).is_some()),
+                (None, _) => (message_traces.why_undelivered(request), loss_reason(request).is_some()),
                 (_, Some(why)) => (format!("answer {why}"), true),
                 (Some(step @ Span { error: Some(_), .. }), _) => (why_unanswered(step), false),
                 _ => ("no answer in time".to_owned(), false),
@@ -169,9 +204,9 @@ fn attempt_row(recorded: &MessageTraces<'_>, request_index: SpanIndex, events: &
             why
         }
     };
-    // The children are the requests that the server sent for this attempt. `None` excludes no receiver.
+    // The children are the requests that the server sent for this attempt.
     row.children = receiving_step.map_or_else(Vec::new, |step| {
-        recorded.rows_of_caused_requests(recorded.children_of(step), None, row.end)
+        message_traces.rows_of_caused_requests(message_traces.children_of(step), NO_REQUESTER, row.end)
     });
     row
 }

@@ -1,6 +1,7 @@
-//! The summary spans of work that outlasts one request and its reply: attempts at the parts of a job, and servers that join.
+//! Summarizes long-running tasks as spans, such as one attempt at a map task, or a server that joins.
 //!
-//! Each [`RecordedTask`] becomes a [`Row`], a span of a summary trace, whose children are the task's requests in the [`MessageTraces`].
+//! The input is the run's [`MessageTraces`], which have a `Producer` span for every packet. Each [`RecordedTask`] becomes one [`Row`], a
+//! span of a shorter summary trace. Its children are the requests that were sent during the task.
 use synod_protocol::{NodeId, Time};
 
 use super::{MessageTraces, Row, SpanIndex};
@@ -22,57 +23,68 @@ pub(crate) struct RecordedTask {
 }
 
 /// Returns a summary for each task that belongs to no call, with all its requests.
-pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
-    let has_own_trace = |task: &&RecordedTask| !recorded.call_index.contains_key(&*task.part_of.key());
+pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
+    let has_own_trace = |task: &&RecordedTask| !message_traces.call_index.contains_key(&*task.part_of.key());
     let summary = |task: &RecordedTask| {
-        let mut row = task.row(recorded, algorithm);
+        let mut row = task.row(message_traces, algorithm);
         row.name = format!("{}: {}", task.title, row.name);
-        row.children = task.request_rows(recorded, None);
+        let any_sender = None;
+        row.children = task.request_rows(message_traces, any_sender);
         row
     };
-    recorded.summary_input.tasks.iter().filter(has_own_trace).map(summary).collect()
+    message_traces.summary_input.tasks.iter().filter(has_own_trace).map(summary).collect()
 }
 
 /// Returns a row for each task of a call, under the service of the node that ran it, with that node's requests as children.
-pub(super) fn of_call(recorded: &MessageTraces<'_>, call: &str) -> Vec<Row> {
+pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<Row> {
     let row = |task: &RecordedTask| {
-        let service = recorded.summary_input.nodes.get(&task.node)?;
-        let row = task.row(recorded, service).with_request_kind(title_without_values(&task.title));
+        let service = message_traces.summary_input.nodes.get(&task.node)?;
+        let row = task.row(message_traces, service).with_request_kind(title_without_values(&task.title));
         let mut row = row.with_attribute(key::TASK, task.title.clone());
-        row.children = task.request_rows(recorded, Some(service));
+        row.children = task.request_rows(message_traces, Some(service));
         Some(row)
     };
-    recorded.summary_input.tasks.iter().filter(|task| task.part_of.key() == call).filter_map(row).collect()
+    message_traces
+        .summary_input
+        .tasks
+        .iter()
+        .filter(|task| task.part_of.key() == call)
+        .filter_map(row)
+        .collect()
 }
 
 impl RecordedTask {
-    fn row(&self, recorded: &MessageTraces<'_>, service: &str) -> Row {
+    /// Returns the task's span without children. The span is named after the outcome.
+    fn row(&self, message_traces: &MessageTraces<'_>, service: &str) -> Row {
         let (end, outcome, is_failure) =
-            self.ended.unwrap_or((recorded.end, "under way when the run ended", false));
+            self.ended.unwrap_or((message_traces.end, "under way when the run ended", false));
         let mut row = Row::new(service, outcome, self.began, end);
         row.error = is_failure.then(|| outcome.to_owned());
-        row.links.extend(recorded.link_to_messages(&self.part_of));
+        row.links.extend(message_traces.link_to_messages(&self.part_of));
         // The trace of a long run omits steps, and this attribute says so if any fall within the task.
-        row.attributes.extend(recorded.gap_attribute(self.began, end));
+        row.attributes.extend(message_traces.gap_attribute(self.began, end));
         row
     }
 
     /// Returns the requests that one service, or any, sent during the task.
-    fn request_rows(&self, recorded: &MessageTraces<'_>, sender: Option<&str>) -> Vec<Row> {
-        let Some(&trace) = recorded.trace_index.get(&*self.part_of.key()) else { return Vec::new() };
-        let until = self.ended.map_or(recorded.end, |(at, ..)| at);
+    fn request_rows(&self, message_traces: &MessageTraces<'_>, sender: Option<&str>) -> Vec<Row> {
+        let Some(&trace) = message_traces.trace_index.get(&*self.part_of.key()) else { return Vec::new() };
+        let until = self.ended.map_or(message_traces.end, |(at, ..)| at);
         let is_task_request = |index: &SpanIndex| {
-            let span = recorded.span(*index);
+            let span = message_traces.span(*index);
             let is_in_time = self.began <= span.start && span.start < until;
             span.kind == Kind::Producer
                 && is_in_time
-                && sender.is_none_or(|sender| recorded.service(span) == sender)
+                && sender.is_none_or(|sender| message_traces.service(span) == sender)
         };
         let messages =
-            (0..recorded.traces[trace].spans.len()).map(|index| (trace, index)).filter(is_task_request);
+            (0..message_traces.traces[trace].spans.len()).map(|index| (trace, index)).filter(is_task_request);
+        let excluded_receiver = None;
         // There is one exchange for each receiver and kind of request, so repeated requests share a row.
-        let rows =
-            recorded.exchanges(messages, None).into_iter().map(|exchange| exchange.row.truncated_at(until));
+        let rows = message_traces
+            .exchanges(messages, excluded_receiver)
+            .into_iter()
+            .map(|exchange| exchange.row.truncated_at(until));
         rows.collect()
     }
 }

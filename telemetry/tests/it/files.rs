@@ -1,8 +1,7 @@
-//! The files contain exactly the run's spans, and are deterministic.
+//! The OTLP and Jaeger JSON files contain exactly the run's spans, and are deterministic.
 //!
 //! `spans_of(seed, &simulate(seed))` gives the spans of a toy election algorithm under faults. The module `normalized` converts spans to
-//! one comparable form: `from_otlp` and `from_jaeger` read the files, and `expected` the originals, with times in the given unit
-//! of nanoseconds.
+//! one comparable form: `from_otlp` and `from_jaeger` read the files, and `expected` converts the originals.
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use synod_telemetry::{Epoch, Spans, jaeger_json, otlp_json};
 
@@ -10,6 +9,10 @@ use crate::{
     normalized::{self, value_of},
     simulate, spans_of,
 };
+
+/// OTLP has times in nanoseconds, and Jaeger's JSON in microseconds.
+const OTLP_UNIT_NS: u64 = 1;
+const JAEGER_UNIT_NS: u64 = 1_000;
 
 fn otlp_file(spans: &Spans) -> Vec<u8> {
     let mut file = Vec::new();
@@ -27,7 +30,7 @@ fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
     file.split_inclusive(|byte| *byte == b'\n')
 }
 
-fn read(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
+fn parse_requests(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
     lines(file).map(|line| serde_json::from_slice(line).expect("each line is a request")).collect()
 }
 
@@ -35,11 +38,15 @@ fn read(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
 #[ignore = "slow"]
 fn otlp_lines_read_back_equal() {
     let spans = spans_of(1, &simulate(1));
-    let requests = read(&otlp_file(&spans));
-    let back = normalized::from_otlp(&requests);
-    let expected = normalized::expected(&spans, Epoch::FILE, 1);
-    assert_eq!(back.len(), spans.count());
-    assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
+    let requests = parse_requests(&otlp_file(&spans));
+    let read_back = normalized::from_otlp(&requests);
+    let expected = normalized::expected(&spans, Epoch::FILE, OTLP_UNIT_NS);
+    assert_eq!(read_back.len(), spans.count());
+    assert!(
+        read_back == expected,
+        "first difference: {:#?}",
+        read_back.iter().zip(&expected).find(|(a, b)| a != b)
+    );
 }
 
 #[test]
@@ -47,7 +54,7 @@ fn otlp_lines_read_back_equal() {
 fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
     let file = otlp_file(&spans_of(1, &simulate(1)));
     assert!(lines(&file).count() > 6, "there is more than a line a service");
-    for (line, request) in lines(&file).zip(read(&file)) {
+    for (line, request) in lines(&file).zip(parse_requests(&file)) {
         assert!(line.len() < 1 << 20);
         let [resource] = &request.resource_spans[..] else { panic!("one resource a line") };
         let attributes = &resource.resource.as_ref().expect("it says whose").attributes;
@@ -64,15 +71,20 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 #[ignore = "slow"]
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = spans_of(1, &simulate(1));
-    let back = normalized::from_jaeger(&jaeger_file(&spans));
+    let read_back = normalized::from_jaeger(&jaeger_file(&spans));
     // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them first.
-    let expected = normalized::expected_shifted(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
-        Some(_) => 2,
-        None if trace.is_story() => 1,
-        None => 0,
-    });
-    assert_eq!(back.len(), spans.count());
-    assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
+    let expected =
+        normalized::expected_shifted(&spans, Epoch::FILE, JAEGER_UNIT_NS, |trace| match trace.leads_at() {
+            Some(_elected_at) => 2,
+            None if trace.is_story() => 1,
+            None => 0,
+        });
+    assert_eq!(read_back.len(), spans.count());
+    assert!(
+        read_back == expected,
+        "first difference: {:#?}",
+        read_back.iter().zip(&expected).find(|(a, b)| a != b)
+    );
 }
 
 /// Jaeger's page lists what it loads by time, the latest first. After the last change of leader, this run still has calls.
@@ -88,10 +100,13 @@ fn jaegers_page_lists_the_changes_of_leader_first() {
     assert_eq!(services[..2], ["toy", "clients"]);
     assert!(services[2..].iter().all(|service| service.ends_with(" messages")), "{services:?}");
     // The time of day is that of the run.
-    let day = normalized::DAY / 1_000;
+    let day = normalized::DAY / JAEGER_UNIT_NS;
     let first = roots.iter().find(|root| root.service == "toy").expect("somebody led");
-    let (_, last, _) = spans.leaders().last().expect("somebody led");
-    assert!((first.end % day).abs_diff(last.0 / 1_000) < 1_000, "{first:?} ended at {last}");
+    let (_, last_elected_at, _) = spans.leaders().last().expect("somebody led");
+    assert!(
+        (first.end % day).abs_diff(last_elected_at.0 / JAEGER_UNIT_NS) < 1_000,
+        "{first:?} ended at {last_elected_at}"
+    );
 }
 
 #[test]

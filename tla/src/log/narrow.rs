@@ -6,6 +6,12 @@
 //!
 //! The result is compiled once, so it reads the current entry at run time, through `Expr::HostQuery` nodes that `LogQueries` answers. A
 //! `LogField` is an argument or variable in that entry, or a part of one.
+//!
+//! ```text
+//! Next             \E k \in Keys : Put(k) \/ Delete(k)
+//! pass 1, for Put  \E k \in Keys : (k matches the logged argument) /\ Put(k)
+//! pass 2           \E k \in (IF the argument is logged THEN {that argument} \cap Keys ELSE Keys) : …
+//! ```
 use super::{
     member_type::MemberType,
     queries::{LogField, LogQueries, Query},
@@ -83,7 +89,7 @@ struct Narrowing<'a> {
 impl Narrowing<'_> {
     /// Restricts a formula to the steps in which the action occurs. Returns `None` if there are none.
     fn restricted_to_action(&self, formula: &Expr) -> Option<Expr> {
-        let either =
+        let disjunction =
             |both: [Option<Expr>; 2]| both.into_iter().flatten().reduce(|a, b| Expr::Or(a.into(), b.into()));
         match formula {
             Expr::Action(label, _)
@@ -92,15 +98,17 @@ impl Narrowing<'_> {
                 Some(self.with_arguments(label, formula.clone()))
             }
             Expr::Or(one, other) => {
-                either([self.restricted_to_action(one), self.restricted_to_action(other)])
+                disjunction([self.restricted_to_action(one), self.restricted_to_action(other)])
             }
-            Expr::And(one, other) => either([
+            // The action may occur in either conjunct, and the other conjunct must still hold.
+            Expr::And(one, other) => disjunction([
                 self.restricted_to_action(one).map(|it| and(it, (**other).clone())),
                 self.restricted_to_action(other).map(|it| and((**one).clone(), it)),
             ]),
             Expr::Forall(name, set, body) => {
-                let once = Expr::Exists(name.clone(), set.clone(), self.restricted_to_action(body)?.into());
-                Some(and(formula.clone(), once))
+                let occurs_for_some =
+                    Expr::Exists(name.clone(), set.clone(), self.restricted_to_action(body)?.into());
+                Some(and(formula.clone(), occurs_for_some))
             }
             _ => {
                 let mut occurs = false;
@@ -134,18 +142,20 @@ impl Narrowing<'_> {
                 and(is_nonempty(name, set), self.with_logged_choices(body, compiler))
             }
             Expr::Exists(name, set, body) if let Some(bound) = self.model.bounds.get(name) => {
-                let in_state = log_fields(body, &|it| match it {
+                // The log gives the bound name's value if the body assigns it to a variable, or passes it to the logged action.
+                let fields_in_state = log_fields(body, &|it| match it {
                     Expr::Eq(left, right) => log_field_of_name(right, name, variable(left)?),
                     _ => None,
                 });
-                let in_arguments = log_fields(body, &|it| match it {
-                    Expr::HostQuery(_, all) => all
+                let fields_in_arguments = log_fields(body, &|it| match it {
+                    Expr::HostQuery(_, arguments) => arguments
                         .iter()
                         .zip(0..)
-                        .find_map(|(it, at)| log_field_of_name(it, name, LogField::Argument(at))),
+                        .find_map(|(it, position)| log_field_of_name(it, name, LogField::Argument(position))),
                     _ => None,
                 });
-                let set = [in_state, in_arguments].into_iter().flatten().fold(
+                // Each source wraps the set in an `IF`, so the arguments are tried first, then the state, and then the whole set.
+                let set = [fields_in_state, fields_in_arguments].into_iter().flatten().fold(
                     set.clone(),
                     |otherwise, log_fields| {
                         let (is_logged, decoded) = self.decoding_queries(log_fields, set);

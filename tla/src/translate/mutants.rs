@@ -1,4 +1,4 @@
-//! Finds the mutants of a module, and translates a model with one of them.
+//! Mutation testing of TLA+ specs: lists small edits of a module, and translates a model with one of them applied.
 //!
 //! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and `\/` keep their shape.
 //!
@@ -21,6 +21,7 @@ use super::{
 mod values;
 use values::{AssignedValue, EnumValues, name_of};
 
+/// A mutant replaces each of these comparison operators by its partner, in both directions.
 const FLIPS: [(&str, &str); 4] = [("=", "#"), (r"\in", r"\notin"), ("<", ">"), ("<=", ">=")];
 
 /// One small edit of a definition.
@@ -45,7 +46,7 @@ pub struct Mutant {
     by: String,
 }
 
-/// The modules of one folder, each parsed once.
+/// The modules of one folder by their names, each parsed once.
 #[derive(Clone, Default)]
 pub(crate) struct ParsedModules(Modules);
 
@@ -75,7 +76,8 @@ impl ParsedModules {
         Ok(copy)
     }
 
-    /// Returns the files to mutate, each with its mutants in the order of the text. A module `MC…` beside a spec has only its bounds.
+    /// Returns the files to mutate, each with its mutants in the order of the text. Modules named `MC…` only bound a spec for model
+    /// checking, so they are skipped unless there are no others.
     pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, SpecError> {
         let mut actions = BTreeSet::new();
         let mut all = BTreeMap::new();
@@ -123,6 +125,7 @@ fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     })
 }
 
+/// Walks the syntax tree of one definition, and adds its mutants to `found`. `actions` names the definitions that assign variables.
 struct MutantFinder<'a, 'b> {
     module: &'a Module,
     text: &'a str,
@@ -145,7 +148,7 @@ impl<'a> MutantFinder<'a, '_> {
 
     fn visit(&mut self, node: &'a Node) {
         match &node.form {
-            // An operator that is passed by its sign has no text for its operands.
+            // An operator that is passed as a bare symbol, as in `Fold(+, S)`, is parsed as a lambda whose body has no tokens to edit.
             Form::Lambda(_, body) if body.span.is_empty() => return,
             Form::Builtin(r"/\", conjuncts) => {
                 for it in conjuncts {
@@ -157,17 +160,19 @@ impl<'a> MutantFinder<'a, '_> {
                 }
                 return;
             }
-            Form::Builtin(sign, operands) => self.mutate_comparison(node, sign, operands),
+            Form::Builtin(operator, operands) => self.mutate_comparison(node, operator, operands),
             Form::Call(path, _) if self.actions.contains(&*path[0]) => {
-                self.mutate_value(AssignedValue::new(node, "", node))
+                // The arguments of an action may be assigned within it, but the variable that gets them is unknown here.
+                let unknown_target = "";
+                self.mutate_value(AssignedValue::new(node, unknown_target, node))
             }
             Form::Call(path, operands) => self.mutate_comparison(node, &path[0], operands),
-            Form::Binding(sign, binders, body) => {
-                if *sign == r"\A" && !is_action(self.module, body, &self.actions) {
+            Form::Binding(operator, binders, body) => {
+                if *operator == r"\A" && !is_action(self.module, body, &self.actions) {
                     self.add_mutant(&node.span, node.span.start..node.span.start + 1, r"\E");
                 }
                 let sets = binders.iter().filter_map(|it| it.set.as_ref());
-                sets.filter(|_| *sign == r"\E").for_each(|set| self.widen(set));
+                sets.filter(|_| *operator == r"\E").for_each(|set| self.widen(set));
             }
             Form::Let(units, _) => {
                 for unit in units {
@@ -182,12 +187,12 @@ impl<'a> MutantFinder<'a, '_> {
     }
 
     /// Flips a comparison. Drops an assignment so that its variable still has a value, and changes the value that it assigns.
-    fn mutate_comparison(&mut self, node: &Node, sign: &str, operands: &'a [Node]) {
-        let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == sign);
+    fn mutate_comparison(&mut self, node: &Node, operator: &str, operands: &'a [Node]) {
+        let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == operator);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
-            let written = self.source_text(left.span.clone());
+            let left_text = self.source_text(left.span.clone());
             let value = self.source_text(right.span.clone());
-            match written.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&sign)) {
+            match left_text.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&operator)) {
                 Some(variable) if variable == value => {}
                 Some(variable) => {
                     self.add_mutant(&node.span, node.span.clone(), &format!("UNCHANGED {variable}"));
@@ -219,10 +224,10 @@ impl<'a> MutantFinder<'a, '_> {
         let left = self.source_text(shown.start..replaced.start);
         let right = self.source_text(replaced.end..shown.end);
         let space = |is_tight: bool| if is_tight { "" } else { " " };
-        let ahead = space(left.ends_with(['(', '{', '[']) || by.is_empty());
-        let behind = space(right.starts_with([']', ')', '}', ',']));
+        let space_before = space(left.ends_with(['(', '{', '[']) || by.is_empty());
+        let space_after = space(right.starts_with([']', ')', '}', ',']));
         let before = self.source_text(shown.clone());
-        let after = format!("{left}{ahead}{by}{behind}{right}").trim().to_owned();
+        let after = format!("{left}{space_before}{by}{space_after}{right}").trim().to_owned();
         if before == after {
             return;
         }

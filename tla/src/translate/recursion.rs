@@ -3,6 +3,12 @@
 //!
 //! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
 //! must pass it on unchanged.
+//!
+//! ```text
+//! Sum(n) == IF n = 0 THEN 0 ELSE n + Sum(n - 1)
+//! Sum(3)      becomes Expr::Recursive(the operator with its lowered body, [3])
+//! Sum(n - 1)  within that body becomes Expr::Call(the operator's name, [n - 1])
+//! ```
 use std::iter;
 
 use super::{
@@ -98,7 +104,8 @@ impl<'a> Lowering<'a> {
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        let in_role = |call| if role == Role::Value { non_assigning(call) } else { call };
+        // A call that only computes a value must not be taken for an assignment to a variable.
+        let wrap_if_value = |call| if role == Role::Value { non_assigning(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result = outer.result;
@@ -107,7 +114,7 @@ impl<'a> Lowering<'a> {
             if role == Role::Next {
                 self.level = self.level.max(Level::Action);
             }
-            return Ok((in_role(call), result));
+            return Ok((wrap_if_value(call), result));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.symbols[symbol].meaning else {
             return Err(self.at.unsupported("a name without a value"));
@@ -132,7 +139,7 @@ impl<'a> Lowering<'a> {
         self.recursions.pop();
         let is_function = definition.is_recursive_function;
         let operator = Operator { at, name, parameters, is_function, body: body.expr };
-        Ok((in_role(Expr::Recursive(operator.into(), values)), result))
+        Ok((wrap_if_value(Expr::Recursive(operator.into(), values)), result))
     }
 
     /// Returns the names of the parameters that take values, and the body.
@@ -143,29 +150,32 @@ impl<'a> Lowering<'a> {
         operators: &[usize],
         mut cx: Context,
     ) -> Result<(Vec<Name>, Term), SpecError> {
+        // A recursive function `f[x \in S] == body` has one parameter, which is checked against `S`.
         if let Form::Binding(_, binders, body) = &definition.body.form
             && definition.is_recursive_function
         {
-            let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
-            self.unify(key, kinds[0]);
-            let is_key = self.member(&Expr::Var(name.clone()), domain);
+            let (name, domain, key_type, scope) = self.as_one_binder(binders, cx)?;
+            self.unify(key_type, kinds[0]);
+            let is_in_domain = self.member(&Expr::Var(name.clone()), domain);
             let body = self.lower(body, cx.within(scope))?;
             let domain_error = self.at.invalid(format!(
                 r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
                 definition.name
             ));
-            return Ok((vec![name], Term { expr: guarded(is_key, body.expr, &domain_error), ..body }));
+            return Ok((vec![name], Term { expr: guarded(is_in_domain, body.expr, &domain_error), ..body }));
         }
-        let (of_values, of_operators): (Vec<_>, Vec<_>) =
+        let (value_parameters, operator_parameters): (Vec<_>, Vec<_>) =
             definition.parameters.iter().partition(|it| it.arity == 0);
-        for (parameter, operator) in iter::zip(of_operators, operators) {
+        for (parameter, operator) in iter::zip(operator_parameters, operators) {
             cx.scope = self.names.link(cx.scope, &parameter.name, *operator);
         }
         let mut names = Vec::new();
-        for (parameter, &kind) in iter::zip(of_values, kinds) {
+        for (parameter, &kind) in iter::zip(value_parameters, kinds) {
             let name = self.fresh(&parameter.name);
             let term = Term { expr: Expr::Var(name.clone()), kind, level: Level::Constant };
-            cx.scope = self.names.bind(cx.scope, &parameter.name, Meaning::Bound(term, Some(cx.is_primed)));
+            let is_computed_under_prime = Some(cx.is_primed);
+            cx.scope =
+                self.names.bind(cx.scope, &parameter.name, Meaning::Bound(term, is_computed_under_prime));
             names.push(name);
         }
         Ok((names, self.lower(&definition.body, cx)?))

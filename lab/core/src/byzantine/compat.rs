@@ -1,6 +1,7 @@
-//! Stores the plan of the Byzantine nodes in `Counterexample::node`.
+//! Stores a counterexample's `Liars`, the plan that says which nodes are Byzantine and how they misbehave.
 //!
-//! Neither that released type nor a replay file has a field for it.
+//! Neither the released `Counterexample` nor a replay file has a field for the plan. So the JSON of the nodes' settings, in
+//! `Counterexample::node`, is wrapped as `{"$liars": plan, "$node": settings}`. Without Byzantine nodes, the settings stay bare.
 use serde_json::{Value as Json, json};
 use synod_protocol::liars::Liars;
 use synod_simulator::from_json;
@@ -10,16 +11,19 @@ const PLAN: &str = "$liars";
 const SETTINGS: &str = "$node";
 
 /// Adds a plan to the settings of the nodes. A list of actions has no configuration of the simulator that could hold the plan.
-pub(crate) fn with_plan(node: Json, plan: &Liars) -> Json {
-    if plan.is_empty() { node } else { json!({ PLAN: plan, SETTINGS: node }) }
+pub(crate) fn with_plan(node_config: Json, plan: &Liars) -> Json {
+    if plan.is_empty() { node_config } else { json!({ PLAN: plan, SETTINGS: node_config }) }
 }
 
 /// Returns the settings of the nodes without a plan.
-pub(crate) fn without_plan(node: &Json) -> &Json {
-    node.get(SETTINGS).unwrap_or(node)
+pub(crate) fn without_plan(node_config: &Json) -> &Json {
+    node_config.get(SETTINGS).unwrap_or(node_config)
 }
 
 /// Reads the plan that [`with_plan`] has added, if any.
-pub(crate) fn plan_in(node: &Json) -> Result<Liars, String> {
-    node.get(PLAN).map_or_else(|| Ok(Liars::default()), from_json).map_err(|why| format!("the liars: {why}"))
+pub(crate) fn plan_in(node_config: &Json) -> Result<Liars, String> {
+    node_config
+        .get(PLAN)
+        .map_or_else(|| Ok(Liars::default()), from_json)
+        .map_err(|why| format!("the liars: {why}"))
 }

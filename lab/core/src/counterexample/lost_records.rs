@@ -1,7 +1,9 @@
-//! The notes of a report about records that a crash has lost before their fsync.
+//! Adds a hint to the report of a counterexample in which a crash loses a disk record before its fsync. There are two cases:
 //!
-//! Every algorithm loses such records, which authors of invariants often overlook. But the loss is a bug if a message has promised the
-//! record, and only a replay shows whether one may have. The rows of its diagram note each output that left before a record was durable.
+//! - A message left before the record was durable, and arrived. This `PrematureOutput` may be the algorithm's bug.
+//! - No such message arrived. The loss is then normal, and the user's own invariant may have overlooked it.
+//!
+//! The facts come from `Rows`, the diagram that a replay of the counterexample produces.
 use synod_model_check::ASSERTION;
 
 use super::{Counterexample, Schedule};
@@ -15,12 +17,14 @@ impl Counterexample {
     /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no record to lose.
     pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
         let Some(rows) = rows.filter(|_| self.is_violated()) else { return Vec::new() };
-        let premature = rows.unsynced.examples();
-        if !premature.is_empty() {
-            return premature.into_iter().flat_map(premature_output_note).collect();
+        let premature_outputs = rows.unsynced.examples();
+        if !premature_outputs.is_empty() {
+            return premature_outputs.into_iter().flat_map(premature_output_note).collect();
         }
-        let built_in = ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
-        if built_in.contains(&&*self.violation.property) || is_about_time(&self.violation) {
+        // The second hint is only for the user's invariants, and not for Synod's own safety and liveness properties.
+        let built_in_properties =
+            ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
+        if built_in_properties.contains(&&*self.violation.property) || is_about_time(&self.violation) {
             return Vec::new();
         }
         // A timed run may have many crashes that play no part in the violation.

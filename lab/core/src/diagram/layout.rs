@@ -1,6 +1,12 @@
-//! Selects the rows of a diagram that a report shows, and lays them out for a terminal.
+//! Draws the space-time diagram of a run for a terminal, and shortens it for a report.
 //!
-//! A quiet row is routine, like a heartbeat: it has no record or event, and its node has handled this kind of input before.
+//! ```text
+//!         n1          n2
+//!  2      ●◀──────────┤       Vote      a `Row` with `at` = n1, `from` = n2 and `mark` = ●
+//! ```
+//!
+//! Each node has a lane, and a row's `lanes` says which nodes are up. A row `is_quiet` if it is routine, like a heartbeat: it has no record
+//! or event, and its node has handled this kind of input before.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -94,13 +100,13 @@ impl Rows {
             kept = self.without_repeats(&kept);
         }
         let surplus = kept.len().saturating_sub(max);
-        let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
-        let end = kept.len().saturating_sub(at_the_end);
-        kept.drain(end - surplus..end);
+        let tail_length = if self.is_answered { max } else { (max / 4).max(1) };
+        let tail_start = kept.len().saturating_sub(tail_length);
+        kept.drain(tail_start - surplus..tail_start);
         kept.extend(self.pinned_rows());
         kept.sort_unstable();
         kept.dedup();
-        let skipped = |rows: Range<usize>| {
+        let gap_for = |rows: Range<usize>| {
             let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
             let which = match cut_off {
                 _ if rows.start == 0 => "before",
@@ -114,11 +120,11 @@ impl Rows {
         let mut lines = vec![self.header()];
         let mut next = 0;
         for index in kept {
-            lines.extend(skipped(next..index));
+            lines.extend(gap_for(next..index));
             lines.extend(self.row_lines(index));
             next = index + 1;
         }
-        lines.extend(skipped(next..self.len()));
+        lines.extend(gap_for(next..self.len()));
         lines
     }
 
@@ -175,18 +181,18 @@ impl Rows {
         let room = WIDTH.saturating_sub(MARGIN + lane_width * self.is_up.len() + 1).max(MIN_TEXT_WIDTH);
         let style = if row.is_failure { BAD } else { Style::new() };
         let number = format!("{:>3}", index + 1);
-        let first = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
+        let first_prefix = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane_width));
         let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
-        let further = format!(
+        let continuation_prefix = format!(
             "{} {}",
             " ".repeat(number.len()),
             String::from_iter(empty_lanes(is_up_after, lane_width))
         );
-        let lanes = std::iter::once(&first).chain(std::iter::repeat(&further));
+        let prefixes = std::iter::once(&first_prefix).chain(std::iter::repeat(&continuation_prefix));
         let text = format!("{}{}", row.text, self.unsynced.remarks(index));
-        lanes
+        prefixes
             .zip(wrapped(&text, room))
-            .map(|(lanes, text)| format!("{lanes} {style}{text}{style:#}"))
+            .map(|(prefix, text)| format!("{prefix} {style}{text}{style:#}"))
             .collect()
     }
 }

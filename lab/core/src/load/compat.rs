@@ -1,6 +1,7 @@
-//! Reads and writes the lab's settings among the parameters of a workload.
+//! Stores newer settings of a run in `Config::load`, the map of strings that otherwise holds the workload's parameters.
 //!
-//! The released `Config` cannot gain a field, and `Simulated::drawn_load` returns only these parameters.
+//! They belong in fields of their own, but the released `Config` cannot gain a field, and an algorithm's `Simulated::drawn_load` can
+//! return only this map. The functions here hide the keys and their text from the rest of the lab.
 use synod_simulator::Config;
 
 use super::{MIXED, WorkloadParams};
@@ -8,7 +9,7 @@ use super::{MIXED, WorkloadParams};
 /// The parameter that dictates the size of the cluster.
 const CLUSTER_SIZE: &str = "cluster.nodes";
 
-/// With this key, a seed makes no other untimed run than that with an old disk.
+/// With this key, a seed makes only one untimed run: that in which a node's replaced disk boots again.
 const OLD_DISK_ONLY: &str = "old_disk.only";
 
 /// The setting that overrides an algorithm's liveness promise in a timed run.
@@ -26,7 +27,7 @@ pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
     params.remove(CLUSTER_SIZE)?.parse().ok()
 }
 
-/// Returns to the liveness promise that the algorithm declares.
+/// Removes the override, so that the run checks the liveness guarantee that the algorithm declares.
 pub(crate) fn reset_liveness_promise(config: &mut Config) {
     config.load.remove(LIVENESS_PROMISE);
 }
@@ -84,6 +85,7 @@ impl UntimedLimits {
         }
     }
 
+    /// Stores the limits in a configuration, from which `of` reads them back.
     pub(crate) fn added_to(self, mut config: Config) -> Config {
         if self.only_old_disk {
             config.load.insert(OLD_DISK_ONLY.to_owned(), true.to_string());

@@ -1,7 +1,11 @@
-//! Maps the [`AlgorithmTable`] to the released [`Subject`], which cannot gain a field or change the type of one.
+//! Keeps the released struct [`Subject`] working on top of its successor, the [`AlgorithmTable`].
 //!
-//! Only the field `liars` can hold private data, so the table is stored there. The fields `seed`, `moves`, `stage` and `Check::explore`
-//! are views of the table's functions. The methods here call the table, unless a program has replaced the view by a function of its own.
+//! Both hold the function pointers of a type-erased algorithm. All fields of `Subject` are public, so it cannot gain a field or change
+//! the type of one. Only the type of its field `liars` has private parts, so the table is stored there.
+//!
+//! The public fields `seed`, `moves`, `stage` and `Check::explore` hold views: wrappers of the table's functions with the released
+//! signatures. A program may overwrite them, as in `Subject { seed: my_run, ..subject }`. Each method here therefore compares the field
+//! with its saved original. The method calls the table if they are equal, and the program's function otherwise.
 use std::{
     cell::RefCell,
     io::{self, Write},
@@ -111,11 +115,15 @@ impl Subject {
     }
 
     /// Makes the timed run of a seed, with these settings of the nodes, or those that it draws.
-    pub(crate) fn timed_run(&self, config: &Config, node: Option<&Json>) -> Result<TimedRun, ConfigError> {
+    pub(crate) fn timed_run(
+        &self,
+        config: &Config,
+        node_config: Option<&Json>,
+    ) -> Result<TimedRun, ConfigError> {
         if fn_addr_eq(self.seed, self.liars.views.seed) {
-            return (self.table().timed_run)(config, node);
+            return (self.table().timed_run)(config, node_config);
         }
-        let (ended, mut goals) = (self.seed)(config, node)?;
+        let (ended, mut goals) = (self.seed)(config, node_config)?;
         let verdicts = mem::take(goals.verdicts_mut());
         Ok(TimedRun { ended, verdicts, goals })
     }
@@ -139,6 +147,7 @@ impl Subject {
         {
             return (self.table().convert_steps)(config, &run.node, steps);
         }
+        // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a violation's message.
         let first_steps = AutoSteps { most: steps as usize, ..AutoSteps::default() };
         let (scene, actions) = (self.stage)(run, &first_steps, &mut io::sink());
         let diverged = scene.violation.and_then(|it| it.story.strip_prefix('n')?.parse().ok()).map(NodeId);

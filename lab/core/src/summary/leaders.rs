@@ -1,8 +1,7 @@
-//! Tracks leadership from the notes of events, for the summary and the timeline of a run.
+//! Tracks the candidates and leaders of a run, to add context to the lines of its summary and the captions of its timeline.
 //!
-//! A `Note` is an algorithm's description of an event: its text, its reason, and any `RoleChange`. `Asks` with a term starts a
-//! candidacy, and `Asks` without one, as in a pre-vote, leaves the node without a role. `explained` joins the text and the reason, and
-//! `shown` says where the event gets a caption.
+//! An algorithm describes each event with a `Note`: a text, a reason, and perhaps a `RoleChange`. One note knows nothing of earlier ones.
+//! `Leaders` remembers them, and so can extend "leads term 2" to "leads term 2, elected by n1 n3".
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -54,6 +53,7 @@ impl Leaders {
     /// Takes the note of an event. If the role of the node changes, this returns the one that it had.
     fn update_role(&mut self, at: Time, node: NodeId, note: &Note) -> Option<ElectionRole> {
         match note.role.as_ref()? {
+            // The node asks for votes in a term, and so becomes a candidate.
             RoleChange::Asks { term: Some(term), .. } => {
                 self.candidacies += 1;
                 let candidate = ElectionRole::Candidate { term: term.clone(), since: at, voters: Vec::new() };
@@ -72,6 +72,7 @@ impl Leaders {
                 self.elected.push(Elected { at, node, term: term.clone() });
                 self.roles.insert(node, ElectionRole::Leader(term.clone()))
             }
+            // A request without a term is a pre-vote, which is not yet a candidacy.
             RoleChange::Asks { term: None, .. } | RoleChange::Resigns { .. } => self.roles.remove(&node),
             _ => None,
         }
@@ -79,9 +80,9 @@ impl Leaders {
 
     /// Takes the note of an event, and returns its line in the summary. The line says who elected a leader, and why a leader resigns.
     pub fn line(&mut self, at: Time, node: NodeId, mut note: Note) -> Option<Line> {
-        let before = self.update_role(at, node, &note);
+        let previous_role = self.update_role(at, node, &note);
         let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
-        let completed = match (&note.role, before) {
+        let extended_text = match (&note.role, previous_role) {
             (Some(RoleChange::Leads(_)), Some(ElectionRole::Candidate { since, voters, .. })) => {
                 let voters: Vec<String> = voters.iter().map(NodeId::to_string).collect();
                 match voters.is_empty() {
@@ -96,16 +97,18 @@ impl Leaders {
             },
             _ => None,
         };
-        if let Some(completed) = completed {
-            note.text = Some(completed.into());
+        if let Some(extended_text) = extended_text {
+            note.text = Some(extended_text.into());
         }
         Line::of(node, note)
     }
 
     /// Takes the note of an event, and returns its caption in the timeline. A leader that resigns always has a caption.
     pub fn caption(&mut self, at: Time, node: NodeId, note: Note) -> Option<String> {
-        let before = self.update_role(at, node, &note);
-        let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, before) else {
+        let previous_role = self.update_role(at, node, &note);
+        let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, previous_role)
+        else {
+            // Other events get their text and reason as a caption only if the note asks for one.
             return note.explained().filter(|_| note.shown == Shown::Everywhere);
         };
         let text = note.explained().unwrap_or_else(|| (*why).to_owned());
@@ -144,7 +147,8 @@ impl Leaders {
     }
 }
 
-/// Says whether a resignation needs its reason added. An event without a caption of its own is the reason itself: `learns of term 2`.
+/// Returns whether the text of a resignation fails to say why. A note that is shown nowhere needs no reason, because its text, such as
+/// `learns of term 2`, already names the cause.
 fn lacks_reason(note: &Note) -> bool {
     note.shown != Shown::Nowhere && !has_reason(note)
 }

@@ -2,6 +2,9 @@
 //!
 //! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines
 //! both with a cluster and an optional opening of fixed first steps.
+//!
+//! The search has up to three stages, which `Effort` limits: a short breadth-first search, random walks, and a long breadth-first search.
+//! `Test` identifies the calling `#[test]` function, for messages.
 use synod_model_check::{Budget, Counts, Engine, LOST_A_DISK, Limits, Scope};
 use synod_protocol::Node;
 
@@ -74,14 +77,19 @@ pub(super) fn check_scope<A: Simulated>(
         let limits = Limits { states: Some(states), ..Limits::default() };
         let cluster = cluster::<A, ()>(scope.clone()).with_faults(faults.clone());
         let skipped = &mut Default::default();
-        // One thread searches, without a path to a coverage goal (`""`) and without being interrupted.
-        let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true, skipped)
-            .map_err(|error| format!("{}: {error}", A::NAME))?;
+        let no_goal = "";
+        let threads = 1;
+        let (checked, _) =
+            invariants::check::<A, ()>(cluster, no_goal, engine, threads, &limits, &|_| true, skipped)
+                .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
-            // The test fails even if a replay cannot reproduce the violation, so only the counterexample is kept. Its report has no
-            // length before shrinking, no notes and no saved file.
-            let (found, _) = counterexample_of::<A>(&scope, found);
-            return Err(report(subject::<A>(), &found, None, None, None, None));
+            // The test fails even if a replay cannot reproduce the violation.
+            let (found, _can_be_replayed) = counterexample_of::<A>(&scope, found);
+            let unshrunk_length = None;
+            let note = None;
+            let repeat_command = None;
+            let saved_file = None;
+            return Err(report(subject::<A>(), &found, unshrunk_length, note, repeat_command, saved_file));
         }
         // Only an exhaustive search of the test's own budget proves that a check never applies.
         if checked.is_exhausted && budget == full_budget {
@@ -162,14 +170,14 @@ fn search_in_stages(
     test: &Test,
     effort: Effort,
 ) -> Result<(bool, Option<String>), String> {
-    let first = search(budget, Engine::Bfs, effort.first)?;
-    if first.is_exhausted {
-        return Ok((first.is_answered, None));
+    let short_search = search(budget, Engine::Bfs, effort.first)?;
+    if short_search.is_exhausted {
+        return Ok((short_search.is_answered, None));
     }
-    if first.counts.unique < effort.most {
+    if short_search.counts.unique < effort.most {
         print_uncaptured(&format!(
             "{}: {} states checked; continuing up to {}",
-            test.name, first.counts.unique, effort.most
+            test.name, short_search.counts.unique, effort.most
         ));
     }
     let walks = search(budget, Engine::Simulation { seed: 0 }, effort.walked)?;

@@ -1,7 +1,8 @@
-//! Carries messages between nodes, services and clients.
+//! Carries the messages of a Maelstrom test between the nodes, the clients, and the built-in services such as `lin-kv`.
 //!
-//! Services are Maelstrom's built-in stores, such as `lin-kv`. Client `i` sets up node `i`, and later clients run the workload. A wake is
-//! a node's timer. A hello is the line with which a program asks for the stepped mode.
+//! `on_arrival` delivers a packet, and `wake` fires a node's timer. Both run one `step` of the node's program. `on_output` parses the
+//! lines that the program prints, `send` records them in the trace, and `post` schedules their arrival. A program that exits, floods the
+//! network or prints an invalid line causes the error `Broken`.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -26,6 +27,9 @@ const MAX_MESSAGES: u64 = 100_000;
 const MAX_BYTES: usize = 1 << 30;
 const MAX_WAKES: u64 = 200_000;
 
+/// The estimated memory of a packet apart from its body.
+const PACKET_OVERHEAD_BYTES: u64 = 250;
+
 /// A sender or a receiver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Endpoint {
@@ -48,7 +52,7 @@ pub(super) struct Packet {
 impl Packet {
     /// Returns about the memory that the packet takes.
     pub(super) fn size(&self) -> u64 {
-        self.message.body.len() as u64 + 250
+        self.message.body.len() as u64 + PACKET_OVERHEAD_BYTES
     }
 }
 
@@ -80,7 +84,7 @@ impl Engine<'_> {
             Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
             }
-            // A node that starts again gets no request of the workload before its topology.
+            // Client `i` sends node `i` its `init` and its topology. Until that setup is done, the node is down for all other clients.
             Endpoint::Client(client) if client != to && !process.is_ready => {
                 self.drop_packet(&packet, Loss::Down)
             }
@@ -180,7 +184,8 @@ impl Engine<'_> {
         parsed.map_err(|why| self.broken(node, why))
     }
 
-    /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line or a hello.
+    /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line, and for the hello with which a
+    /// program offers to report its own timers and steps (the stepped mode).
     fn parse_line(&mut self, node: usize, line: &str) -> Result<Option<(Endpoint, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let activity = self.activity();
@@ -251,7 +256,7 @@ impl Engine<'_> {
     fn send(
         &mut self,
         from: usize,
-        id: NodeId,
+        sender_id: NodeId,
         input: Option<(PacketId, Input<Foreign>)>,
         messages: Vec<(Endpoint, Message)>,
     ) {
@@ -260,12 +265,13 @@ impl Engine<'_> {
         for (to, message) in messages {
             let body = Body(message.body.clone());
             let (place, caller) = if let Endpoint::Client(client) = to {
-                let id = ReservedFields::of(&message.body).in_reply_to;
-                let why = match id.as_u64() {
+                let in_reply_to = ReservedFields::of(&message.body).in_reply_to;
+                let why = match in_reply_to.as_u64() {
                     // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
-                    Some(id) => (!self.clients[client].answered.insert(id) && self.run.faults.is_empty())
-                        .then_some("a request got a second reply"),
-                    None => (!id.is_null()).then_some("`in_reply_to` must be an integer"),
+                    Some(in_reply_to) => (!self.clients[client].answered.insert(in_reply_to)
+                        && self.run.faults.is_empty())
+                    .then_some("a request got a second reply"),
+                    None => (!in_reply_to.is_null()).then_some("`in_reply_to` must be an integer"),
                 };
                 if let Some(why) = why {
                     self.run
@@ -273,7 +279,8 @@ impl Engine<'_> {
                         .get_or_insert_with(|| format!("{why}: {}", truncate_for_report(&message.body)));
                 }
                 // The trace has no call to attach a stray reply to.
-                let Some(number) = id.as_u64().filter(|it| (1..=self.clients[client].sent).contains(it))
+                let Some(number) =
+                    in_reply_to.as_u64().filter(|it| (1..=self.clients[client].sent).contains(it))
                 else {
                     self.note_stray_reply(&message, "has no `in_reply_to` with the `msg_id` of a request");
                     continue;
@@ -292,9 +299,9 @@ impl Engine<'_> {
                 Packet { id: self.next_packet(), from: Endpoint::Server(from), to, message, caller },
             ));
         }
-        let cause = self.run.trace.handled(self.now, id, input, effects);
+        let cause = self.run.trace.handled(self.now, sender_id, input, effects);
         for (effect, (to, packet)) in (0..).zip(packets) {
-            self.trace(Place::Node(id), StepKind::Sent { packet: packet.id, to, cause, effect });
+            self.trace(Place::Node(sender_id), StepKind::Sent { packet: packet.id, to, cause, effect });
             self.post(packet);
         }
     }
@@ -318,8 +325,8 @@ impl Engine<'_> {
             return self.drop_packet(&packet, Loss::Lost);
         };
         for delay in others {
-            let twin = self.duplicate(&packet);
-            self.deliver_after(*delay, twin);
+            let copy = self.duplicate(&packet);
+            self.deliver_after(*delay, copy);
         }
         self.deliver_after(*first, packet);
     }
@@ -331,6 +338,7 @@ impl Engine<'_> {
             return;
         };
         if is_peer {
+            // This event lets the node receive its peers' messages.
             let event = Event::Listens { node, incarnation: process.boot_count };
             self.schedule(self.now, event);
         } else {
@@ -339,9 +347,9 @@ impl Engine<'_> {
     }
 
     pub(super) fn duplicate(&mut self, packet: &Packet) -> Packet {
-        let twin = Packet { id: self.next_packet(), ..packet.clone() };
-        self.trace(Place::Network, StepKind::Duplicated { packet: packet.id, twin: twin.id });
-        twin
+        let copy = Packet { id: self.next_packet(), ..packet.clone() };
+        self.trace(Place::Network, StepKind::Duplicated { packet: packet.id, twin: copy.id });
+        copy
     }
 
     fn deliver_after(&mut self, delay: Duration, packet: Packet) {

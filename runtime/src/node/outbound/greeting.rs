@@ -26,7 +26,7 @@ pub(crate) struct Greeting {
     pub(crate) hello: Hello,
     /// The cluster's first members and initial data, and the folder's recent boots.
     pub(crate) origin: Origin,
-    /// The fixed settings, as JSON.
+    /// The settings that may never change and must be equal on all nodes, as JSON.
     pub(crate) fixed: Vec<u8>,
     /// The node's own address, if its algorithm replicates the members.
     pub(crate) address: Option<String>,
@@ -37,6 +37,7 @@ pub(crate) struct Greeting {
 }
 
 impl Greeting {
+    /// Wraps a message in a request whose metadata carries the greeting. The constants are the metadata keys.
     pub(crate) fn request<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         for (name, bytes) in [
@@ -46,7 +47,9 @@ impl Greeting {
         ] {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
+        // This key announces that the node will send reports of its own state on the stream.
         request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
+        // The profile describes the present state of this node's data folder, such as whether it has records.
         self.peer_table.profile_for(self.hello.to).write(request.metadata_mut());
         if self.encodes_field_names {
             request.metadata_mut().insert(NAMES, MetadataValue::from_static("1"));
@@ -74,6 +77,7 @@ impl Greeting {
         tls: Option<&Tls>,
     ) -> Option<Result<(Greeting, Endpoint), Error>> {
         let own = config.member(NodeId(self.hello.from)).filter(|own| own.id != peer)?;
+        // The config may route this node's traffic to the peer through another address, such as a proxy's.
         let address = own.routes.get(&peer).unwrap_or(&config.member(peer)?.address);
         let mut greeting = self.clone();
         greeting.hello.to = peer.0;
@@ -104,5 +108,6 @@ pub(crate) async fn probe(
         let (greeting, endpoint) = peer?;
         calls.spawn(timeout(time_limit, greeting.probe(endpoint)));
     }
+    // Peers that time out or do not listen are left out.
     Ok(calls.join_all().await.into_iter().flatten().flatten().collect())
 }

@@ -1,9 +1,10 @@
-//! The network of a walk: it delivers the consequences of a stimulus, and holds the other messages.
+//! Decides which messages arrive in a random walk, which is an untimed run that draws its actions.
+//!
+//! Each move of the walk applies one stimulus, such as a timer or a call. The messages that it causes enter `walker.deliverable`, and
+//! `deliver_within` delivers them hop by hop. Some go to `walker.held` instead, and may arrive in a later move, when they are stale.
+//! The numbers in `style` are the probabilities of these decisions.
 //!
 //! A held message is still in flight in the cluster. The walk only remembers its address, and may forget it, which loses the message.
-//!
-//! A walk is a random untimed run. Each of its moves applies one stimulus, such as a timer or a call, and its `style` has the
-//! probabilities. Its `walker` has the state that lasts from one move to the next.
 use std::hash::Hash;
 use std::mem;
 
@@ -111,9 +112,11 @@ impl Walk<'_> {
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
         // `features` follows each node's changes of role and disk, and records coverage for a guided search.
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
-        let first = self.walker.deliverable.len();
+        let first_new = self.walker.deliverable.len();
         self.collect_sent();
-        let Some(sent) = self.walker.deliverable.get(first..).filter(|sent| !sent.is_empty()) else { return };
+        let Some(sent) = self.walker.deliverable.get(first_new..).filter(|sent| !sent.is_empty()) else {
+            return;
+        };
         if self.style.stale_replies > 0.0 {
             self.pending.requests.extend(sent.iter().map(|packet| (node, packet.kind)));
             self.pending.requests.dedup();
@@ -123,7 +126,7 @@ impl Walk<'_> {
             self.pending.crash = Some((node, self.cluster.steps()));
         }
         if !self.pending.is_network_healthy {
-            self.limit_broadcast(node, first, self.style.pause);
+            self.limit_broadcast(node, first_new, self.style.pause);
         }
     }
 
@@ -142,14 +145,14 @@ impl Walk<'_> {
         }
     }
 
-    /// Holds some of the deliverable messages from index `first` on, if they are a broadcast. A paused broadcast reaches less
+    /// Holds some of the deliverable messages from index `first_new` on, if they are a broadcast. A paused broadcast reaches less
     /// than a majority, until a later move resumes it.
-    fn limit_broadcast(&mut self, sender: NodeId, first: usize, pause_probability: f64) {
+    fn limit_broadcast(&mut self, sender: NodeId, first_new: usize, pause_probability: f64) {
         if pause_probability == 0.0 && self.style.bare_majority == 0.0 {
             return;
         }
         let mut peers: Vec<_> =
-            self.walker.deliverable[first..].iter().filter_map(Packet::receiver).collect();
+            self.walker.deliverable[first_new..].iter().filter_map(Packet::receiver).collect();
         peers.retain(|id| *id != sender);
         peers.sort_unstable();
         peers.dedup();
@@ -167,7 +170,7 @@ impl Walk<'_> {
         self.draws.shuffle(&mut peers);
         let missed = peers.get(reached..).unwrap_or_default();
         let is_missed = |packet: &mut Packet| packet.receiver().is_some_and(|id| missed.contains(&id));
-        for packet in self.walker.deliverable.extract_if(first.., is_missed) {
+        for packet in self.walker.deliverable.extract_if(first_new.., is_missed) {
             // A broadcast that has reached its majority needs no resuming.
             self.walker
                 .held
@@ -198,6 +201,7 @@ impl Walk<'_> {
         }
     }
 
+    /// Answers a node's new request with the held replies to its earlier requests of this kind.
     fn deliver_stale_replies(&mut self, node: NodeId, request_kind: u64) {
         let held = &self.walker.held;
         let kinds = held.reply_kinds.iter().filter(|(it, _)| *it == request_kind);
@@ -205,7 +209,7 @@ impl Walk<'_> {
         let mut replies: Vec<_> = replies.filter(|it| it.receiver() == Some(node)).cloned().collect();
         self.pending.stale_replies_left -= u32::from(!replies.is_empty());
         self.draws.shuffle(&mut replies);
-        replies.iter().take(MAX_STALE_REPLIES).for_each(|reply| self.deliver(reply, true));
+        replies.iter().take(MAX_STALE_REPLIES).for_each(|reply| self.deliver_keeping_copy(reply));
     }
 }
 
@@ -267,10 +271,12 @@ impl Walk<'_> {
         self.walker.held.add(packet, &mut self.draws);
     }
 
+    /// Delivers a packet for the first time. The walk may hold a copy, and may follow up with an older packet that this one has overtaken.
     fn deliver_new(&mut self, packet: Packet) {
         let Address { from, to, .. } = packet.address;
         if from == to || packet.receiver().is_none() {
-            return self.deliver(&packet, false);
+            let leaves_copy = false;
+            return self.deliver(&packet, leaves_copy);
         }
         let held = self.walker.held.of_kind(packet.kind).len() as f64;
         let copies = self.style.copies && self.cluster.can_duplicate();
@@ -279,7 +285,7 @@ impl Walk<'_> {
         if self.draws.chance(self.style.overtaking) {
             let older = self.walker.held.of_kind(packet.kind).iter().rev().filter(|it| it.address.to == to);
             if let Some(older) = older.take(1 + self.draws.below(3) as usize).last().cloned() {
-                self.deliver(&older, true);
+                self.deliver_keeping_copy(&older);
             }
         }
         if leaves_copy {
@@ -287,16 +293,23 @@ impl Walk<'_> {
         }
     }
 
-    /// With `again`, a copy stays in flight if the fault model has duplicates.
-    fn deliver(&mut self, packet: &Packet, again: bool) {
-        self.cluster.deliver(Address { again, ..packet.address.clone() });
+    fn deliver_keeping_copy(&mut self, packet: &Packet) {
+        let leaves_copy = true;
+        self.deliver(packet, leaves_copy);
+    }
+
+    /// Delivers a packet, and learns which kinds of message answer it. With `leaves_copy`, a copy stays in flight if the fault model has
+    /// duplicates.
+    fn deliver(&mut self, packet: &Packet, leaves_copy: bool) {
+        self.cluster.deliver(Address { again: leaves_copy, ..packet.address.clone() });
         let Some(receiver) = packet.receiver() else { return };
         let features = &self.walker.features;
         let sender_since = features.changes(node_at(packet.address.from)).since(packet.sender_changes);
         let receiver_since = features.changes(Some(receiver)).since(packet.receiver_changes);
-        let first = self.walker.deliverable.len();
+        let first_new = self.walker.deliverable.len();
         self.after_step(receiver, &(packet.kind, sender_since, receiver_since));
-        for reply in self.walker.deliverable[first..].iter().filter(|it| it.address.to == packet.address.from)
+        for reply in
+            self.walker.deliverable[first_new..].iter().filter(|it| it.address.to == packet.address.from)
         {
             if !self.walker.held.reply_kinds.contains(&(packet.kind, reply.kind)) {
                 self.walker.held.reply_kinds.push((packet.kind, reply.kind));
@@ -320,11 +333,12 @@ impl Walk<'_> {
         receiver
     }
 
+    /// Delivers one of the latest messages that were sent right before a crash, and returns its receiver.
     pub(super) fn deliver_pre_crash(&mut self) -> Option<NodeId> {
         let packets = &mut self.walker.held.pre_crash;
         let newer = self.draws.below(packets.len().min(6) as u64) as usize;
         let packet = packets.remove(packets.len().checked_sub(newer + 1)?);
-        self.deliver(&packet, true);
+        self.deliver_keeping_copy(&packet);
         packet.receiver()
     }
 
@@ -335,13 +349,14 @@ impl Walk<'_> {
         steps.sort_unstable();
         steps.dedup();
         let step = Some(steps[draw_recent_index(steps.len(), 4, &mut self.draws)?]);
-        let first = self.walker.deliverable.len();
+        let first_new = self.walker.deliverable.len();
         for (_, packets) in &mut self.walker.held.kinds {
             self.walker.deliverable.extend(packets.extract_if(.., |packet| packet.step == step));
         }
-        let Address { from, to, .. } = self.walker.deliverable[first].address;
+        let Address { from, to, .. } = self.walker.deliverable[first_new].address;
         let sender = node_at(from).or(node_at(to))?;
-        self.limit_broadcast(sender, first, 0.0);
+        let pause_probability = 0.0;
+        self.limit_broadcast(sender, first_new, pause_probability);
         Some(sender)
     }
 }
