@@ -44,20 +44,6 @@ impl<S: StateMachine> Server<S> {
         self.count_votes(out);
     }
 
-    /// A server that lost its disk may campaign twice in one term, so a vote counts only for the disk that asked (`rejoin.rs`).
-    pub(crate) fn on_request_vote_reply(
-        &mut self,
-        from: NodeId,
-        term: Term,
-        disk: u64,
-        granted: bool,
-        out: &mut Effects<Self>,
-    ) {
-        if matches!(self.role, Role::Candidate { .. }) && disk == self.disk.number {
-            self.on_vote(from, term, granted, out);
-        }
-    }
-
     /// Counts a vote, only in its own term, and only once even if the network duplicates it.
     ///
     /// Spec: Raft!HandleVoteReply, RaftPreVote!HandlePreVoteReply · §5.2

@@ -51,6 +51,20 @@ impl<S: StateMachine> Server<S> {
         Candidacy { disk: self.disk.number, is_successor: false }
     }
 
+    /// A server that lost its disk may campaign twice in one term, so a vote counts only for the disk that asked.
+    pub(crate) fn on_request_vote_reply(
+        &mut self,
+        from: NodeId,
+        term: Term,
+        disk: u64,
+        granted: bool,
+        out: &mut Effects<Self>,
+    ) {
+        if matches!(self.role, Role::Candidate { .. }) && disk == self.disk.number {
+            self.on_vote(from, term, granted, out);
+        }
+    }
+
     /// Spec: RaftRejoin!HandleAdmit
     pub(crate) fn on_message_while_blank(
         &mut self,
