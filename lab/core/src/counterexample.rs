@@ -107,7 +107,7 @@ impl Counterexample {
     /// crash lost a disk write that they relied on.
     #[doc(hidden)]
     pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
-        let replayed = (subject.replay)(self, replay::Until::default()).ok();
+        let replayed = subject.replay_until(self, replay::Until::default()).ok();
         // The replay of code that has changed says nothing about the recorded violation.
         let rows = replayed.filter(|it| it.violation.is_some()).map(|it| it.rows);
         self.describe(unshrunk_len, rows.as_ref()).lines()
@@ -259,7 +259,7 @@ impl Counterexample {
         subject: &Subject,
         max: usize,
     ) -> (Vec<String>, usize, Option<NodeId>) {
-        match (subject.replay)(self, replay::Until::default()) {
+        match subject.replay_until(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
                 // A timed run is full of heartbeats, so `telling` selects its significant rows. `end` takes the last rows.
                 let lines = if self.needs_timing() { rows.telling(max) } else { rows.end(max) };

@@ -94,7 +94,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     // Nothing can be derived from an invalid size. `try_draw` reports it.
     let has_valid_size = check_size(subject, &config).is_ok();
     if has_valid_size {
-        config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
+        config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     }
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
@@ -102,7 +102,8 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
         && config.tolerance.needed.is_none()
         && let Ok(node) = overrides.node(subject, &config)
     {
-        config.tolerance.needed = (subject.needed)(&node.unwrap_or_else(|| (subject.drawn_node)(&config)));
+        config.tolerance.needed =
+            subject.nodes_needed_to_serve(&node.unwrap_or_else(|| subject.random_node_settings(&config)));
     }
     if has_valid_size {
         // The seed may add Byzantine nodes of its own accord only if the user has not changed the algorithm's list of faults.
@@ -123,7 +124,7 @@ pub fn try_draw(
 ) -> Result<(Config, Json), String> {
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
-    (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
+    subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
     // The user's `node.*` overrides apply on top of the drawn settings.
     let node = node_knobs::turned_from(
         subject,
@@ -228,7 +229,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     if let Some((_, scenario)) = &overrides.scenario {
         fit_to_scenario(subject, &mut config, scenario);
     }
-    config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
+    config.load = subject.random_workload(config.nodes, &mut Draws::new(seed, Site::Swarm, WORKLOAD_KEY, 0));
     // A drawn workload may dictate the size of the cluster.
     config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
     // A drawn workload may itself remove the leader, or transfer its leadership.
@@ -283,7 +284,7 @@ fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) 
         }
     }
     loop {
-        let tolerance = (subject.tolerance)(&config.workload(), config.nodes);
+        let tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
         let scripted = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
         let same_nodes = scripted.nodes == config.nodes;
         let same_time = scripted.safety == config.safety;

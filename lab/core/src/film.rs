@@ -18,7 +18,6 @@ use crate::{
     conform::{Conforms, Done},
     counterexample::{Counterexample, replay::Until},
     simulated::{Simulated, new_config},
-    stage::AutoSteps,
     subject::Subject,
     summary::Leaders,
 };
@@ -284,7 +283,8 @@ impl Counterexample {
     /// Returns the verdicts for the property indicators of the timeline or of the debugger.
     #[doc(hidden)]
     pub fn lights(&self, subject: &Subject) -> Verdicts {
-        (subject.replay)(self, Until::default())
+        subject
+            .replay_until(self, Until::default())
             .map(|replayed| replayed.verdicts().clone())
             .unwrap_or_default()
     }
@@ -292,8 +292,7 @@ impl Counterexample {
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
     fn timeline(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
-        // `stage` plays the run and writes its trace. The default `AutoSteps` adds no further actions.
-        let (scene, _) = (subject.stage)(self, &AutoSteps::default(), &mut trace);
+        let scene = subject.write_trace(self, &mut trace);
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
         let film = film.with_verdicts(&self.lights(subject)).with_origin(self.recording(subject));
         // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its original violation.

@@ -73,7 +73,7 @@ pub fn table(
     let run = |number| {
         let (value, seed) = run_of(number);
         let (config, node) = configured(value, seed)?;
-        (subject.sample)(&config, &node, plan.bytes).map_err(|error| error.to_string())
+        subject.measure_run(&config, &node, plan.bytes).map_err(|error| error.to_string())
     };
     let mut rows = Vec::new();
     let mut row = RowBuilder::default();

@@ -33,14 +33,15 @@ pub(crate) fn node_overrides(scenario: Option<&Scenario>, overrides: &[Override]
 /// Corrects the names of settings that belong to the workload: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`
 /// and the workload has one.
 pub fn named(subject: &Subject, overrides: impl IntoIterator<Item = Override>) -> Vec<Override> {
-    let node_config = (subject.node)(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
+    let node_config =
+        subject.default_node_settings(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
     let corrected = |(name, value): Override| {
         let Some(field) = name.strip_prefix(PREFIX).filter(|path| !path.contains('.')) else {
             return (name, value);
         };
         let load = WorkloadParams::from([(field.to_owned(), value.clone())]);
         // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it knows the name.
-        let is_workload_param = !matches!((subject.check_load)(&load), Err(KnobError::Load { .. }));
+        let is_workload_param = !matches!(subject.validate_workload(&load), Err(KnobError::Load { .. }));
         match node_config.get(field) {
             None if is_workload_param => (format!("load.{field}"), value),
             _ => (name, value),
@@ -54,7 +55,7 @@ pub fn named(subject: &Subject, overrides: impl IntoIterator<Item = Override>) -
 /// # Errors
 /// Fails if a setting is unknown, has an invalid value, or conflicts with the others.
 pub fn turned(subject: &Subject, run: &Config, overrides: &[Override]) -> Result<Json, String> {
-    turned_from(subject, (subject.node)(run), run.nodes, overrides)
+    turned_from(subject, subject.default_node_settings(run), run.nodes, overrides)
 }
 
 /// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster of this size.
@@ -87,7 +88,9 @@ pub fn apply(
         }
         applied.push(setting);
     }
-    (subject.validate)(&node_config, nodes).map_err(|reason| InvalidSettings { blamed: applied, reason })?;
+    subject
+        .validate_node_settings(&node_config, nodes)
+        .map_err(|reason| InvalidSettings { blamed: applied, reason })?;
     Ok(node_config)
 }
 

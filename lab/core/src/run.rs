@@ -111,14 +111,14 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
     check_size(subject, config)?;
-    (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
-    config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
+    subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
+    config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
     let node_settings = node_knobs::turned(subject, config, overrides)?;
     // A run may restart nodes with changed settings. This validates those.
     subject.table().mixing.new_settings(config, &node_settings)?;
-    config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node_settings));
+    config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_settings));
     Ok(node_settings)
 }
 

@@ -167,8 +167,8 @@ pub fn sweep_with_coverage(
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
         // A property of the default settings must show in the counts even if no seed draws settings that promise it.
         let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
-        let default_node_config = (subject.node)(&default);
-        for property in (subject.properties)(&default_node_config) {
+        let default_node_config = subject.default_node_settings(&default);
+        for property in subject.property_names(&default_node_config) {
             coverage.entry(property);
         }
     }
@@ -216,7 +216,7 @@ fn run_seed(
     if violation.is_none()
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
-        let old_node_config = node_config.unwrap_or_else(|| (subject.drawn_node)(&config));
+        let old_node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
         let TimedRun { ended, .. } =
             logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
         violation = ended.violation;
@@ -308,7 +308,7 @@ impl Report {
     pub fn of(subject: &Subject, options: &Options, folder: &Path, seed: u64) -> Option<Report> {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node_config = options.overrides.node(subject, &config).ok()?;
-        let node_config = node_config.unwrap_or_else(|| (subject.drawn_node)(&config));
+        let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the untimed runs, the mixed run.
         let timed = determinism::counterexample_of(subject, &config, &node_config)
             .or_else(|| search::investigate(subject, &config, &node_config));

@@ -31,7 +31,7 @@ pub fn walk(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let play = |row: usize, state: Option<NodeId>| -> io::Result<Replayed> {
-        (subject.replay)(counterexample, Until { row: Some(row), state }).map_err(io::Error::other)
+        subject.replay_until(counterexample, Until { row: Some(row), state }).map_err(io::Error::other)
     };
     let mut step = 0;
     // After which step each node was shown last, and its state then.

@@ -239,7 +239,7 @@ impl Header {
             return invalid(format!("it declares {} nodes, but its run has {}", self.nodes, timed.nodes));
         }
         byzantine::plan_in(&self.node_config).and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
-        (subject.validate)(&self.node_config, self.nodes).or_else(invalid)?;
+        subject.validate_node_settings(&self.node_config, self.nodes).or_else(invalid)?;
         let Some(timed) = &self.timed else { return Ok(()) };
         // If nodes change their settings during the run, the new settings must be valid too.
         subject.table().mixing.new_settings(timed, &self.node_config).map(drop).or_else(invalid)

@@ -58,7 +58,7 @@ pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
             if let Schedule::Timed(config) = &changed.course {
                 check_nodes_exist(config).ok()?;
             }
-            let replayed = (subject.replay)(&changed, Until::default()).ok()?;
+            let replayed = subject.replay_until(&changed, Until::default()).ok()?;
             let violation = replayed.violation.filter(|violation| is_same(violation, &current.violation))?;
             Some(Counterexample { violation, ..changed })
         });
@@ -68,7 +68,7 @@ pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
     }
     if has_shrunk
         && !found.counterexample.needs_timing()
-        && let Some(shorter) = (subject.shrink_actions)(&found.counterexample)
+        && let Some(shorter) = subject.shrink_action_list(&found.counterexample)
     {
         found.counterexample = shorter.counterexample;
     }

@@ -17,7 +17,7 @@ use serde_json::Value as Json;
 use synod_telemetry::trace_file::without_fault_event;
 
 use super::{Counterexample, Schedule};
-use crate::{data::AutoSteps, subject::Subject};
+use crate::subject::Subject;
 
 /// A recording has at most this many steps of a timed run, because each takes two bytes and the time to write it as JSON.
 const MAX_STEPS: usize = 20_000;
@@ -68,11 +68,11 @@ impl Recording {
         // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of all steps.
         let whole = match (&run.course, steps_left) {
             (Schedule::Timed(config), 0) => {
-                (subject.run)(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
+                subject.simulate(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
             }
             _ => None,
         };
-        Recording { code: defining_crates((subject.path)()), steps, digest: format!("{hash:016x}"), whole }
+        Recording { code: defining_crates(subject.type_path()), steps, digest: format!("{hash:016x}"), whole }
     }
 
     /// Finds the recording in the text of a replay file. Files of versions up to 0.1.0 have none.
@@ -87,7 +87,7 @@ impl Recording {
     /// Fails if the crates differ. The error names both.
     pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
         let name = subject.name;
-        let current = defining_crates((subject.path)());
+        let current = defining_crates(subject.type_path());
         let whose = |code: &str| {
             if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
@@ -156,7 +156,7 @@ impl TraceHasher {
         let hash = FnvHasher::default().finish();
         let mut trace_hasher =
             TraceHasher { steps: String::new(), hash, is_in_header: true, steps_left: steps };
-        (subject.stage)(run, &AutoSteps::default(), &mut trace_hasher);
+        subject.write_trace(run, &mut trace_hasher);
         trace_hasher
     }
 }

@@ -263,7 +263,7 @@ fn holds_of(subject: &Subject, text: &mut dyn BufRead) -> Result<(), Box<dyn std
     let counterexample = Counterexample::read(subject, text, accepts_edits)?;
     let _printing = step_log::print_if_asked();
     let violation = step_log::logged(counterexample.seed, "replay", || {
-        (subject.replay)(&counterexample, Until::default())
+        subject.replay_until(&counterexample, Until::default())
     })?
     .violation;
     violation.map_or(Ok(()), |violation| Err(violation.into()))

@@ -30,7 +30,7 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     let name = if name.starts_with(|c: char| c.is_ascii_digit()) { format!("in_{name}") } else { name };
     let seed = counterexample.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
     let file = counterexample.text(subject);
-    let path = public_path((subject.path)());
+    let path = public_path(subject.type_path());
     // The raw string needs more `#` signs than follow any quotation mark in the file.
     let fence = (1..).map(|count| "#".repeat(count)).find(|fence| !file.contains(&format!("\"{fence}")));
     let fence = fence.unwrap_or_default();

@@ -35,7 +35,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
-    match (subject.shrink_run)(config, node_config) {
+    match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(with_fewer_lies(subject, *found)),
         // A scenario requires these two properties of one particular cluster. With fewer nodes or other delays, even a correct algorithm
@@ -198,7 +198,7 @@ fn shrink_timed(subject: &Subject, config: &Config, node_config: &Json, violatio
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
     match &found.counterexample.course {
-        Schedule::Timed(config) => match (subject.shrink_run)(config, &found.counterexample.node) {
+        Schedule::Timed(config) => match subject.shrink_timed_run(config, &found.counterexample.node) {
             Shrunk::Found(untimed) => *untimed,
             Shrunk::Holds | Shrunk::NeedsTimes(_) => found,
         },
@@ -237,7 +237,7 @@ fn shrink_without_overtime(
     let mut found = shrink_deviations(subject, &short, node_config, violation)?;
     let Schedule::Timed(shrunk) = &mut found.counterexample.course else { return None };
     restore_overtime(shrunk, config)?;
-    let outcome = (subject.run)(shrunk, &found.counterexample.node).ok()?;
+    let outcome = subject.simulate(shrunk, &found.counterexample.node).ok()?;
     found.counterexample.violation = outcome.violation.filter(|again| untimed::is_same(again, violation))?;
     Some(found)
 }
@@ -252,12 +252,12 @@ fn shrink_deviations(
     let config_with_deviations = match &config.deviations {
         Some(_) => config.clone(),
         // This runs the seed once, and records its deviations.
-        None => (subject.deviations)(config, node_config)?,
+        None => subject.record_deviations(config, node_config)?,
     };
     let nodes = config.nodes;
     // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
     let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
-        match (subject.run)(config, &(subject.resized)(node_config, nodes, config.nodes)) {
+        match subject.simulate(config, &subject.resized_node_settings(node_config, nodes, config.nodes)) {
             Ok(outcome) => {
                 let same_violation = outcome.violation.filter(|found| untimed::is_same(found, violation));
                 (same_violation, outcome.counts.steps)
@@ -273,7 +273,7 @@ fn shrink_deviations(
             deviations::TrialResult { fails: same_violation.is_some(), steps }
         })?;
     let (Some(violation), _) = run_candidate(&config) else { return None };
-    let node_config = (subject.resized)(node_config, nodes, config.nodes);
+    let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
 }
@@ -289,7 +289,7 @@ fn may_remove_node(subject: &Subject, config: &Config) -> bool {
 /// Returns the configuration with one node less, and with the deviations that still apply.
 fn without_last_node(subject: &Subject, config: &Config) -> Config {
     let nodes = config.nodes - 1;
-    let tolerance = (subject.tolerance)(&config.workload(), nodes);
+    let tolerance = subject.fault_tolerance(&config.workload(), nodes);
     let deviations = config.deviations.as_ref();
     let deviations = deviations.map(|all| all.iter().filter_map(|one| one.within(nodes)).collect());
     let mut smaller = Config { nodes, tolerance, deviations, ..config.clone() };
@@ -303,7 +303,7 @@ fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violati
     let nodes = config.nodes;
     let (config, violation, tries) =
         simplify_greedily(subject, config, node_config, violation, &|it| simpler_configs(subject, it));
-    let node_config = (subject.resized)(node_config, nodes, config.nodes);
+    let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
@@ -328,8 +328,9 @@ fn simplify_greedily(
                 break 'again;
             }
             tries += 1;
-            let node_config = (subject.resized)(node_config, nodes, candidate.nodes);
-            let violated = (subject.run)(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
+            let node_config = subject.resized_node_settings(node_config, nodes, candidate.nodes);
+            let violated =
+                subject.simulate(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
             if let Some(same_violation) =
                 violated.filter(|same_violation| untimed::is_same(same_violation, &violation))
             {

@@ -48,7 +48,8 @@ pub(crate) fn mixed_run(
     if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
         return None;
     }
-    let old = overrides.node(subject, base_run).ok()?.unwrap_or_else(|| (subject.drawn_node)(base_run));
+    let old =
+        overrides.node(subject, base_run).ok()?.unwrap_or_else(|| subject.random_node_settings(base_run));
     let search = SettingsSearch { subject, base_run, overrides, old: &old };
     // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
@@ -134,7 +135,7 @@ impl SettingsSearch<'_> {
     fn with_one_setting_changed(&self) -> Option<Config> {
         let mixing_rules = &self.subject.table().mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
-        let drawn = |seed| (self.subject.drawn_node)(&Config { seed, ..self.base_run.clone() });
+        let drawn = |seed| self.subject.random_node_settings(&Config { seed, ..self.base_run.clone() });
         if !draws.chance(0.25) || (1..CANDIDATES as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
         }

@@ -30,6 +30,8 @@ use crate::{
     verdict::Ended,
 };
 
+mod fields;
+
 /// The private part of a [`Subject`]. Its public methods draw the Byzantine nodes (liars) of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct Traits {

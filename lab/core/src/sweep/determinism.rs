@@ -32,7 +32,7 @@ pub(super) fn violation(subject: &Subject) -> Violation {
 
 /// Returns the counterexample of a seed that violates only determinism, or `None` if its runs are equal.
 pub(super) fn counterexample_of(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
-    let hash = || (subject.run)(config, node).ok().map(|ended| ended.trace_hash);
+    let hash = || subject.simulate(config, node).ok().map(|ended| ended.trace_hash);
     if hash() == hash() {
         return None;
     }

@@ -287,7 +287,7 @@ impl Sweep {
             }
         }
         let can_lose_a_disk = |nodes: u32| {
-            let tolerance = (subject.tolerance)(&Default::default(), nodes);
+            let tolerance = subject.fault_tolerance(&Default::default(), nodes);
             (1..=nodes).any(|node| tolerance_allows_wipe(&tolerance, nodes, NodeId(node)))
         };
         if options.faults.contains(&Fault::Wipe) && !can_lose_a_disk(subject.least_nodes.max(5)) {
@@ -372,7 +372,7 @@ impl Sweep {
         let limit = Limit::start(self.shrink_time_limit, print_uncaptured);
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node_settings = options.overrides.node(subject, &config).ok().flatten();
-        let node_settings = node_settings.unwrap_or_else(|| (subject.drawn_node)(&config));
+        let node_settings = node_settings.unwrap_or_else(|| subject.random_node_settings(&config));
         // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
         let found = search::investigate(subject, &config, &node_settings)
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
@@ -452,7 +452,7 @@ impl Sweep {
                 return Err(saved.unreadable(&why));
             }
         };
-        let replay = || (self.subject.replay)(&counterexample, Until::default());
+        let replay = || self.subject.replay_until(&counterexample, Until::default());
         let replayed =
             step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;
         if let Some(violation) = replayed.violation {
