@@ -49,7 +49,7 @@ pub enum Action<N: Node> {
         /// The number of lost records, which were all unsynced.
         lose: u32,
         /// The number of outputs that are never sent. It is 0 if crashes choose only how many records are lost
-        /// ([`Cursors::Records`](crate::Cursors::Records)).
+        /// ([`CrashModel::Records`](crate::CrashModel::Records)).
         unsent: u32,
     },
     /// A node restarts from its disk.

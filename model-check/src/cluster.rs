@@ -87,7 +87,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Boots all nodes and executes the opening.
     pub fn new(mut scope: Scope<N>, promise: Option<Promise<N>>) -> Self {
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
-        scope.nodes = scope.liars.places(scope.nodes);
+        scope.nodes = scope.liars.nodes_and_twins(scope.nodes);
         install_hook();
         let placeholder_disk = Shared::new(N::Durable::default());
         let server = || Shared::new(Server::down(placeholder_disk.clone(), 0));

@@ -1,12 +1,12 @@
 //! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in [`synod_protocol`]).
 //!
 //! An output, that is, a message or a reply, may leave only when the disk records written before it are durable.
-//! With `Cursors::Records`, a crash chooses only how many
+//! With `CrashModel::Records`, a crash chooses only how many
 //! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
 use synod_protocol::{Node, NodeId, Place, Shared};
 
 use crate::{
-    Action, Cluster, Cursors, State, WHOLE_DISK, Watch, cluster::goal, network::InFlight, server::Server,
+    Action, Cluster, CrashModel, State, WHOLE_DISK, Watch, cluster::goal, network::InFlight, server::Server,
 };
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
@@ -22,7 +22,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
         }
         let unsynced_records = server.unsynced.len() as u32;
-        if self.scope.cursors == Cursors::Records {
+        if self.scope.cursors == CrashModel::Records {
             for lose in 0..=unsynced_records {
                 actions.push(Action::Crash { node, lose, unsent: 0 });
             }
@@ -54,7 +54,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         crashed.sync(kept as usize);
         state.servers[index] = Shared::new(crashed);
         let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
-        if self.scope.cursors == Cursors::Records {
+        if self.scope.cursors == CrashModel::Records {
             state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept);
         } else {
             let outputs = state.network.unsent(node);
@@ -88,7 +88,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to lose. `outputs` holds the
 /// position of each pending output, and the number of records that it waits for.
-fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], cursors: Cursors) -> Vec<(u32, u32)> {
+fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], cursors: CrashModel) -> Vec<(u32, u32)> {
     let mut crash_choices = Vec::new();
     for lose in 0..=unsynced_records {
         let kept = unsynced_records - lose;
@@ -97,7 +97,7 @@ fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], cursors: Cursors
         for sent in 0..=max_sent {
             // With one cursor, no record survives that was written after an output that never left.
             let is_one_cut = outputs.get(sent).is_none_or(|(_, awaited_records)| kept <= *awaited_records);
-            if cursors == Cursors::Both || is_one_cut {
+            if cursors == CrashModel::Both || is_one_cut {
                 crash_choices.push((lose, (outputs.len() - sent) as u32));
             }
         }

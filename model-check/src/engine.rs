@@ -12,11 +12,11 @@ use synod_protocol::{Node, Violation};
 use thiserror::Error;
 
 use crate::{
-    Action, Cluster, Cursors, Watch, bfs,
+    Action, Cluster, CrashModel, Watch, bfs,
     choices::TOO_MANY_CHOICES,
     cluster::{DOES_NOT_REPEAT, READS_THE_CLOCK},
     erased::AnyState,
-    paths::{self, WayJudge},
+    paths::{self, PathChecker},
     walks,
 };
 
@@ -29,7 +29,7 @@ pub enum Engine {
     /// only in node ids count once; no other engine supports that. It needs the feature `stateright`.
     Dfs {
         /// This needs a cluster [with a symmetry](Cluster::with_symmetry), whose crashes choose only the lost records
-        /// ([`Cursors::Records`]).
+        /// ([`CrashModel::Records`]).
         symmetry: bool,
     },
     /// Random walks from the initial state to a terminal one. They are never exhaustive.
@@ -100,7 +100,7 @@ pub struct Counterexample<N: Node> {
 }
 
 /// A path from the first boot to a coverage goal, starting with the opening.
-pub type Way<N> = Vec<Action<N>>;
+pub type ActionPath<N> = Vec<Action<N>>;
 
 /// The reason why a check cannot run.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -113,7 +113,7 @@ pub enum CheckError {
     /// The search is to use symmetry, but the cluster has none, or its faults, clocks or Byzantine nodes rule it out.
     #[error("symmetry: this algorithm distinguishes its nodes by their ids; check it without symmetry")]
     NoSymmetry,
-    /// The search is to use symmetry, which only [`Cursors::Records`] allows.
+    /// The search is to use symmetry, which only [`CrashModel::Records`] allows.
     #[error(
         "symmetry: in this scope a crash cuts a node's outputs in sending order, which depends on the receivers' ids; check it without symmetry"
     )]
@@ -207,7 +207,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         limits: &Limits,
         progress: &Progress<'_>,
     ) -> Result<Checked<N>, CheckError> {
-        self.check_showing("", engine, threads, limits, progress).map(|(checked, _)| checked)
+        self.check_with_goal_path("", engine, threads, limits, progress).map(|(checked, _)| checked)
     }
 
     /// Names the functions in which a search spends its time, so that the calling crate compiles them and others share its copies.
@@ -226,14 +226,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     ///
     /// # Errors
     /// The node cannot be checked.
-    pub fn check_showing(
+    pub fn check_with_goal_path(
         self,
         goal: &str,
         engine: Engine,
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-    ) -> Result<(Checked<N>, Option<Way<N>>), CheckError> {
+    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
         self.run_check(goal, engine, threads, limits, progress, None)
     }
 
@@ -241,15 +241,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     ///
     /// # Errors
     /// The node cannot be checked.
-    pub fn check_ways(
+    pub fn check_paths(
         self,
         goal: &str,
         engine: Engine,
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        judge: &mut WayJudge<'_, N>,
-    ) -> Result<(Checked<N>, Option<Way<N>>), CheckError> {
+        judge: &mut PathChecker<'_, N>,
+    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
         self.run_check(goal, engine, threads, limits, progress, Some(judge))
     }
 
@@ -261,8 +261,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        mut judge: Option<&mut WayJudge<'_, N>>,
-    ) -> Result<(Checked<N>, Option<Way<N>>), CheckError> {
+        mut judge: Option<&mut PathChecker<'_, N>>,
+    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
         if N::reconnected(&self.scope.config).is_some() {
             return Err(CheckError::NeedsConnections);
         }
@@ -328,7 +328,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn require_symmetry(&self) -> Result<(), CheckError> {
         match (&self.symmetry, self.scope.cursors) {
             (None, _) => Err(CheckError::NoSymmetry),
-            (Some(_), Cursors::Records) => Ok(()),
+            (Some(_), CrashModel::Records) => Ok(()),
             (Some(_), _) => Err(CheckError::OutputsInOrder),
         }
     }
@@ -343,5 +343,38 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let cluster = Arc::new(self);
         let start = AnyState::new(&cluster, cluster.start.clone());
         crate::with_stateright::serve(start, cluster.properties.clone(), &addresses);
+    }
+}
+
+impl<N: Node, W: Watch<N>> Cluster<N, W> {
+    /// # Errors
+    /// The node cannot be checked.
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `check_with_goal_path`")]
+    pub fn check_showing(
+        self,
+        goal: &str,
+        engine: Engine,
+        threads: usize,
+        limits: &Limits,
+        progress: &Progress<'_>,
+    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
+        self.check_with_goal_path(goal, engine, threads, limits, progress)
+    }
+
+    /// # Errors
+    /// The node cannot be checked.
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `check_paths`")]
+    pub fn check_ways(
+        self,
+        goal: &str,
+        engine: Engine,
+        threads: usize,
+        limits: &Limits,
+        progress: &Progress<'_>,
+        judge: &mut PathChecker<'_, N>,
+    ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
+        self.check_paths(goal, engine, threads, limits, progress, judge)
     }
 }

@@ -56,7 +56,7 @@
 //! (rule 1 of the contract). One search therefore covers all fsync policies, including group commit. A crash loses any suffix of the other
 //! records, from the last step or earlier ones, and the outputs that waited for them. This covers crashes inside a step and inside `boot`.
 //! Rule 2 also lets a crash suppress outputs although later records survive. That differs from a message that never arrives only if a
-//! property asks whether messages are still in flight: see [`Cursors`].
+//! property asks whether messages are still in flight: see [`CrashModel`].
 //!
 //! A [`FaultModel`] restricts which nodes may crash and when, and lets a crash lose the whole disk.
 //!
@@ -78,7 +78,7 @@ mod budget;
 pub use budget::{Budget, BudgetError};
 
 mod scope;
-pub use scope::{Cursors, Opening, Scope};
+pub use scope::{CrashModel, Opening, Scope};
 
 mod watch;
 pub use watch::{Moment, Search, Seen, Watch};
@@ -116,13 +116,25 @@ mod engine;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `GoalResult`")]
 pub use self::GoalResult as CameAbout;
-pub use engine::{CheckError, Checked, Counterexample, Counts, Engine, GoalResult, Limits, Progress, Way};
+pub use engine::{
+    ActionPath, CheckError, Checked, Counterexample, Counts, Engine, GoalResult, Limits, Progress,
+};
 mod bfs;
 mod erased;
 mod walks;
 mod paths;
-pub use paths::WayJudge;
+pub use paths::PathChecker;
 #[cfg(feature = "stateright")]
 mod symmetry_core;
 #[cfg(feature = "stateright")]
 mod with_stateright;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ActionPath`")]
+pub use self::ActionPath as Way;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `CrashModel`")]
+pub use self::CrashModel as Cursors;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `PathChecker`")]
+pub use self::PathChecker as WayJudge;

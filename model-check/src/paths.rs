@@ -1,6 +1,6 @@
 //! Checks whole paths, for checkers whose memory cannot be part of a state.
 //!
-//! Such a checker, a [`WayJudge`], sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead,
+//! Such a checker, a [`PathChecker`], sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead,
 //! it replays the first path on which the search reached each state (a shortest one), or each random walk. The search merges paths that
 //! end in the same state, so the checker misses a violation that only another path to that state would show.
 use std::{ops::Range, sync::Arc};
@@ -16,7 +16,7 @@ use crate::{
 
 /// Checks a path from the initial state. It receives the length of the prefix shared with the previous path, and all actions. It returns a
 /// violation, with the number of actions that lead to it.
-pub type WayJudge<'a, N> = dyn FnMut(usize, &[Action<N>]) -> Option<(usize, Violation)> + 'a;
+pub type PathChecker<'a, N> = dyn FnMut(usize, &[Action<N>]) -> Option<(usize, Violation)> + 'a;
 
 /// A violation that the path checker found, and the actions that lead to it from the initial state.
 pub(crate) type ViolatingPath<N> = (Violation, Vec<Action<N>>);
@@ -55,7 +55,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
-    judge: &mut WayJudge<'_, N>,
+    judge: &mut PathChecker<'_, N>,
 ) -> (SearchResult, Option<ViolatingPath<N>>) {
     if let Engine::Simulation { seed } = engine {
         let mut violating_path = None;
@@ -87,7 +87,7 @@ struct Frame<N: Node, W> {
 fn check_each_path<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     tree: &Tree,
-    judge: &mut WayJudge<'_, N>,
+    judge: &mut PathChecker<'_, N>,
 ) -> Option<ViolatingPath<N>> {
     let frame = |state: State<N, W>| {
         let mut actions = Vec::new();

@@ -1,5 +1,5 @@
 //! The configuration of a model check: a [`Scope`], the scripted steps before its search ([`Opening`]), and what a crash can cut off
-//! ([`Cursors`]).
+//! ([`CrashModel`]).
 use synod_protocol::{Node, NodeId, liars::Liars};
 
 use crate::Budget;
@@ -42,7 +42,7 @@ pub struct Scope<N: Node> {
     /// Whether requests cross the network like messages, and can be delayed, duplicated or lost. Otherwise they arrive at once.
     pub requests_travel: bool,
     /// Whether the search varies only the disk records that a crash loses, or also the messages and replies that stay unsent.
-    pub cursors: Cursors,
+    pub cursors: CrashModel,
 }
 
 impl<N: Node> Scope<N> {
@@ -66,7 +66,7 @@ impl<N: Node> Scope<N> {
             fires: |_| true,
             due: None,
             requests_travel: false,
-            cursors: Cursors::Records,
+            cursors: CrashModel::Records,
         }
     }
 }
@@ -113,7 +113,7 @@ impl<N: Node> Opening<N> {
 /// A crash keeps a prefix of the node's unsynced disk records, and a prefix of its outputs (messages and replies). A cursor marks the end
 /// of such a prefix, and the variants say which of the two cursors the search moves. See rule 2 of the contract of `Node`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cursors {
+pub enum CrashModel {
     /// A crash loses a suffix of the records, and every output that does not wait for a lost record is sent. An undelivered output is
     /// equivalent to an unsent one, so this misses nothing unless a property asks whether messages are still in flight.
     Records,

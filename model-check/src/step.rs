@@ -14,7 +14,7 @@ use synod_protocol::{
 };
 
 use crate::{
-    Cluster, Cursors, Moment, State, Watch,
+    Cluster, CrashModel, Moment, State, Watch,
     assertion::catch_node_panic,
     choices::{Choosing, MAX_COMBINATIONS, TOO_MANY_CHOICES, combinations},
     cluster::{ASSERTION, READS_THE_CLOCK, goal, violated},
@@ -217,9 +217,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         id: NodeId,
         outputs: &[(Arc<Packet<N>>, Option<u32>)],
     ) -> bool {
-        // The order of outputs matters only if a crash can still cut them off at any point. With `Cursors::Records`, it cuts only the
+        // The order of outputs matters only if a crash can still cut them off at any point. With `CrashModel::Records`, it cuts only the
         // records.
-        let is_ordered = state.budget_left.crashes > 0 && self.scope.cursors != Cursors::Records;
+        let is_ordered = state.budget_left.crashes > 0 && self.scope.cursors != CrashModel::Records;
         let mut has_output = false;
         for (packet, awaited_records) in outputs {
             match packet.to {

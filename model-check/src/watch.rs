@@ -28,7 +28,7 @@ pub trait Watch<N: Node>: Value + Default {
     fn disk_lost(&mut self, _node: NodeId) {}
 
     /// Checks what must hold when all nodes are up, nothing is in flight, and the network has lost nothing, so that every message was
-    /// received. A crash may still have kept outputs from leaving. To explore that, use [`Cursors::Both`](crate::Cursors::Both).
+    /// received. A crash may still have kept outputs from leaving. To explore that, use [`CrashModel::Both`](crate::CrashModel::Both).
     ///
     /// # Errors
     /// Returns the property that this state violates.

@@ -121,8 +121,8 @@ impl Liars {
         self.twins.is_empty() && self.mutations.is_empty()
     }
 
-    /// Returns the number of places in a cluster of `nodes` nodes.
-    pub fn places(&self, nodes: u32) -> u32 {
+    /// Returns the number of nodes and twins in a cluster of `nodes` nodes.
+    pub fn nodes_and_twins(&self, nodes: u32) -> u32 {
         if self.twins.is_empty() { nodes } else { self.nodes + self.twins.len() as u32 }
     }
 
@@ -145,7 +145,7 @@ impl Liars {
 
     /// Returns the places of the liars, for [`Nodes::with_liars`](crate::Nodes::with_liars). Bit 0 stands for place 1.
     pub fn bits(&self) -> u32 {
-        let places = 0..self.places(self.nodes).min(MOST_PLACES);
+        let places = 0..self.nodes_and_twins(self.nodes).min(MOST_PLACES);
         places.filter(|bit| self.is_liar(NodeId(bit + 1))).fold(0, |bits, bit| bits | 1 << bit)
     }
 
@@ -234,5 +234,13 @@ impl Liars {
 impl fmt::Display for Mutation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         ByzantineFault::Mutation(self.clone()).fmt(f)
+    }
+}
+
+impl Liars {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `nodes_and_twins`")]
+    pub fn places(&self, nodes: u32) -> u32 {
+        self.nodes_and_twins(nodes)
     }
 }

@@ -25,7 +25,7 @@ macro_rules! note {
 /// ```
 /// # use synod_protocol::note;
 /// let note = note!("refuses n{}", 2).refuses("it voted for n3").detail();
-/// assert_eq!(note.explained().as_deref(), Some("refuses n2: it voted for n3"));
+/// assert_eq!(note.text_with_reason().as_deref(), Some("refuses n2: it voted for n3"));
 /// assert_eq!(note.caption().as_deref(), Some("refuses n2"));
 /// ```
 ///
@@ -236,12 +236,20 @@ impl Note {
     }
 
     /// Returns the text with its reason.
-    pub fn explained(&self) -> Option<String> {
+    pub fn text_with_reason(&self) -> Option<String> {
         let text = self.text.as_ref()?;
         Some(match &self.reason {
             Some(reason) if text.contains(':') => format!("{text}; {reason}"),
             Some(reason) => format!("{text}: {reason}"),
             None => text.to_string(),
         })
+    }
+}
+
+impl Note {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `text_with_reason`")]
+    pub fn explained(&self) -> Option<String> {
+        self.text_with_reason()
     }
 }

@@ -19,7 +19,7 @@ pub enum Verdict {
 
 impl Verdict {
     /// Returns [`NotChecked`](Verdict::NotChecked) if there is a reason for it, and otherwise [`Holds`](Verdict::Holds).
-    pub fn unless(reason: Option<impl Into<String>>) -> Verdict {
+    pub fn holds_unless_unchecked(reason: Option<impl Into<String>>) -> Verdict {
         reason.map_or(Verdict::Holds, |reason| Verdict::NotChecked(reason.into()))
     }
 }
@@ -107,5 +107,13 @@ impl Serialize for Verdicts {
             };
             Entry { property, verdict, reason }
         }))
+    }
+}
+
+impl Verdict {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `holds_unless_unchecked`")]
+    pub fn unless(reason: Option<impl Into<String>>) -> Verdict {
+        Verdict::holds_unless_unchecked(reason)
     }
 }

@@ -15,7 +15,7 @@ use nix::{
 };
 use synod_protocol::NodeId;
 
-use crate::{Client, Config, Error, markers::LISTENS};
+use crate::{Client, Config, Error, markers::LISTENS_ON};
 
 /// A node that has not shut down after this time is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -55,7 +55,7 @@ impl Local {
         loop {
             let statuses = client.statuses();
             if let Some((id, _)) = local.ended().first() {
-                return Err(Error::Machine(format!("{id} cannot start: {}", local.last_words(*id))));
+                return Err(Error::Machine(format!("{id} cannot start: {}", local.last_error(*id))));
             }
             let Some(silent) = statuses.iter().position(Result::is_err) else { return Ok(local) };
             if began.elapsed() > STARTUP_TIMEOUT {
@@ -166,10 +166,10 @@ impl Local {
     }
 
     /// Returns the error or panic at the end of a node's log, or else a pointer to the log.
-    pub fn last_words(&self, id: NodeId) -> String {
+    pub fn last_error(&self, id: NodeId) -> String {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-        // A node logs `LISTENS` once in each boot, when it begins to serve.
-        let last_run = log.rsplit(LISTENS).next().unwrap_or_default();
+        // A node logs `LISTENS_ON` once in each boot, when it begins to serve.
+        let last_run = log.rsplit(LISTENS_ON).next().unwrap_or_default();
         let reason = last_run.rsplit_once("error: ").or_else(|| last_run.rsplit_once("panicked at "));
         let hint = match reason.is_some_and(|(_, message)| message.contains("--replaced-disk")) {
             true => format!(". For `synod cluster`, that is --replace-disk-of {}", id.0),
@@ -179,6 +179,12 @@ impl Local {
             || format!("see {}", self.log(id).display()),
             |(_, message)| message.lines().take(2).collect::<Vec<_>>().join(" ") + &hint,
         )
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `last_error`")]
+    pub fn last_words(&self, id: NodeId) -> String {
+        self.last_error(id)
     }
 }
 

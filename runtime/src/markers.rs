@@ -2,7 +2,7 @@
 //! fields, so the node and the reader share the constants.
 
 /// In the line that a node logs once per boot, when it begins to serve.
-pub(crate) const LISTENS: &str = " listens on ";
+pub(crate) const LISTENS_ON: &str = " listens on ";
 /// In the warning of a node that cannot begin a new cluster without the other first members.
 pub(crate) const WAITS_FOR_MEMBERS: &str = " waits for ";
 /// Begins the error for two sources that disagree on the first members.

@@ -18,7 +18,7 @@ use std::{
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_runtime_driver::{Boot, Life, Recorder, Unbooted};
+use synod_runtime_driver::{Boot, Recorder, RecordingHeader, Unbooted};
 use synod_runtime_log::{Folder, Forgetful, LogError, Opened, OsFolder};
 use tokio::sync::{mpsc, oneshot};
 
@@ -26,7 +26,7 @@ use crate::{
     Config, ConfigFile, Error,
     config::{MOST_NODES, host, is_loopback},
     error::printable,
-    markers::LISTENS,
+    markers::LISTENS_ON,
     metrics::Metric,
     tls::Tls,
 };
@@ -318,7 +318,7 @@ fn run(
         let algorithm = algorithm.clone();
         let node_config = node_config.clone();
         let nodes = members.ids.iter().map(|id| id.0).fold(config.last_id(), u32::max);
-        let recording_header = Life {
+        let recording_header = RecordingHeader {
             cluster,
             algorithm,
             nodes,
@@ -395,7 +395,7 @@ fn run(
     if let Some((interval, mut on_metrics)) = metrics_callback {
         let control = control.clone();
         tokio::spawn(async move {
-            while let Some(metrics) = ask(&control, Control::Metrics).await {
+            while let Some(metrics) = ask_event_loop(&control, Control::Metrics).await {
                 on_metrics(metrics);
                 tokio::time::sleep(interval).await;
             }
@@ -406,7 +406,7 @@ fn run(
     let name = &config.name;
     let address = &member.listen;
     tracing::info!(
-        "{id} of {name}{LISTENS}{address} ({security}); boot {boots} has read {records} records{torn}"
+        "{id} of {name}{LISTENS_ON}{address} ({security}); boot {boots} has read {records} records{torn}"
     );
 
     let disk_thread = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
@@ -417,7 +417,7 @@ fn run(
 }
 
 /// Sends a request to the event loop. Returns `None` if the loop has ended.
-async fn ask<T>(
+async fn ask_event_loop<T>(
     control: &mpsc::UnboundedSender<Control>,
     request: fn(oneshot::Sender<T>) -> Control,
 ) -> Option<T> {

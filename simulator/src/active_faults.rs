@@ -41,7 +41,7 @@ impl Engine<'_> {
         let server = &mut self.servers[node_index(id)];
         server.disk.is_slow = is_slow;
         server.disk.full_until = server.active_faults.until(FaultKind::FullDisk, self.now);
-        self.set_pace(id);
+        self.update_stall(id);
     }
 
     /// Applies the active clock faults after a boot, which does not clear them.

@@ -35,7 +35,7 @@ fn store_message(info: &PanicHookInfo<'_>) {
 /// # Errors
 /// Returns the message and source location of the node's panic.
 #[inline]
-pub fn inside_node<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+pub fn catch_node_panic<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     IN_NODE.set(true);
     // A node that is left half changed is never used again, because the run ends.
     let result = panic::catch_unwind(AssertUnwindSafe(run));

@@ -16,7 +16,7 @@ use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
 
 use crate::alarm::Alarm;
 use crate::cluster::{Packet, Response};
-use crate::compat::DrawPlace;
+use crate::compat::DrawId;
 use crate::config::{Config, ExtraSettings};
 use crate::deviations::Call;
 use crate::draw::{Draws, Site};
@@ -216,11 +216,8 @@ impl Engine<'_> {
         let id = client.id;
         let number = client.number + 1;
         if self.phase != Phase::Safety {
-            let think_time = deviation_log.pause(
-                DrawPlace::of_pause(id, number, 0),
-                &self.config.client.think,
-                think_time,
-            );
+            let think_time =
+                deviation_log.pause(DrawId::of_pause(id, number, 0), &self.config.client.think, think_time);
             return self.set_alarm(slot, self.now.after(think_time));
         }
         let drawn = Call { client: id, number, at: self.now.after(think_time), via: client.via };
@@ -321,8 +318,8 @@ impl Engine<'_> {
         self.counts.sent += 1;
         self.counts.tries += 1;
         let packet = self.cluster.request_packet(&mut self.stream, self.now, call, caller, packet);
-        // `carry` queues the arrivals: none if the link loses the request, and two if it duplicates it.
-        let copies = self.carry(packet, delivery, || Event::Request(packet, caller));
+        // The request never arrives if the link loses it, and arrives twice if the link duplicates it.
+        let copies = self.schedule_arrivals(packet, delivery, || Event::Request(packet, caller));
         if let Some(open) = &mut self.clients.slots[slot as usize].open {
             open.in_flight += copies;
         }
@@ -344,7 +341,7 @@ impl Engine<'_> {
                 if let Some(deviation_log) = &mut self.deviation_log {
                     delivery = deviation_log.answer(client.id, caller.number, delivery);
                 }
-                self.carry(packet, delivery, || Event::Answer(packet, caller));
+                self.schedule_arrivals(packet, delivery, || Event::Answer(packet, caller));
             }
             None => self.drop_packet(packet, Loss::Down),
         }
@@ -401,7 +398,7 @@ impl Engine<'_> {
                 open.awaits_answer = false;
                 let mut back_off_time = client.draws.within(&self.config.client.back_off);
                 if let Some(deviation_log) = &mut self.deviation_log {
-                    let pause_key = DrawPlace::of_pause(client.id, client.number, client.draws.count_drawn());
+                    let pause_key = DrawId::of_pause(client.id, client.number, client.draws.count_drawn());
                     back_off_time =
                         deviation_log.pause(pause_key, &self.config.client.back_off, back_off_time);
                 }
@@ -422,7 +419,7 @@ impl Engine<'_> {
     /// Counts a call that has no result: it failed only if no copy of it can have reached a node.
     fn count_unanswered(&mut self, open: &OpenCall) {
         let reached = open.reached || open.in_flight > 0;
-        self.cluster.count_unanswered(open.call, reached);
+        self.cluster.set_call_reached(open.call, reached);
         if reached {
             self.counts.unknown += 1;
         } else {

@@ -145,7 +145,7 @@ pub(crate) trait Cluster {
         packet: Packet,
     ) -> Answer<Response>;
     /// Records whether a call without a result may have reached a node.
-    fn count_unanswered(&mut self, call: usize, reached: bool);
+    fn set_call_reached(&mut self, call: usize, reached: bool);
 
     /// Returns the nodes at which half of the faults are aimed.
     fn preferred_targets(&self) -> Vec<NodeId>;

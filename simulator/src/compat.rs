@@ -20,7 +20,7 @@ mod faults;
 pub(crate) use faults::{StoredCut, kinds_without_variant};
 
 mod draws;
-pub(crate) use draws::{DrawPlace, Route};
+pub(crate) use draws::{DrawId, Route};
 
 mod errors;
 pub use errors::{panic_place, panic_step};

@@ -1,13 +1,13 @@
 //! Crashes and restarts of nodes. A crash happens at once, or at a [`CrashPoint`].
 //!
-//! The fault injector (`nemesis`) calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a run with faults.
+//! The module `injection` calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a run with faults.
 //! A crash carries the schedule or rule that caused it, its `FaultSource`, which plans its next fault once the victims have restarted.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::NodeId;
 
-use crate::compat::DrawPlace;
+use crate::compat::DrawId;
 use crate::draw::{DrawKey, DrawRange, Site, nanos};
 use crate::engine::{Engine, Event, node_index};
 use crate::nemesis::FaultSource;
@@ -112,7 +112,7 @@ impl Engine<'_> {
         let bits = DrawKey::new(self.config.seed, Site::Crash, id.0.into(), incarnation).bits(purpose as u64);
         let drawn = DrawRange::of(0, max + 1).at(bits);
         // A run that is being shrunk has a log, which records the draw under this key, or replaces it in a replay.
-        let log_key = DrawPlace::of_node(id, incarnation, purpose as u64);
+        let log_key = DrawId::of_node(id, incarnation, purpose as u64);
         self.deviation_log.as_mut().map_or(drawn, |log| log.crash(log_key, drawn, max))
     }
 

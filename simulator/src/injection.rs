@@ -43,7 +43,7 @@ impl Engine<'_> {
         let injection = match source {
             FaultSource::Random(fault) => {
                 let preferred_targets = self.cluster.preferred_targets();
-                self.nemesis.draw_for_class(fault, &preferred_targets, &self.config, self.now)
+                self.nemesis.draw_for_kind(fault, &preferred_targets, &self.config, self.now)
             }
             FaultSource::Rule(rule) => return self.begin_fault_of_rule(rule, None),
             FaultSource::Deviation(number) => {

@@ -109,13 +109,19 @@ mod typed;
 mod engine;
 pub use engine::STANDSTILL;
 mod repeat;
-pub use repeat::{Repeat, repeating};
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ReuseResponse`")]
+pub use self::ReuseResponse as Repeat;
+pub use repeat::{ReuseResponse, repeating};
 mod steps;
 
 mod alarm;
 mod assertion;
 #[doc(hidden)]
-pub use assertion::inside_node;
+#[deprecated(note = "renamed to `catch_node_panic`")]
+pub use self::catch_node_panic as inside_node;
+#[doc(hidden)]
+pub use assertion::catch_node_panic;
 mod client;
 mod rate;
 mod step_limit;

@@ -2,7 +2,7 @@
 //!
 //! Faults come from a random schedule for each kind of fault, from the rules of a scenario, or from the list of a shrunk run. Each such
 //! [`FaultSource`] has its own state and its own random numbers (`Draws`), so that one can be left out without moving the others. A
-//! source goes through a cycle: `plan` draws the time of its next fault, and at that time `draw_for_class` or `draw_for_rule` draws the
+//! source goes through a cycle: `plan` draws the time of its next fault, and at that time `draw_for_kind` or `draw_for_rule` draws the
 //! `Injection`.
 //!
 //! Some faults are aimed at one of the `preferred_victims`, which the algorithm names: usually its leader.
@@ -217,7 +217,7 @@ impl Nemesis {
 /// Faults from the random schedule of each kind.
 impl Nemesis {
     /// Chooses the planned fault of a kind. Returns `None` if it can never have a victim.
-    pub(crate) fn draw_for_class(
+    pub(crate) fn draw_for_kind(
         &mut self,
         kind: FaultKind,
         preferred_victims: &[NodeId],

@@ -79,12 +79,17 @@ impl Engine<'_> {
                 return self.carry_in_traffic(packet, from, to, delivery);
             }
         }
-        self.carry(packet, delivery, || Event::Message(packet, from, to));
+        self.schedule_arrivals(packet, delivery, || Event::Message(packet, from, to));
     }
 
     /// Queues the arrival of a packet as the network has decided. Returns how many copies are in flight.
     #[inline(always)]
-    pub(crate) fn carry(&mut self, packet: Packet, delivery: Delivery, event: impl FnOnce() -> Event) -> u32 {
+    pub(crate) fn schedule_arrivals(
+        &mut self,
+        packet: Packet,
+        delivery: Delivery,
+        event: impl FnOnce() -> Event,
+    ) -> u32 {
         match delivery {
             Delivery::Carried { after, duplicate_after: None } => {
                 self.queue.push_with(Time(self.now.0 + after), event);

@@ -4,12 +4,12 @@ use synod_protocol::{ClientCall, ClientId, Node};
 use crate::Draws;
 
 /// Inserts an earlier call's response into a request. Returns `None` if the request cannot use it.
-pub type Repeat<N> = fn(&<N as Node>::Request, &ClientCall<N>) -> Option<<N as Node>::Request>;
+pub type ReuseResponse<N> = fn(&<N as Node>::Request, &ClientCall<N>) -> Option<<N as Node>::Request>;
 
 /// Chooses the earlier response that a request reuses. This is usually the client's own latest one, as for a correct client, and any other
 /// in one call of three. Without such a response, the request is unchanged. Only the latest 1,024 calls are considered.
 pub fn repeating<N: Node>(
-    repeat: Repeat<N>,
+    repeat: ReuseResponse<N>,
     request: N::Request,
     client: ClientId,
     calls: &[ClientCall<N>],
@@ -30,7 +30,7 @@ pub fn repeating<N: Node>(
 
 /// Returns the request's variants for earlier responses, the latest first. An index thus stays valid when older calls are removed.
 pub(crate) fn with_each_response<N: Node>(
-    repeat: Repeat<N>,
+    repeat: ReuseResponse<N>,
     request: &N::Request,
     calls: &[ClientCall<N>],
 ) -> Vec<N::Request> {

@@ -101,12 +101,12 @@ impl Engine<'_> {
         let Some(requirements) = &self.requirements else { return verdicts };
         if requirements.max_outage.is_some() {
             let no_calls = self.availability.longest(self.now).is_none().then_some("no client made a call");
-            verdicts.set(AVAILABILITY, Verdict::unless(no_calls));
+            verdicts.set(AVAILABILITY, Verdict::holds_unless_unchecked(no_calls));
         }
         if requirements.stable_leader {
             let no_leader = requirements.leader.is_none().then_some("no node was ever the only leader");
             let undeclared = (!requirements.has_leader).then_some("the algorithm declares no leader");
-            verdicts.set(STABLE_LEADER, Verdict::unless(undeclared.or(no_leader)));
+            verdicts.set(STABLE_LEADER, Verdict::holds_unless_unchecked(undeclared.or(no_leader)));
         }
         verdicts
     }

@@ -220,7 +220,7 @@ impl Scenario {
     /// # Errors
     /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run never reaches a moment.
     pub(crate) fn check(&self, config: &Config, extra: &ExtraSettings) -> Result<(), ConfigError> {
-        let nodes = config.places();
+        let nodes = config.nodes_and_twins();
         for (name, value) in self.knobs.iter().filter(|(name, _)| !name.starts_with(NODE_PREFIX)) {
             Config::new(0).set_knob(name, value)?;
         }

@@ -37,7 +37,11 @@ impl Drop for Monitoring {
 }
 
 /// Reports a try to the monitor of this thread, if there is one, and says whether shrinking may go on.
-pub fn goes_on(progress: Progress) -> bool {
+pub fn report_progress(progress: Progress) -> bool {
     MONITOR
         .with_borrow_mut(|monitor| monitor.as_mut().is_none_or(|should_continue| should_continue(progress)))
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `report_progress`")]
+pub use self::report_progress as goes_on;

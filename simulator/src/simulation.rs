@@ -72,7 +72,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         config.check_with(&extra)?;
         extra.check_thresholds(N::THRESHOLDS)?;
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
-        config.nodes = config.places();
+        config.nodes = config.nodes_and_twins();
         install_hook();
         let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
@@ -210,7 +210,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
-    /// Runs through all phases, or up to the first violation or the [limit on steps](Config::has_stopped).
+    /// Runs through all phases, or up to the first violation or the [limit on steps](Config::reached_step_limit).
     pub fn run(self) -> Outcome<N> {
         self.run_to_end().outcome
     }

@@ -55,7 +55,7 @@ impl Stalls {
 
 impl Engine<'_> {
     /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing to handle.
-    pub(crate) fn set_pace(&mut self, id: NodeId) {
+    pub(crate) fn update_stall(&mut self, id: NodeId) {
         let is_paused = self.has_fault(id, FaultKind::Pause);
         let is_slow = self.has_fault(id, FaultKind::SlowNode);
         if !self.is_up(id) || !is_paused && !is_slow {

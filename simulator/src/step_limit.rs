@@ -39,9 +39,9 @@ impl Config {
     ///
     /// The limit is 10 million steps, plus 1,000 + 10 × nodes² for each request that a client sends and for each 10 ms of virtual
     /// time. The setting `max_steps` replaces it by a fixed number.
-    pub fn has_stopped(&self, counts: &Counts, end: Time) -> bool {
+    pub fn reached_step_limit(&self, counts: &Counts, end: Time) -> bool {
         // A Byzantine node that runs as two copies counts twice.
-        let nodes = self.places();
+        let nodes = self.nodes_and_twins();
         StepLimit::new(self.extra().max_steps, nodes).is_exceeded(counts.steps, counts, end)
     }
 }
@@ -54,7 +54,7 @@ mod tests {
     fn the_default_limit_grows_with_requests_time_and_nodes() {
         let stops = |nodes, steps, tries, seconds: u64| {
             let counts = Counts { steps, tries, ..Counts::default() };
-            Config { nodes, ..Config::new(0) }.has_stopped(&counts, Time(seconds * 1_000_000_000))
+            Config { nodes, ..Config::new(0) }.reached_step_limit(&counts, Time(seconds * 1_000_000_000))
         };
         assert!(!stops(5, 10_001_250, 1, 0) && stops(5, 10_001_251, 1, 0));
         assert!(!stops(5, 10_125_000, 0, 1) && stops(5, 10_125_001, 0, 1));

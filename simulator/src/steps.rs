@@ -11,7 +11,7 @@ use std::time::Duration;
 use synod_protocol::{Caller, Loss, NodeId, Time};
 
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, StepContext, TimerId};
-use crate::compat::DrawPlace;
+use crate::compat::DrawId;
 use crate::crashes::{CrashDraw, CrashPoint};
 use crate::draw::{DrawRange, Draws, Site};
 use crate::engine::{Engine, Event, node_index};
@@ -184,8 +184,8 @@ impl<'a> Engine<'a> {
         let mut delay_ns = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
         // A run that is being shrunk records the drawn delay, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
-            let draw_place = DrawPlace::of_node(id, server.incarnation, server.timers_set);
-            delay_ns = log.timer(id, draw_place, after, delay_ns);
+            let draw_id = DrawId::of_node(id, server.incarnation, server.timers_set);
+            delay_ns = log.timer(id, draw_id, after, delay_ns);
         }
         server.timers_set += 1;
         let due = server.clock.time_of_reading(Time(clock.0.saturating_add(delay_ns))).max(self.now);

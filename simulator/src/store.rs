@@ -18,7 +18,7 @@ use synod_protocol::NodeId;
 use synod_runtime_log::{
     codec,
     frame::{self, Mark},
-    segment::{self, FRAMES as FIRST_FRAME, Position, SECTOR},
+    segment::{self, HEADER_BYTES, Position, SECTOR},
 };
 
 use crate::draw::{Draws, Probability, Site};
@@ -60,7 +60,7 @@ struct DecodedPrefix {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Recovered<R> {
     /// How many records an earlier boot has decoded, which are not repeated here. `records` follow them.
-    pub(crate) known: u64,
+    pub(crate) already_decoded: u64,
     pub(crate) records: Vec<R>,
     /// Behind the records, a part of another one was cut off.
     pub(crate) was_torn: bool,
@@ -85,7 +85,7 @@ impl ByteStore {
             faults_drawn: 0,
             tear_probability: Probability::new(torn),
             device: Device::default(),
-            end: FIRST_FRAME,
+            end: HEADER_BYTES,
             records: 0,
             cache: Vec::new(),
             cached_frame_ends: VecDeque::new(),
@@ -132,8 +132,8 @@ impl ByteStore {
             let end = (self.end + length).div_ceil(SECTOR);
             let intended_sector = first + draws.below((end - first) as u64) as usize;
             // It overwrites any other sector of the log, or the free one behind it.
-            let others = end.max(self.device.sectors()) - FIRST_FRAME / SECTOR;
-            let victim = FIRST_FRAME / SECTOR + draws.below(others as u64) as usize;
+            let others = end.max(self.device.sectors()) - HEADER_BYTES / SECTOR;
+            let victim = HEADER_BYTES / SECTOR + draws.below(others as u64) as usize;
             let victim = victim + usize::from(victim >= intended_sector);
             self.device.write_misdirected(self.end, &self.cache[..length], intended_sector, victim);
         } else {
@@ -214,9 +214,9 @@ impl ByteStore {
         self.end = end.offset;
         self.records = end.records;
         // Track writes to these bytes, so that `is_untouched` tells the next boot whether it can skip them.
-        self.device.track_writes(FIRST_FRAME..end.offset);
+        self.device.track_writes(HEADER_BYTES..end.offset);
         self.read = Some(DecodedPrefix { end, verify_checksums });
-        Ok(Recovered { known: from.records, records, was_torn })
+        Ok(Recovered { already_decoded: from.records, records, was_torn })
     }
 }
 
@@ -225,7 +225,7 @@ impl ByteStore {
     pub(crate) fn flip_bit(&mut self, draws: &mut Draws) {
         let Some(sector) = self.any_sector(draws) else { return };
         let used = (self.end - sector * SECTOR).min(SECTOR);
-        let used = if sector < FIRST_FRAME / SECTOR { Mark::LENGTH } else { used };
+        let used = if sector < HEADER_BYTES / SECTOR { Mark::LENGTH } else { used };
         self.device.flip(sector * SECTOR * 8 + draws.below(used as u64 * 8) as usize);
     }
 
@@ -241,8 +241,9 @@ impl ByteStore {
     /// Returns whether the disk holds records, and only synced ones. Unsynced records that survived a crash must stay intact until the next
     /// boot, because the trace already says how many survived.
     pub(crate) fn can_be_damaged(&self) -> bool {
-        self.end > FIRST_FRAME
-            && segment::promised(&self.device).is_ok_and(|marked_records| marked_records == self.records)
+        self.end > HEADER_BYTES
+            && segment::marked_records(&self.device)
+                .is_ok_and(|marked_records| marked_records == self.records)
     }
 
     /// Picks a sector to damage. Sector 0 with the first mark is spared, so that these faults never destroy both marks.

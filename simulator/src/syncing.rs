@@ -6,7 +6,7 @@
 //! the running fsync completes.
 use synod_protocol::{NodeId, Place, Time};
 
-use crate::compat::DrawPlace;
+use crate::compat::DrawId;
 use crate::crashes::CrashDraw;
 use crate::engine::{Engine, Event, node_index};
 use crate::server::Disk;
@@ -33,7 +33,7 @@ impl Engine<'_> {
             let range =
                 if server.disk.is_slow { &self.config.disk.slow_sync } else { &self.config.disk.sync };
             duration_ns =
-                log.sync(DrawPlace::of_node(id, server.incarnation, server.disk.syncs), range, duration_ns);
+                log.sync(DrawId::of_node(id, server.incarnation, server.disk.syncs), range, duration_ns);
         }
         let completes_at = Time(self.now.0 + duration_ns);
         server.disk.syncs += 1;

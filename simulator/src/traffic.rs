@@ -11,7 +11,7 @@ use synod_protocol::{NodeId, Time};
 
 use crate::Fault;
 use crate::cluster::{Cluster, Packet, Payload};
-use crate::compat::{DrawPlace, Route};
+use crate::compat::{DrawId, Route};
 use crate::config::{Config, Network, Priorities};
 use crate::draw::{DrawKey, DrawRange, Site};
 use crate::engine::{Engine, Event};
@@ -277,7 +277,7 @@ impl Engine<'_> {
         if let Some(log) = &mut self.deviation_log {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
             // The log identifies a message by its link, and by its number among the messages sent on that link.
-            let log_key = DrawPlace::of_packet(route, self.links.lanes[link].sent() - 1);
+            let log_key = DrawId::of_packet(route, self.links.lanes[link].sent() - 1);
             match (is_held, is_pooled) {
                 (true, _) => log.hold(packet.id, log_key, now),
                 (false, true) => log.hold_for_priority(packet.id, log_key, now, delivery),
@@ -300,7 +300,7 @@ impl Engine<'_> {
                 }
             }
             _ => {
-                self.carry(packet, delivery, || event);
+                self.schedule_arrivals(packet, delivery, || event);
             }
         }
     }
@@ -332,7 +332,7 @@ impl Engine<'_> {
         if let Some(log) = &mut self.deviation_log {
             log.release(packet.id, self.now, delivery);
         }
-        self.carry(packet, delivery, || event);
+        self.schedule_arrivals(packet, delivery, || event);
     }
 
     /// Ends clogs, filters, limited bandwidth and priorities, and delivers all messages that waited for them.

@@ -10,7 +10,7 @@ use synod_protocol::{
 };
 use synod_runtime_log::codec;
 
-use crate::assertion::{describe_input, inside_node};
+use crate::assertion::{catch_node_panic, describe_input};
 use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, StepContext, TimerId};
 use crate::config::{Config, ExtraSettings};
 use crate::draw::Draws;
@@ -63,7 +63,7 @@ pub(crate) struct Hooks<N: Node> {
     pub(crate) unfinished_work: fn(&N) -> Option<String>,
     /// The convergence check at the end of the run.
     pub(crate) disagreement: Option<Disagreement<N>>,
-    /// Whether a response counts as a success when availability is measured.
+    /// Whether a response counts as a success, for the liveness check and for availability.
     pub(crate) takes_effect: fn(&N::Response) -> bool,
     /// Whether the client needs a new session after this response.
     pub(crate) ends_session: fn(&N::Response) -> bool,
@@ -195,8 +195,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let effects = &mut self.effects;
         effects.seed_choices(*context.choice_seed);
         effects.set_place(id);
-        // `inside_node` catches a panic of the node, and returns its message as the error.
-        let view = inside_node(|| {
+        let view = catch_node_panic(|| {
             effects.step(clock, node, input);
             node.view()
         });
@@ -242,7 +241,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let crashed = records.crashed.take().filter(|_| self.new_config.is_none());
         effects.set_disk(wipes);
         effects.seed_choices(*context.choice_seed);
-        let booted = inside_node(|| {
+        let booted = catch_node_panic(|| {
             let durable = records.recover();
             // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's memory.
             let node = match crashed {
@@ -274,8 +273,13 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         if let Some(hash) = stream.hash_of_step() {
             hash.booted(at, id, clock, records, effects.len());
         }
-        let what =
-            StepKind::Booted { clock, records, effects: effects.into(), view, durable: Some(disk.fold()) };
+        let what = StepKind::Booted {
+            clock,
+            records,
+            effects: effects.into(),
+            view,
+            durable: Some(disk.apply_remaining()),
+        };
         self.observed.notify(stream, &Step { number, at, place: Place::Node(id), what }, None);
         self.take_effects();
         number
@@ -440,7 +444,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         answer
     }
 
-    fn count_unanswered(&mut self, call: usize, reached: bool) {
+    fn set_call_reached(&mut self, call: usize, reached: bool) {
         self.calls[call].reached = reached;
     }
 

@@ -1,8 +1,8 @@
 //! Runs without time: lists of actions, and the shortest one that ends in the same violation.
 //!
 //! A failing run of the simulator has thousands of steps, and their times say little. What matters is which node received what, in which
-//! order. [`Extract`] watches a run and writes that order down as [`Action`]s. An [`UntimedCluster`] executes such a list, with the same
-//! guarantees about disks, timers and links as the simulator. [`minimise`] removes what the violation does not need.
+//! order. [`ActionExtractor`] watches a run and writes that order down as [`Action`]s. An [`UntimedCluster`] executes such a list, with the
+//! same guarantees about disks, timers and links as the simulator. [`minimise`] removes what the violation does not need.
 //!
 //! # Why it shrinks
 //!
@@ -44,7 +44,7 @@ mod random_choices;
 pub use random_choices::RandomChoices;
 
 mod extract;
-pub use extract::{Extract, RecordedStep};
+pub use extract::{ActionExtractor, RecordedStep};
 
 mod interactive;
 
@@ -121,3 +121,7 @@ pub use self::random_walk_repeating as in_repeating_moves;
 #[doc(hidden)]
 #[deprecated(note = "renamed to `run_fault_free`")]
 pub use self::run_fault_free as in_fair_weather;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ActionExtractor`")]
+pub use self::ActionExtractor as Extract;

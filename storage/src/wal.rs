@@ -4,7 +4,7 @@
 //! recovery can tell a damaged frame from one that a crash has torn.
 use synod_runtime_log::{
     frame::{self, Mark},
-    segment::{self, FRAMES, SECTOR},
+    segment::{self, HEADER_BYTES, SECTOR},
 };
 
 use crate::{
@@ -45,7 +45,7 @@ impl Wal {
             id,
             next_sequence: first_sequence,
             file,
-            end: FRAMES,
+            end: HEADER_BYTES,
             buffer: Vec::new(),
             needs_sync: false,
         })
@@ -93,7 +93,7 @@ pub(crate) fn replay(file: &NamedFile, id: LogId, required: u64, memtable: &mut 
     let synced =
         marks.map(|mark| mark.records).max().ok_or_else(|| file.damaged(0, "both marks are damaged"))?;
     let mut sequence = id.first_sequence;
-    let mut offset = FRAMES;
+    let mut offset = HEADER_BYTES;
     while let Some(frame) = frame::read(&bytes, offset, sequence, true) {
         memtable
             .apply(sequence, frame.payload)

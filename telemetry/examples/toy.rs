@@ -11,9 +11,9 @@ use std::{
 
 use serde_json::json;
 use synod_telemetry::{
-    jaeger_json,
+    build_spans, jaeger_json,
     live::Exporter,
-    otlp_json, tell,
+    otlp_json,
     trace_file::{Header, Writer},
 };
 
@@ -34,8 +34,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     steps.iter().try_for_each(|step| trace.step(step))?;
     trace.finish()?;
 
-    // `tell` converts the steps to spans, which `ToyNarrator` names and groups into traces.
-    let spans = tell(&header, &steps, toy::ToyNarrator::default())?;
+    // `ToyNarrator` names the spans, and groups them into traces.
+    let spans = build_spans(&header, &steps, toy::ToyNarrator::default())?;
     otlp_json::write(file("trace.otlp.jsonl")?, &spans)?;
     jaeger_json::write(file("trace.jaeger.json")?, &spans)?;
     println!("{} steps, {} spans in {} traces", steps.len(), spans.count(), spans.traces.len());

@@ -194,10 +194,9 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// Returns the date at which a trace's times start. `is_story` means a summary trace, of a call or of an event of the cluster; the other
-/// traces hold single messages.
+/// Returns the date at which a trace's times start.
 fn epoch_of(trace: &Trace) -> Epoch {
-    match (trace.is_story(), trace.is_call()) {
+    match (trace.is_summary(), trace.is_call()) {
         (true, false) => Epoch::FILE.days_later(2),
         (true, true) => Epoch::FILE.days_later(1),
         _ => Epoch::FILE,

@@ -9,12 +9,12 @@
 //! use std::{error::Error, fs::File, time::SystemTime};
 //!
 //! use synod_protocol::{Node, Step};
-//! use synod_telemetry::{Narrator, jaeger_json, tell, trace_file::Header};
+//! use synod_telemetry::{Narrator, jaeger_json, build_spans, trace_file::Header};
 //!
 //! fn export<N: Node>(steps: &[Step<'static, N>], narrator: impl Narrator<N>) -> Result<(), Box<dyn Error>> {
 //!     let (seed, nodes) = (7, 5);
 //!     let header = Header::new("raft", seed, nodes, serde_json::json!({}));
-//!     let spans = tell(&header, steps, narrator)?;
+//!     let spans = build_spans(&header, steps, narrator)?;
 //!
 //!     // Jaeger's UI opens this file without a backend.
 //!     jaeger_json::write(File::create("trace.jaeger.json")?, &spans)?;
@@ -34,8 +34,8 @@
 //!
 //! | task | item |
 //! |---|---|
-//! | name an algorithm's services, elections and votes | [`Narrator`]; a [`Story`] identifies one trace |
-//! | build the spans of a recorded run | [`tell()`], or [`SpanBuilder`] for one step at a time |
+//! | name an algorithm's services, elections and votes | [`Narrator`], [`TraceKey`] |
+//! | build the spans of a recorded run | [`build_spans()`], or [`SpanBuilder`] for one step at a time |
 //! | read or filter spans | [`Spans`], [`Detail`], [`attribute::key`] |
 //! | write spans to a file | [`otlp_json`], [`jaeger_json`] |
 //! | write or read the steps themselves, as `trace.jsonl` | [`trace_file`] |
@@ -62,13 +62,10 @@
 pub mod trace_file;
 
 mod narrator;
-pub use narrator::{Milestone, Narrator, Round, Story, Task, Turn, Verdict, first_word};
+pub use narrator::{LeadershipChange, Milestone, Narrator, Round, Task, TraceKey, Verdict, first_word};
 
 mod span_builder;
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SpanBuilder`")]
-pub use self::SpanBuilder as Teller;
-pub use span_builder::{SpanBuilder, TellError, tell};
+pub use span_builder::{BuildSpansError, SpanBuilder, build_spans};
 mod rows;
 
 pub mod span;
@@ -97,5 +94,21 @@ pub mod real;
 /// The earlier name of [`live`], with the items that it had then.
 #[cfg(feature = "grpc")]
 pub mod grpc {
-    pub use crate::live::{ExportError, Exporter, Patience};
+    pub use crate::live::{ExportError, Exporter, Timeouts as Patience};
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `BuildSpansError`")]
+pub use self::BuildSpansError as TellError;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `LeadershipChange`")]
+pub use self::LeadershipChange as Turn;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `SpanBuilder`")]
+pub use self::SpanBuilder as Teller;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TraceKey`")]
+pub use self::TraceKey as Story;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `build_spans`")]
+pub use self::build_spans as tell;

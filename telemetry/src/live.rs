@@ -43,16 +43,16 @@ pub(crate) const MAX_WARNINGS: usize = 10;
 
 /// The timeouts of an exporter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Patience {
+pub struct Timeouts {
     /// The timeout for connecting. It also limits the retries while the endpoint has never answered.
     pub connect: Duration,
     /// The timeout for each attempt at a request.
     pub answer: Duration,
 }
 
-impl Default for Patience {
+impl Default for Timeouts {
     fn default() -> Self {
-        Patience { connect: Duration::from_secs(3), answer: Duration::from_secs(10) }
+        Timeouts { connect: Duration::from_secs(3), answer: Duration::from_secs(10) }
     }
 }
 
@@ -196,8 +196,8 @@ impl Exporter {
     ///
     /// # Errors
     /// The same as for [`Exporter::connect`].
-    pub fn connect_within(endpoint: &str, patience: Patience) -> Result<Exporter, ExportError> {
-        Exporter::to(&Target { patience, ..Target::new(endpoint)? })
+    pub fn connect_within(endpoint: &str, timeouts: Timeouts) -> Result<Exporter, ExportError> {
+        Exporter::to(&Target { patience: timeouts, ..Target::new(endpoint)? })
     }
 
     /// Connects to a collector with all settings of a [`Target`].
@@ -354,3 +354,7 @@ impl Exporter {
         Some(wait)
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Timeouts`")]
+pub use self::Timeouts as Patience;

@@ -2,12 +2,12 @@
 //!
 //! The span builder calls a narrator for each step, which is one input that a node handles. For an election in Raft, a narrator returns:
 //!
-//! * a [`Story`], the key of the trace that the step belongs to: `election term=3 n2`;
-//! * a `Turn` for each change of role: n2 asks for votes, and later leads;
+//! * a [`TraceKey`] for the trace that the step belongs to: `election term=3 n2`;
+//! * a `LeadershipChange` for each change of role: n2 asks for votes, and later leads;
 //! * a `question`, which names the span of each request: `vote`;
 //! * a `Verdict`, the reply that this span shows: `no: voted for n1`.
 //!
-//! By default, turns and verdicts come from the `Note` with which the algorithm describes an event.
+//! By default, leadership changes and verdicts come from the `Note` with which the algorithm describes an event.
 use std::{
     borrow::Cow,
     fmt::{self, Write},
@@ -20,9 +20,9 @@ use synod_protocol::{
 
 /// Identifies one trace, which holds all steps and messages that follow from one cause, such as an election.
 ///
-/// Stories with the same key share a trace. The trace begins when the story is first used.
+/// The trace begins when its key is first used.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Story {
+pub struct TraceKey {
     pub(crate) id: TraceName,
     /// `None`: the key is the title.
     title: Option<String>,
@@ -30,7 +30,7 @@ pub struct Story {
     pub(crate) trace_kind: TraceKind,
 }
 
-/// The key of a trace. A call's key is not a string, because a real node looks each call up several times.
+/// The identifying part of a [`TraceKey`]. For a call it is not a string, because a real node looks each call up several times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum TraceName {
     Text(String),
@@ -46,7 +46,7 @@ impl fmt::Display for TraceName {
     }
 }
 
-/// Decides which service the root span of a story belongs to.
+/// Decides which service the root span of a trace belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RootOwner {
     Node(NodeId),
@@ -67,26 +67,26 @@ pub(crate) enum TraceKind {
     Plain,
 }
 
-impl Story {
-    /// Creates the story of an operation that can succeed or fail, such as `election term=3 n2`. The title is the story's key. The root
+impl TraceKey {
+    /// Creates the key for an operation that can succeed or fail, such as `election term=3 n2`. The title identifies the trace. The root
     /// span takes its name from the words before the first number (`election`), because a tracing backend lists every distinct name.
-    pub fn attempt(owner: NodeId, title: impl Into<String>) -> Story {
-        Story::new(RootOwner::Node(owner), title.into(), TraceKind::Attempt)
+    pub fn attempt(owner: NodeId, title: impl Into<String>) -> TraceKey {
+        TraceKey::new(RootOwner::Node(owner), title.into(), TraceKind::Attempt)
     }
 
-    /// Creates the story of a node's periodic work, such as `heartbeats term=3 n2`.
-    pub fn background(owner: NodeId, title: impl Into<String>) -> Story {
-        Story::new(RootOwner::Node(owner), title.into(), TraceKind::Background)
+    /// Creates the key for a node's periodic work, such as `heartbeats term=3 n2`.
+    pub fn background(owner: NodeId, title: impl Into<String>) -> TraceKey {
+        TraceKey::new(RootOwner::Node(owner), title.into(), TraceKind::Background)
     }
 
-    /// Creates the story of a node's heartbeats in one term, ballot or epoch. The trace of the leader's election links to it.
-    pub fn heartbeats(node: NodeId, unit: &str, number: &dyn fmt::Display) -> Story {
-        Story::background(node, format!("heartbeats {unit}={number} {node}"))
+    /// Creates the key for a node's heartbeats in one term, ballot or epoch. The trace of the leader's election links to it.
+    pub fn heartbeats(node: NodeId, unit: &str, number: &dyn fmt::Display) -> TraceKey {
+        TraceKey::background(node, format!("heartbeats {unit}={number} {node}"))
     }
 
-    /// Returns the story of a client's call, including its retries. It begins with the first request.
-    pub fn call(client: ClientId, number: u64) -> Story {
-        Story {
+    /// Returns the key for a client's call, including its retries. Its trace begins with the first request.
+    pub fn call(client: ClientId, number: u64) -> TraceKey {
+        TraceKey {
             id: TraceName::Call(client, number),
             title: None,
             owner: RootOwner::Clients,
@@ -94,16 +94,16 @@ impl Story {
         }
     }
 
-    pub(crate) fn plain(owner: RootOwner, title: impl Into<String>) -> Story {
-        Story::new(owner, title.into(), TraceKind::Plain)
+    pub(crate) fn plain(owner: RootOwner, title: impl Into<String>) -> TraceKey {
+        TraceKey::new(owner, title.into(), TraceKind::Plain)
     }
 
-    fn new(owner: RootOwner, title: String, trace_kind: TraceKind) -> Story {
-        Story { id: TraceName::Text(title), title: None, owner, trace_kind }
+    fn new(owner: RootOwner, title: String, trace_kind: TraceKind) -> TraceKey {
+        TraceKey { id: TraceName::Text(title), title: None, owner, trace_kind }
     }
 
-    pub(crate) fn titled(self, title: String) -> Story {
-        Story { title: Some(title), ..self }
+    pub(crate) fn titled(self, title: String) -> TraceKey {
+        TraceKey { title: Some(title), ..self }
     }
 
     pub(crate) fn key(&self) -> Cow<'_, str> {
@@ -149,7 +149,7 @@ pub struct Verdict {
     pub(crate) text: Cow<'static, str>,
     /// `None` if the reply neither grants nor refuses the request.
     pub(crate) yes: Option<bool>,
-    pub(crate) cause: Option<Story>,
+    pub(crate) cause: Option<TraceKey>,
 }
 
 impl Verdict {
@@ -177,15 +177,15 @@ impl Verdict {
         })
     }
 
-    /// Links the span to the story that caused this reply, such as the call that holds a lock.
-    pub fn because_of(self, story: Story) -> Verdict {
-        Verdict { cause: Some(story), ..self }
+    /// Links the span to the trace that caused this reply, such as the call that holds a lock.
+    pub fn because_of(self, trace_key: TraceKey) -> Verdict {
+        Verdict { cause: Some(trace_key), ..self }
     }
 }
 
 /// A change in a node's leadership role. These changes make up the trace from the loss of one leader to the election of the next.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Turn {
+pub enum LeadershipChange {
     /// The messages of this step request votes.
     Asks {
         /// The phase of the campaign, such as `pre-vote` or `vote`.
@@ -197,8 +197,8 @@ pub enum Turn {
     Leads {
         /// The start of the trace's title, such as `term 04`.
         term: String,
-        /// The story of the node's work as leader, if it has one.
-        reign: Option<Story>,
+        /// The trace of the node's work as leader, if it has one.
+        reign: Option<TraceKey>,
     },
     /// The node has stopped hearing from the leader.
     Misses {
@@ -217,19 +217,19 @@ pub enum Turn {
     },
 }
 
-impl Turn {
-    fn of(node: NodeId, note: Note) -> Option<Turn> {
+impl LeadershipChange {
+    fn of(node: NodeId, note: Note) -> Option<LeadershipChange> {
         Some(match note.role? {
             RoleChange::Asks { question, term } => {
-                Turn::Asks { question, election: term.map(|it| it.to_string()) }
+                LeadershipChange::Asks { question, election: term.map(|it| it.to_string()) }
             }
             // The leading zero makes a list of traces sort by term.
-            RoleChange::Leads(Term { unit, number }) => Turn::Leads {
+            RoleChange::Leads(Term { unit, number }) => LeadershipChange::Leads {
                 term: format!("{unit} {number:0>2}"),
-                reign: Some(Story::heartbeats(node, unit, &number)),
+                reign: Some(TraceKey::heartbeats(node, unit, &number)),
             },
-            RoleChange::Misses(leader) => Turn::Misses { leader },
-            RoleChange::Resigns { why } => Turn::Resigns { why },
+            RoleChange::Misses(leader) => LeadershipChange::Misses { leader },
+            RoleChange::Resigns { why } => LeadershipChange::Resigns { why },
             _ => return None,
         })
     }
@@ -247,7 +247,7 @@ pub enum Task {
         /// The node that does the work.
         node: NodeId,
         /// The activity that the task serves.
-        part_of: Story,
+        part_of: TraceKey,
     },
     /// Ends the most recent task with this title.
     Ends {
@@ -265,10 +265,10 @@ pub enum Task {
 #[non_exhaustive]
 pub struct Round {
     /// The name of the phase, such as `prepare`.
-    pub(crate) what: &'static str,
+    pub(crate) phase: &'static str,
     pub(crate) began: Time,
     pub(crate) votes: Vec<(NodeId, Option<Time>)>,
-    pub(crate) calls: Vec<Story>,
+    pub(crate) calls: Vec<TraceKey>,
     pub(crate) is_announcement: bool,
 }
 
@@ -276,19 +276,19 @@ impl Round {
     /// Creates a round. `votes` has the arrival time of each other voter's vote, if it was counted. A round without voters only sends its
     /// step's messages. The round gets a span in each of `calls`, or else in the leader change that its step completes.
     pub fn new(
-        what: &'static str,
+        phase: &'static str,
         began: Time,
         votes: Vec<(NodeId, Option<Time>)>,
-        calls: Vec<Story>,
+        calls: Vec<TraceKey>,
     ) -> Round {
-        Round { what, began, votes, calls, is_announcement: false }
+        Round { phase, began, votes, calls, is_announcement: false }
     }
 
-    /// Creates the round in which a new leader announces itself, with the messages whose question is `what`. It belongs to the
+    /// Creates the round in which a new leader announces itself, with the messages whose question is `phase`. It belongs to the
     /// step that wins the election.
     #[doc(hidden)]
-    pub fn announcement(what: &'static str, at: Time) -> Round {
-        Round { is_announcement: true, ..Round::new(what, at, Vec::new(), Vec::new()) }
+    pub fn announcement(phase: &'static str, at: Time) -> Round {
+        Round { is_announcement: true, ..Round::new(phase, at, Vec::new(), Vec::new()) }
     }
 
     /// Names the span of the round. The node's own vote counts.
@@ -296,9 +296,9 @@ impl Round {
         let counted_votes = 1 + self.votes.iter().filter_map(|&(_, arrived_at)| arrived_at).count();
         let voters = 1 + self.votes.len();
         match (voters, &self.calls[..]) {
-            (1, _) => self.what.to_owned(),
+            (1, _) => self.phase.to_owned(),
             (_, []) => format!("election: won, {counted_votes} of {voters} votes"),
-            _ => format!("{}: {counted_votes} of {voters} votes", self.what),
+            _ => format!("{}: {counted_votes} of {voters} votes", self.phase),
         }
     }
 
@@ -309,27 +309,27 @@ impl Round {
     }
 }
 
-/// An event that is also recorded on the root span of a story.
+/// An event that is also recorded on the root span of a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Milestone {
-    pub(crate) story: Story,
+    pub(crate) trace_key: TraceKey,
     pub(crate) outcome: Option<Cow<'static, str>>,
 }
 
 impl Milestone {
-    /// Adds the event to `story`, and begins the story if necessary.
-    pub fn of(story: Story) -> Milestone {
-        Milestone { story, outcome: None }
+    /// Adds the event to a trace, and begins that trace if necessary.
+    pub fn of(trace_key: TraceKey) -> Milestone {
+        Milestone { trace_key, outcome: None }
     }
 
-    /// Ends `story` with an outcome, such as `won`. Has no effect if the story has not begun, or already has an outcome.
-    pub fn end(story: Story, outcome: impl Into<Cow<'static, str>>) -> Milestone {
-        Milestone { story, outcome: Some(outcome.into()) }
+    /// Ends a trace with an outcome, such as `won`. Has no effect if the trace has not begun, or already has an outcome.
+    pub fn end(trace_key: TraceKey, outcome: impl Into<Cow<'static, str>>) -> Milestone {
+        Milestone { trace_key, outcome: Some(outcome.into()) }
     }
 }
 
 /// Groups an algorithm's steps into OpenTelemetry traces, and names their spans. Only [`service`](Narrator::service) is required. The
-/// defaults give one trace, or `Story`, for each client call, each timer that fires, and each incarnation of a node.
+/// defaults give one trace for each client call, each timer that fires, and each incarnation of a node.
 ///
 /// By default, a step and the messages that it sends join the trace of the packet that caused the step. Override
 /// [`timer_story`](Narrator::timer_story) and [`message_stories`](Narrator::message_stories) to group them differently.
@@ -345,26 +345,26 @@ pub trait Narrator<N: Node> {
         let _ = step;
     }
 
-    /// Returns the story that a timer's step belongs to. `None` gives the step its own trace. `view` is the node's view after the step.
+    /// Returns the trace that a timer's step belongs to. `None` gives the step its own trace. `view` is the node's view after the step.
     fn timer_story(
         &mut self,
         node: NodeId,
         timer: N::Timer,
         effects: &[Effect<N>],
         view: &N::View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let _ = (node, timer, effects, view);
         None
     }
 
-    /// Returns the stories of a message that `from` sends. Its span goes into the first story's trace, and links to the others. If the list
+    /// Returns the traces of a message that `from` sends. Its span goes into the first, and links to the others. If the list
     /// is empty, the message stays in the trace of the step that sent it.
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
         let _ = (from, to, message);
         Vec::new()
     }
 
-    /// Returns the stories whose root spans should record this event. The span of the step always records it.
+    /// Returns the traces whose root spans should record this event. The span of the step always records it.
     fn milestones(&mut self, node: NodeId, event: &N::Event) -> Vec<Milestone> {
         let _ = (node, event);
         Vec::new()
@@ -390,8 +390,8 @@ pub trait Narrator<N: Node> {
     }
 
     /// Returns the change of leadership role that this event reports.
-    fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<Turn> {
-        Turn::of(node, self.describe(event))
+    fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<LeadershipChange> {
+        LeadershipChange::of(node, self.describe(event))
     }
 
     /// Returns the leader according to this view. On a real node, an election's trace begins when that leader was last heard.
@@ -419,7 +419,7 @@ pub trait Narrator<N: Node> {
 
     /// Returns the call that this message forwards. A real node exports a call's rounds only if it received the call in such a message, or
     /// from the client.
-    fn carried_call(&self, message: &N::Message) -> Option<Story> {
+    fn carried_call(&self, message: &N::Message) -> Option<TraceKey> {
         let _ = message;
         None
     }
@@ -460,10 +460,10 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
         timer: N::Timer,
         effects: &[Effect<N>],
         view: &N::View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         (**self).timer_story(node, timer, effects, view)
     }
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &N::Message) -> Vec<TraceKey> {
         (**self).message_stories(from, to, message)
     }
     fn milestones(&mut self, node: NodeId, event: &N::Event) -> Vec<Milestone> {
@@ -478,7 +478,7 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     fn verdict(&mut self, node: NodeId, event: &N::Event) -> Option<Verdict> {
         (**self).verdict(node, event)
     }
-    fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<Turn> {
+    fn turn(&mut self, node: NodeId, event: &N::Event) -> Option<LeadershipChange> {
         (**self).turn(node, event)
     }
     fn leader(&self, view: &N::View) -> Option<NodeId> {
@@ -496,7 +496,7 @@ impl<N: Node, R: Narrator<N> + ?Sized> Narrator<N> for Box<R> {
     fn rounds(&mut self) -> Vec<Round> {
         (**self).rounds()
     }
-    fn carried_call(&self, message: &N::Message) -> Option<Story> {
+    fn carried_call(&self, message: &N::Message) -> Option<TraceKey> {
         (**self).carried_call(message)
     }
     fn outcome(&self, response: &N::Response) -> &'static str {

@@ -1,4 +1,4 @@
-//! Builds the summary traces, which describe a run in the algorithm's terms. A [`Row`] is one of their spans, with its children.
+//! Builds the summary traces, which describe a run in the algorithm's terms. A [`SummaryRow`] is one of their spans, with its children.
 //!
 //! The span builder gives each message a span, in message traces that show causality. An election is hard to read in those, so this
 //! module derives a summary from them for each leader change ([`leaders`]), each client call ([`calls`]), and each long task, such as a
@@ -10,7 +10,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{Round, Story as TraceKey, Task, Turn, Verdict},
+    narrator::{LeadershipChange, Round, Task, TraceKey, Verdict},
     span::{Event, Kind, Link, Span, SpanId, Trace},
 };
 
@@ -50,19 +50,25 @@ pub(crate) struct SummaryInput {
     pub(crate) nodes: BTreeMap<NodeId, String>,
 }
 
-/// A node begins or ends a campaign or a leadership. `turn` says which.
+/// A node begins or ends a campaign or a leadership.
 #[derive(Clone, Debug)]
 pub(crate) struct RoleChange {
     pub(crate) at: Time,
     pub(crate) node: NodeId,
     /// The trace and the span of the step.
     pub(crate) step: Option<SpanIndex>,
-    pub(crate) turn: Turn,
+    pub(crate) change: LeadershipChange,
 }
 
 impl SummaryInput {
-    pub(crate) fn record_role_change(&mut self, at: Time, node: NodeId, step: Option<SpanIndex>, turn: Turn) {
-        self.role_changes.push(RoleChange { at, node, step, turn });
+    pub(crate) fn record_role_change(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        step: Option<SpanIndex>,
+        change: LeadershipChange,
+    ) {
+        self.role_changes.push(RoleChange { at, node, step, change });
     }
 
     pub(crate) fn record_task(&mut self, at: Time, task: Task) {
@@ -97,7 +103,7 @@ impl SummaryInput {
 
 /// A span of a summary trace, with its children.
 #[derive(Clone, Debug, Default)]
-struct Row {
+struct SummaryRow {
     service: String,
     /// The outcome, with its reason: `no: its log is older`.
     name: String,
@@ -109,15 +115,21 @@ struct Row {
     events: Vec<Event>,
     links: Vec<Link>,
     error: Option<String>,
-    children: Vec<Row>,
+    children: Vec<SummaryRow>,
 }
 
-impl Row {
-    fn new(service: impl Into<String>, name: impl Into<String>, start: Time, end: Time) -> Row {
-        Row { service: service.into(), name: name.into(), start, end: end.max(start), ..Row::default() }
+impl SummaryRow {
+    fn new(service: impl Into<String>, name: impl Into<String>, start: Time, end: Time) -> SummaryRow {
+        SummaryRow {
+            service: service.into(),
+            name: name.into(),
+            start,
+            end: end.max(start),
+            ..SummaryRow::default()
+        }
     }
 
-    fn with_request_kind(mut self, what: impl Into<String>) -> Row {
+    fn with_request_kind(mut self, what: impl Into<String>) -> SummaryRow {
         self.request_kind = Some(what.into());
         self
     }
@@ -130,16 +142,16 @@ impl Row {
 
     fn has_lost(&self) -> bool {
         self.attributes.iter().any(|attribute| attribute.key == key::LOST)
-            || self.children.iter().any(Row::has_lost)
+            || self.children.iter().any(SummaryRow::has_lost)
     }
 
-    fn with_attribute(mut self, key: &'static str, value: impl Into<Value>) -> Row {
+    fn with_attribute(mut self, key: &'static str, value: impl Into<Value>) -> SummaryRow {
         self.attributes.push(Attribute::new(key, value));
         self
     }
 
     /// Cuts off everything after `end`.
-    fn truncated_at(mut self, end: Time) -> Row {
+    fn truncated_at(mut self, end: Time) -> SummaryRow {
         self.end = self.end.min(end);
         self.children.retain(|row| row.start < end);
         self.children = self.children.into_iter().map(|row| row.truncated_at(end)).collect();
@@ -203,7 +215,7 @@ pub(crate) fn prepend_summaries(
         change.end = change.children.iter().map(|row| row.end).fold(change.end, Time::max);
     }
     let tasks = tasks::summaries(&recorded, algorithm);
-    let summaries: Vec<Row> = leader_changes.into_iter().chain(calls).chain(tasks).collect();
+    let summaries: Vec<SummaryRow> = leader_changes.into_iter().chain(calls).chain(tasks).collect();
     let mut builder =
         TraceBuilder { ids, services: services.clone(), row_count: summaries.len(), traces: Vec::new() };
     summaries.into_iter().enumerate().for_each(|(nth, summary)| builder.add_trace(nth, summary));
@@ -299,7 +311,7 @@ struct TraceBuilder {
 }
 
 impl TraceBuilder {
-    fn add_trace(&mut self, nth: usize, mut summary: Row) {
+    fn add_trace(&mut self, nth: usize, mut summary: SummaryRow) {
         // A search matches single spans, and users search by the root's service, so the root needs the attribute too.
         if !summary.attributes.iter().any(|attribute| attribute.key == key::LOST) && summary.has_lost() {
             summary.attributes.push(Attribute::new(key::LOST, true));
@@ -311,7 +323,7 @@ impl TraceBuilder {
     }
 
     /// Appends the span of a row, and then those of its descendants.
-    fn append_spans(&mut self, row: Row, id: SpanId, parent: Option<SpanId>, spans: &mut Vec<Span>) {
+    fn append_spans(&mut self, row: SummaryRow, id: SpanId, parent: Option<SpanId>, spans: &mut Vec<Span>) {
         let service = self.services.iter().position(|service| *service == row.service);
         let service = service.unwrap_or_else(|| {
             self.services.push(row.service);

@@ -156,7 +156,7 @@ pub(crate) const LEADS: &str = "there is a leader";
 
 impl Trace {
     /// Returns whether this is a summary trace, which links to its messages. Other traces contain the messages themselves.
-    pub fn is_story(&self) -> bool {
+    pub fn is_summary(&self) -> bool {
         self.spans.first().is_some_and(|root| root.attributes.iter().any(|it| it.key == key::TIME))
     }
 
@@ -197,13 +197,19 @@ impl Trace {
         let end = self.spans.iter().map(|span| span.end).max();
         self.spans[0].end = end.unwrap_or_default();
     }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_summary`")]
+    pub fn is_story(&self) -> bool {
+        self.is_summary()
+    }
 }
 
 impl Spans {
     /// Removes the traces that this level of detail excludes.
     pub fn with_detail(self, detail: Detail) -> Spans {
         match detail {
-            Detail::Stories => self.retain_traces(|trace| trace.is_story()),
+            Detail::Stories => self.retain_traces(|trace| trace.is_summary()),
             Detail::Messages => self.without_background(),
             Detail::Everything => self,
         }
@@ -225,7 +231,7 @@ impl Spans {
 
     /// Returns the trace, the end time and the title of each leader change.
     pub fn leaders(&self) -> impl Iterator<Item = (TraceId, Time, &str)> {
-        let summaries = self.traces.iter().filter(|trace| trace.is_story());
+        let summaries = self.traces.iter().filter(|trace| trace.is_summary());
         summaries.filter_map(|trace| Some((trace.id, trace.leads_at()?, &*trace.spans[0].name)))
     }
 
@@ -236,7 +242,7 @@ impl Spans {
 
     /// Returns the calls, in the order in which they began.
     pub fn waits(&self) -> impl Iterator<Item = Wait<'_>> {
-        let calls = self.traces.iter().filter(|trace| trace.is_story() && trace.is_call());
+        let calls = self.traces.iter().filter(|trace| trace.is_summary() && trace.is_call());
         calls.map(|trace| {
             let Span { start, end, attributes, name, .. } = &trace.spans[0];
             let title = attributes.iter().find_map(|it| match &it.value {

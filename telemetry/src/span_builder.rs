@@ -14,7 +14,7 @@ use thiserror::Error;
 use crate::{
     attribute::{Attribute, key},
     ids::Ids,
-    narrator::{Narrator, RootOwner, Story as TraceKey},
+    narrator::{Narrator, RootOwner, TraceKey},
     rows::{self, MESSAGES, SummaryInput},
     span::{Event, Kind, Span, SpanId, Spans, Trace},
     trace_file::Header,
@@ -34,11 +34,11 @@ pub(crate) use packets::loss_name;
 ///
 /// # Errors
 /// The steps are not a complete run from its beginning.
-pub fn tell<'s, N: Node>(
+pub fn build_spans<'s, N: Node>(
     header: &Header,
     steps: impl IntoIterator<Item = &'s Step<'static, N>>,
     narrator: impl Narrator<N>,
-) -> Result<Spans, TellError> {
+) -> Result<Spans, BuildSpansError> {
     let mut builder = SpanBuilder::new(header, narrator);
     for step in steps {
         builder.step(step)?;
@@ -48,7 +48,7 @@ pub fn tell<'s, N: Node>(
 
 /// The steps are not a complete run: one of them refers to something that no earlier step started.
 #[derive(Debug, Error, PartialEq, Eq)]
-pub enum TellError {
+pub enum BuildSpansError {
     /// A step refers to a packet that was never sent, or has already arrived or been dropped.
     #[error(
         "step {step} refers to packet {packet}, which is not in flight: give the whole run, from its beginning"
@@ -133,7 +133,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ///
     /// # Errors
     /// The step is inconsistent with the earlier ones.
-    pub fn step(&mut self, step: &Step<'_, N>) -> Result<(), TellError> {
+    pub fn step(&mut self, step: &Step<'_, N>) -> Result<(), BuildSpansError> {
         self.step_with_fault(step, step.fault_event(Nodes::new(&[])).as_deref())
     }
 
@@ -145,7 +145,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         &mut self,
         step: &Step<'_, N>,
         event: Option<&FaultEvent>,
-    ) -> Result<(), TellError> {
+    ) -> Result<(), BuildSpansError> {
         self.number = step.number;
         self.now = step.at;
         self.narrator.watch(step);
@@ -169,7 +169,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                     }
                     // A message without a packet is the harness's notice that a connection is back.
                     (Input::Message(peer, notice), None) => self.on_reconnected(node, *peer, notice),
-                    (_, None) => return Err(TellError::NoPacket { step: step.number }),
+                    (_, None) => return Err(BuildSpansError::NoPacket { step: step.number }),
                 };
                 self.record_effects(node, handler, effects);
                 // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
@@ -300,11 +300,13 @@ fn fault_attributes(text: &str, event: Option<&FaultEvent>) -> Vec<Attribute> {
     attributes
 }
 
-fn node_of<N: Node>(step: &Step<'_, N>) -> Result<NodeId, TellError> {
+fn node_of<N: Node>(step: &Step<'_, N>) -> Result<NodeId, BuildSpansError> {
     match step.place {
         Place::Node(node) => Ok(node),
-        Place::Client(client) => Err(TellError::NotANode { step: step.number, place: client.to_string() }),
-        Place::Network => Err(TellError::NotANode { step: step.number, place: "the network".into() }),
+        Place::Client(client) => {
+            Err(BuildSpansError::NotANode { step: step.number, place: client.to_string() })
+        }
+        Place::Network => Err(BuildSpansError::NotANode { step: step.number, place: "the network".into() }),
     }
 }
 

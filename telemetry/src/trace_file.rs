@@ -98,7 +98,7 @@ impl Header {
 
     /// Sets the Byzantine nodes, and adds their twins to the node count.
     pub fn with_liars(self, liars: &Liars) -> Header {
-        Header { nodes: liars.places(self.nodes), liars: liars.clone(), ..self }
+        Header { nodes: liars.nodes_and_twins(self.nodes), liars: liars.clone(), ..self }
     }
 
     /// Returns the size of the cluster without twins.

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use synod_lab::{RunDefaults, raft::Raft};
 use synod_lab_checks::config;
 use synod_simulator::Fault;
-use synod_tests_child::{Program, labelled, portable};
+use synod_tests_child::{Program, lines_labelled, portable};
 
 /// Returns an empty folder of this test's own.
 fn folder(test: &str) -> PathBuf {
@@ -99,7 +99,7 @@ fn an_answer_that_no_order_explains_ends_the_run() {
 fn what_a_check_finds_can_be_replayed() {
     let dir = folder("checked");
     let (text, _) = synod(&dir, "check doomed", 1);
-    assert_snapshot!(labelled(&text, "✗"), @"✗ Two terms violated: n1 leads a third one");
+    assert_snapshot!(lines_labelled(&text, "✗"), @"✗ Two terms violated: n1 leads a third one");
     let file = "synod-out/check-doomed/doomed-one-two-terms.replay.jsonl";
     assert!(text.contains(&format!("synod-wrong replay {file}")), "{text}");
     assert_eq!(json(&dir, &format!("replay {file}"), 1)["as_told"], true);
@@ -197,7 +197,7 @@ fn a_counterexample_that_was_harmed_is_refused() {
     // An edited file is replayed with --edited.
     let (text, _) = synod(&dir, "replay edited --edited", 0);
     assert_snapshot!(text.lines().next().expect("it has the recorded verdict"), @"  when this was written: Two terms violated: n1 leads a third one");
-    assert_snapshot!(labelled(&text, "nothing"), @"nothing is violated any more");
+    assert_snapshot!(lines_labelled(&text, "nothing"), @"nothing is violated any more");
     // A size that no cluster has is refused.
     let nodes =
         replay_text.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;

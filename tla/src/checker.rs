@@ -99,7 +99,7 @@ fn fall_back_to_tlc(
         Some(Err(error)) => {
             return Err(match why {
                 // Both engines reject the module, and the built-in one may have a suggestion.
-                Unfinished::SpecError(it) if it.is_mistake => {
+                Unfinished::SpecError(it) if it.is_invalid => {
                     let why_tlc_is_missing = None;
                     it.at.invalid(format!("{}\n{error}", it.what)).error(why_tlc_is_missing)
                 }

@@ -148,11 +148,12 @@ fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<Str
         return BTreeMap::new();
     }
     let files = specs.module(model);
-    let purpose = Purpose::Trace { given: &[], wanted, keeps_source_text: false };
+    let purpose =
+        Purpose::Trace { supplied_constants: &[], extra_definitions: wanted, keeps_source_text: false };
     let translated = translate(&files.tla, &files.cfg, purpose).expect(&model.cfg);
     let mut evaluator = Evaluator::new(&translated, Budget::new(Limits::of_memory(usize::MAX)));
     translated
-        .wanted
+        .extra_definitions
         .iter()
         .filter_map(|(name, it)| Some((name.to_string(), evaluator.value(it).ok()?)))
         .collect()

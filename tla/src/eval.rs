@@ -1,7 +1,7 @@
 //! The evaluator of model checks, trace validation and mutation.
 //!
 //! The `Compiler` turns an `Expr` into closures, which run on a `Machine`. That keeps each variable and bound name in a numbered slot. A
-//! `Code` computes a value, a `Test` a Boolean, and a `Relation` enumerates the states or steps that satisfy a formula.
+//! `Code` computes a value, a `Predicate` a Boolean, and a `Relation` enumerates the states or steps that satisfy a formula.
 //!
 //! A model check must fail wherever TLC does. So an evaluation may stop as `invalid`, which TLC reports too, or as `undefined`, which
 //! leaves the verdict to TLC.
@@ -21,7 +21,7 @@ mod values;
 pub(crate) use values::check_depth;
 mod order;
 mod compile;
-pub(crate) use compile::{Code, Compiler, Test};
+pub(crate) use compile::{Code, Compiler, Predicate};
 mod memo;
 mod logic;
 mod calls;
@@ -47,7 +47,7 @@ pub(crate) struct Step {
 impl Step {
     /// Returns the action after which TLC names this step: the innermost one that only disjunctions, `\E` and definitions enclose.
     pub(crate) fn call(&self) -> Option<&Call> {
-        self.calls.iter().rfind(|it| it.is_top).or(self.calls.first())
+        self.calls.iter().rfind(|it| it.is_top_level).or(self.calls.first())
     }
 }
 
@@ -83,18 +83,18 @@ impl<'a> Evaluator<'a> {
 
     /// Compiles an expression, and evaluates it once.
     pub(crate) fn value(&mut self, expr: &Expr) -> EvalResult<Value> {
-        self.compile(|it| it.value(expr)).run(&mut self.machine)
+        self.compile(|it| it.compile_value(expr)).run(&mut self.machine)
     }
 
     pub(crate) fn holds(&mut self, formula: &Expr) -> EvalResult<bool> {
-        self.compile(|it| it.test(formula))(&mut self.machine)
+        self.compile(|it| it.compile_predicate(formula))(&mut self.machine)
     }
 
     /// Returns the successors of a state, or without one the initial states.
     pub(crate) fn states(&mut self, relation: &Relation, from: Option<&[Value]>) -> EvalResult<Vec<State>> {
         let mut all = Vec::new();
         self.machine.generate(relation, from, &mut |machine| {
-            all.push(machine.kept_state()?);
+            all.push(machine.copy_generated_state()?);
             Ok(())
         })?;
         Ok(all)
@@ -105,7 +105,10 @@ impl<'a> Evaluator<'a> {
         let mut all = Vec::new();
         let action_sites = &self.compiler.sites;
         self.machine.generate(relation, Some(from), &mut |machine| {
-            all.push(Step { state: machine.kept_state()?, calls: actions::calls(action_sites, machine) });
+            all.push(Step {
+                state: machine.copy_generated_state()?,
+                calls: actions::calls(action_sites, machine),
+            });
             Ok(())
         })?;
         Ok(all)

@@ -6,7 +6,7 @@ use crate::value::{Value, View};
 mod deserialize;
 pub(crate) use deserialize::from_value;
 pub(crate) mod read;
-pub(crate) use read::stands_for;
+pub(crate) use read::json_matches;
 
 /// Writes a value in ITF. A sequence is an array, and a model value is the string of its name.
 pub(crate) fn to_itf(value: &Value) -> Json {

@@ -42,7 +42,10 @@ mod model;
 pub use model::{Expected, Model, When};
 
 mod outcome;
-pub use outcome::{Moment, Outcome, Verdict, Violation};
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TraceState`")]
+pub use self::TraceState as Moment;
+pub use outcome::{Outcome, TraceState, Verdict, Violation};
 
 mod edit;
 pub use edit::Edit;
@@ -63,7 +66,7 @@ mod pluscal;
 
 mod report;
 #[doc(hidden)]
-pub use report::Called;
+pub use report::ActionCall;
 pub use report::{Partial, PropertyVerdict, Report, Status};
 
 mod translate;
@@ -88,7 +91,7 @@ mod follow;
 pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
 mod explain;
 mod log;
-pub use log::{LogError, LogOptions, LogReport, Misfit, validate_log};
+pub use log::{LogError, LogOptions, LogReport, RejectedLine, validate_log};
 mod tlc;
 
 #[cfg(test)]

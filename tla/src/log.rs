@@ -106,7 +106,7 @@ pub struct LogReport {
     /// The status is `NotChecked` if the log constrains nothing, or if a misfit may not be the program's fault.
     pub status: Status,
     /// The line at which validation has stopped. Only `status` says whether the program is certainly at fault.
-    pub misfit: Option<Misfit>,
+    pub misfit: Option<RejectedLine>,
     /// The number of logged steps that fit.
     pub steps: u64,
     /// The largest number of states that were possible at one line.
@@ -124,7 +124,7 @@ pub struct LogReport {
 /// The first line that the spec or one of its properties does not allow.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Misfit {
+pub struct RejectedLine {
     /// The first line of the log has the number 1.
     pub line: u64,
     /// A summary, which `details` backs with values.
@@ -188,7 +188,7 @@ impl From<SpecError> for LogError {
     fn from(spec_error: SpecError) -> Self {
         let what = format!("log validation does not support {}", spec_error.what);
         LogError::Spec(
-            if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) }.error(None),
+            if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) }.error(None),
         )
     }
 }

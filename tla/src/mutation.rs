@@ -124,7 +124,7 @@ impl Mutation {
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
             });
             let (translated, report) = checked.map_err(|why| match why {
-                Unfinished::SpecError(it) if it.is_mistake => it.error(None),
+                Unfinished::SpecError(it) if it.is_invalid => it.error(None),
                 Unfinished::SpecError(it) => {
                     refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
                 }

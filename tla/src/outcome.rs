@@ -28,12 +28,12 @@ pub struct Violation {
     /// The invariant or property. `None` if an older TLC found a temporal property violated, and the model has several.
     pub property: Option<String>,
     /// The counterexample, from an initial state to the violating one. For a liveness property, its end repeats forever.
-    pub story: Vec<Moment>,
+    pub story: Vec<TraceState>,
 }
 
 /// A state, and the action that led to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Moment {
+pub struct TraceState {
     /// `None` for the initial state.
     pub action: Option<String>,
     /// Each variable with its value, in TLA+ syntax.

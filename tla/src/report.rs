@@ -2,7 +2,7 @@
 use serde_json::{Value as Json, json};
 
 use crate::{
-    Engine, Moment, Outcome, Refusal, Verdict, Violation, cfg,
+    Engine, Outcome, Refusal, TraceState, Verdict, Violation, cfg,
     eval::{Call, Step},
     json::to_plain,
     tlc::parse_value,
@@ -29,7 +29,7 @@ pub struct Report {
     pub arguments: Vec<Option<Vec<String>>>,
     /// For each state of the counterexample, the definitions that the step to it passed through, the outermost first.
     #[doc(hidden)]
-    pub calls: Vec<Vec<Called>>,
+    pub calls: Vec<Vec<ActionCall>>,
     /// Warnings about the model, such as TLC's.
     pub warnings: Vec<String>,
     /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or `Assert` that failed.
@@ -50,23 +50,23 @@ pub struct Report {
 /// A definition that a step satisfies, with its arguments in TLA+ syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Called {
+pub struct ActionCall {
     /// The operator's name, without arguments.
     pub name: String,
     /// `None` if the engine does not know them.
     pub arguments: Option<Vec<String>>,
 }
 
-impl Called {
-    pub(crate) fn new(model: &TranslatedModel, call: &Call) -> Called {
-        Called {
+impl ActionCall {
+    pub(crate) fn new(model: &TranslatedModel, call: &Call) -> ActionCall {
+        ActionCall {
             name: model.actions[call.action].name.clone().unwrap_or_default(),
             arguments: call.arguments.as_ref().map(|all| all.iter().map(Value::to_string).collect()),
         }
     }
 
-    pub(crate) fn all(model: &TranslatedModel, step: &Step) -> Vec<Called> {
-        step.calls.iter().map(|it| Called::new(model, it)).collect()
+    pub(crate) fn all(model: &TranslatedModel, step: &Step) -> Vec<ActionCall> {
+        step.calls.iter().map(|it| ActionCall::new(model, it)).collect()
     }
 }
 
@@ -136,8 +136,8 @@ impl Report {
         let value = |text: &String| parse_value(text).map_or(Json::Null, |it| to_plain(&it));
         let args =
             |all: &Option<Vec<String>>| all.as_ref().map(|all| all.iter().map(value).collect::<Json>());
-        let call = |it: &Called| json!({ "action": it.name, "args": args(&it.arguments) });
-        let entry = |(index, Moment { action, state }): (usize, &Moment)| {
+        let call = |it: &ActionCall| json!({ "action": it.name, "args": args(&it.arguments) });
+        let entry = |(index, TraceState { action, state }): (usize, &TraceState)| {
             json!({
                 "action": action,
                 "args": self.arguments.get(index).and_then(args),

@@ -18,11 +18,11 @@ use std::{
 };
 
 use crate::{
-    Engine, Moment, Outcome, Report, Verdict, Violation,
+    Engine, Outcome, Report, TraceState, Verdict, Violation,
     eval::{Budget, EvalResult, Limit, Limits, State, Stop, invalid, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
-    report::{Called, not_checked},
+    report::{ActionCall, not_checked},
     store::{Rows, Store, row_bytes},
     translate::{Location, SpecError, TranslatedModel},
 };
@@ -89,7 +89,6 @@ impl SharedSearch<'_> {
 
 struct Search<'s, 'a> {
     shared: &'a SharedSearch<'a>,
-    /// The workers. `pool.own` is that of the calling thread.
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
@@ -127,7 +126,7 @@ pub(crate) fn search(
             printed: Vec::new(),
         };
         let report = search.run()?;
-        let work = search.pool.own.evaluator.machine.meter.work;
+        let work = search.pool.local_worker.evaluator.machine.meter.work;
         Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
     })
 }
@@ -142,8 +141,8 @@ impl Search<'_, '_> {
     fn run(&mut self) -> Result<Report, Unfinished> {
         let model = self.shared.model;
         for (at, assumption) in &model.assumptions {
-            let holds = self.pool.own.evaluator.holds(assumption);
-            self.printed.clone_from(&self.pool.own.evaluator.machine.printed);
+            let holds = self.pool.local_worker.evaluator.holds(assumption);
+            self.printed.clone_from(&self.pool.local_worker.evaluator.machine.printed);
             let module = Path::new(&*at.file).file_stem().unwrap_or_default().display();
             let cause = match holds {
                 Ok(true) => continue,
@@ -160,7 +159,7 @@ impl Search<'_, '_> {
     fn explore(&mut self) -> Result<(), Failure> {
         let SharedSearch { model, budget, .. } = self.shared;
         // The successors of `None` are the initial states.
-        let initial = self.pool.own.expand(iter::once(None));
+        let initial = self.pool.local_worker.expand(iter::once(None));
         self.admit(vec![initial])?;
         self.graph.initial = self.parents.len();
         // The TLA+ Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
@@ -281,7 +280,7 @@ impl Search<'_, '_> {
         report.warnings.extend(self.why_all_excluded());
         let has_fired: Vec<_> =
             self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
-        let sites = &self.pool.own.evaluator.compiler.sites;
+        let sites = &self.pool.local_worker.evaluator.compiler.sites;
         report.never_fired =
             (!self.parents.is_empty()).then(|| never_fired(sites, &has_fired, &model.actions));
         Ok(report)
@@ -328,7 +327,7 @@ impl Search<'_, '_> {
     /// Reports a counterexample. The search keeps no actions, so each step is generated again to find its action and arguments.
     fn violation(&mut self, property: &str, path: &[usize], last: Option<Vec<u32>>) -> Report {
         let model = self.shared.model;
-        let Worker { evaluator, codec, formulas, .. } = &mut self.pool.own;
+        let Worker { evaluator, codec, formulas, .. } = &mut self.pool.local_worker;
         let table = self.shared.states();
         let rows = path.iter().map(|it| table.get(*it)).chain(last.as_deref());
         let states: Vec<State> = rows.map(|row| codec.decode_row(row)).collect();
@@ -337,8 +336,8 @@ impl Search<'_, '_> {
             steps.into_iter().find(|it| it.state == states[index])
         };
         let steps: Vec<_> = (0..states.len()).map(step).collect();
-        let step_calls = || steps.iter().map(|it| Some(Called::new(model, it.as_ref()?.call()?)));
-        let trace_state = |(state, call): (&State, Option<Called>)| Moment {
+        let step_calls = || steps.iter().map(|it| Some(ActionCall::new(model, it.as_ref()?.call()?)));
+        let trace_state = |(state, call): (&State, Option<ActionCall>)| TraceState {
             action: call.map(|it| it.name),
             state: iter::zip(&model.spec.vars, state)
                 .map(|(name, it)| (name.to_string(), it.to_string()))
@@ -347,7 +346,7 @@ impl Search<'_, '_> {
         let trace = iter::zip(&states, step_calls()).map(trace_state).collect();
         let arguments = step_calls().map(|it| it?.arguments).collect();
         let calls =
-            steps.iter().map(|it| it.iter().flat_map(|it| Called::all(model, it)).collect()).collect();
+            steps.iter().map(|it| it.iter().flat_map(|it| ActionCall::all(model, it)).collect()).collect();
         let verdict = Verdict::Violated(Violation { property: Some(property.into()), story: trace });
         Report { arguments, calls, ..self.report(verdict, states.len()) }
     }

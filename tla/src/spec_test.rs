@@ -13,7 +13,7 @@ use crate::{
     store::Store,
     translate::{Purpose, translate, with_a_deep_stack},
 };
-use driver::DriverSubject;
+use driver::DrivenSystem;
 use graph::Graph;
 use traces::TraceWriter;
 use walk::{Halt, Walk};
@@ -153,10 +153,10 @@ impl SpecTest {
         new_driver: impl FnMut(&Step) -> Result<D, DriverError> + Send,
     ) -> Result<Coverage, TestError> {
         self.with_graph(|graph| {
-            let mut subject = DriverSubject::new(new_driver, &graph.model.spec.vars);
-            let mut walk = Walk::new(graph, &mut subject, self);
+            let mut system = DrivenSystem::new(new_driver, &graph.model.spec.vars);
+            let mut walk = Walk::new(graph, &mut system, self);
             match walk.run() {
-                Ok(coverage) => Ok(subject.with_unobserved_variables(coverage)),
+                Ok(coverage) => Ok(system.with_unobserved_variables(coverage)),
                 Err(Halt::Error(error)) => Err(error),
                 Err(Halt::Deviation(deviation)) => Err(TestError::Mismatch(walk.mismatch(deviation)?.into())),
             }

@@ -21,7 +21,7 @@ mod scope;
 mod instances;
 mod unknown;
 mod levels;
-mod kinds;
+mod types;
 mod ranks;
 pub(crate) use ranks::Ranks;
 mod build;
@@ -53,9 +53,9 @@ pub(crate) enum Purpose<'a> {
     /// Trace validation. Numbers have 64 bits, and values of different types are unequal.
     Trace {
         /// The constants whose values the caller puts into the engine's environment.
-        given: &'a [&'a str],
+        supplied_constants: &'a [&'a str],
         /// Further definitions to translate, if the module defines them.
-        wanted: &'a [&'a str],
+        extra_definitions: &'a [&'a str],
         /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
         keeps_source_text: bool,
     },
@@ -109,7 +109,7 @@ pub(crate) struct TranslatedModel {
     pub(crate) spec: Spec,
     pub(crate) is_model_check: bool,
     /// The definitions that [`Purpose::Trace`] asked for.
-    pub(crate) wanted: BTreeMap<Name, Expr>,
+    pub(crate) extra_definitions: BTreeMap<Name, Expr>,
     /// Whether the cfg has a `SYMMETRY` or a `VIEW`, with which TLC explores fewer states.
     pub(crate) has_reduction: bool,
     pub(crate) assumptions: Vec<(Location, Expr)>,
@@ -131,7 +131,7 @@ pub(crate) struct TranslatedModel {
     /// TLC's order of strings and model values, which decides a `CHOOSE`.
     pub(crate) ranks: Ranks,
     /// Whether values of different types may meet, so that the search must check each comparison.
-    pub(crate) mixes_kinds: bool,
+    pub(crate) mixes_types: bool,
     /// The place of the SPECIFICATION or INIT.
     pub(crate) at: Location,
 }
@@ -141,7 +141,7 @@ impl TranslatedModel {
         TranslatedModel {
             spec: Spec { vars, ..Spec::default() },
             is_model_check: purpose.is_model_check(),
-            wanted: BTreeMap::new(),
+            extra_definitions: BTreeMap::new(),
             has_reduction: false,
             assumptions: Vec::new(),
             constraints: Vec::new(),
@@ -154,7 +154,7 @@ impl TranslatedModel {
             properties_using_actions: Vec::new(),
             places: BTreeMap::new(),
             ranks: Ranks::default(),
-            mixes_kinds: false,
+            mixes_types: false,
             at: at.clone(),
         }
     }
@@ -189,17 +189,19 @@ pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
     let done = thread::scope(|scope| {
         thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).ok()?.join().ok()
     });
-    done.unwrap_or_else(|| Err(head_of(module).unsupported("this module: the engine failed on it").into()))
+    done.unwrap_or_else(|| {
+        Err(first_line_of(module).unsupported("this module: the engine failed on it").into())
+    })
 }
 
 /// Returns the first line of a file, as the place of an error about the whole file.
-pub(crate) fn head_of(file: &Path) -> Location {
+pub(crate) fn first_line_of(file: &Path) -> Location {
     Location { file: file.display().to_string().into(), line: 1 }
 }
 
 /// Returns the name and the text of a file.
 fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
-    let at = head_of(path);
+    let at = first_line_of(path);
     let bytes =
         fs::read(path).map_err(|error| at.unsupported(format!("a file that cannot be read ({error})")))?;
     if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {

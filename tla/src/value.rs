@@ -32,8 +32,8 @@ struct Node {
     data: Data,
     /// The number of this value in the store of its search, once that is known.
     stored_as: Cell<Option<u32>>,
-    /// The results of [`Value::parts`] and [`Value::depth`], or 0 before the first call.
-    parts: Cell<u32>,
+    /// The results of [`Value::nested_count`] and [`Value::depth`], or 0 before the first call.
+    nested_count: Cell<u32>,
     depth: Cell<u32>,
 }
 
@@ -145,7 +145,7 @@ impl Value {
             Data::Tuple(items) => of_items(4, items),
             Data::Function(keys, values) => of_items(keys.digest(), values),
         };
-        let node = Node { data, stored_as: Cell::new(None), parts: Cell::new(0), depth: Cell::new(0) };
+        let node = Node { data, stored_as: Cell::new(None), nested_count: Cell::new(0), depth: Cell::new(0) };
         Value { word: hash as i64, node: Some(Rc::new(node)) }
     }
 
@@ -272,12 +272,13 @@ impl Value {
     }
 
     /// Counts this value and all values nested in it, whether they are shared or not.
-    pub(crate) fn parts(&self) -> u32 {
+    pub(crate) fn nested_count(&self) -> u32 {
         let Some(node) = &self.node else { return 1 };
-        if node.parts.get() == 0 {
-            node.parts.set(self.items().iter().fold(1, |sum, it| it.parts().saturating_add(sum)));
+        if node.nested_count.get() == 0 {
+            node.nested_count
+                .set(self.items().iter().fold(1, |sum, it| it.nested_count().saturating_add(sum)));
         }
-        node.parts.get()
+        node.nested_count.get()
     }
 
     /// Returns the length of the longest chain of nested nodes.

@@ -6,7 +6,7 @@ use std::{cell::RefCell, time::Duration};
 
 use criterion::{Criterion, Throughput::Elements};
 use synod_atomic_commit::{Key, MicroOp, Response, Transaction, two_phase::TwoPhase};
-use synod_lab_core::{Simulated, Subject, simulation, verdict::Ended};
+use synod_lab_core::{Simulated, Subject, simulation, verdict::RunResult};
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 use synod_protocol::{ClientId, Node, NodeId, Observer, Recording};
 use synod_raft_lab::raft::FullRaft;
@@ -99,7 +99,7 @@ fn seeds<A: Simulated>(group: &mut Group<'_>) {
     // Taking one field in a constant keeps the subject's other functions out of the build.
     let seed = const { Subject::of::<A>().seed };
     let run = |number| seed(&swarm::<A>(number), None).expect("the configuration is valid").0;
-    let check = |runs: Vec<Ended>| {
+    let check = |runs: Vec<RunResult>| {
         runs.iter().for_each(|run| assert_eq!(run.violation, None));
         assert!(runs.iter().any(|run| run.counts.crashes > 0), "faults were injected");
         assert!(runs.iter().map(|run| run.counts.ok).sum::<u64>() > 20 * SEEDS, "calls were answered");

@@ -1,7 +1,7 @@
 //! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes puts that the tail has
 //! acknowledged, or for a user's state machine, a snapshot.
 //!
-//! `Salvaged` is a store that was read from a data folder. It comes with a `Seed` function, which writes the first records of each node
+//! `SalvagedData` is a store that was read from a data folder. It comes with a function that writes the first records of each node
 //! of the new cluster from batches of numbered puts.
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{Salvage, Salvaged, salvage};
+use synod_runtime_driver::{Salvage, SalvagedData, salvage};
 
 use crate::{
     chain::{Chain, ChainNode},
@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// CRAQ has the same log.
-pub(crate) const CHAIN: Restorable = Restorable { read: puts::read::<Command>, salvage: reader };
+pub(crate) const CHAIN: Restorable = Restorable { read: puts::read_request_json::<Command>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
     salvage::<ChainNode>(Chain::config(2), read_chain)
@@ -36,7 +36,7 @@ const UNFINISHED: &str =
     "its server was joining the chain, and has only some of the keys; take another folder";
 
 /// Reads the store of a server, and refuses a master.
-pub fn read_chain(durable: Persistent<Store>) -> Result<Salvaged, String> {
+pub fn read_chain(durable: Persistent<Store>) -> Result<SalvagedData, String> {
     refuse_master(&durable)?;
     read(durable, |settings, id, batches, records| {
         let config = node_config_from_json::<Chain>(settings);
@@ -60,7 +60,7 @@ pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     }
 }
 
-fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<Salvaged, String> {
+fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<SalvagedData, String> {
     refuse_master(&durable)?;
     let position = apply_all(&mut durable)?;
     let state = durable.replicated.state_machine().clone();
@@ -79,7 +79,7 @@ fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<Salvaged, Str
 }
 
 /// Returns the store after all of this server's updates.
-pub fn read(mut durable: Persistent<Store>, seed: puts::Seed) -> Result<Salvaged, String> {
+pub fn read(mut durable: Persistent<Store>, seed: puts::WriteFirstRecords) -> Result<SalvagedData, String> {
     let position = apply_all(&mut durable)?;
     Ok(puts::salvaged(durable.replicated.state_machine(), position, seed))
 }

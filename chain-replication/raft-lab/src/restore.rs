@@ -8,21 +8,22 @@ use synod_kv::Command;
 use synod_lab_core::restore::{Restorable, puts};
 use synod_protocol::Algorithm;
 use synod_raft_lab::restore as raft;
-use synod_runtime_driver::{Salvage, Salvaged, salvage};
+use synod_runtime_driver::{Salvage, SalvagedData, salvage};
 
 use crate::{
     chain_raft::{self, ChainRaft, ChainRaftNode, Disk},
     subject::node_config_from_json,
 };
 
-pub(crate) const CHAIN_RAFT: Restorable = Restorable { read: puts::read::<Command>, salvage: reader };
+pub(crate) const CHAIN_RAFT: Restorable =
+    Restorable { read: puts::read_request_json::<Command>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
     salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft)
 }
 
 /// Reads the store of a server, and refuses a master.
-pub fn read_chain_raft(disk: Disk) -> Result<Salvaged, String> {
+pub fn read_chain_raft(disk: Disk) -> Result<SalvagedData, String> {
     if disk.chain == Persistent::default() {
         return Err(OF_A_MASTER.into());
     }

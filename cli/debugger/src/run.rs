@@ -1,11 +1,11 @@
 //! A cluster under the debugger's clock, which turns commands into actions.
 //!
 //! A command is the user's input, such as `step`. An action is one JSON line of a replay file, such as a delivery or a crash. Each action
-//! adds steps to the trace, which the `Camera` records for the timeline. A caption is the timeline's sentence about a notable step.
+//! adds steps to the trace, which the `FilmBuilder` records for the timeline. A caption is the timeline's sentence about a notable step.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
-use synod_film::Camera;
+use synod_film::FilmBuilder;
 use synod_lab_core::{
     Counterexample, Subject,
     counterexample::actions::{Line, time_of},
@@ -43,7 +43,7 @@ pub(crate) struct Run {
     pub subject: &'static Subject,
     pub nodes: u32,
     pub cluster: Box<dyn live::Cluster>,
-    pub camera: Camera,
+    pub film_builder: FilmBuilder,
     pub clock: Clock,
     pub actions: Vec<Line>,
     /// The links that are cut, each with the smaller id first.
@@ -70,7 +70,7 @@ impl Run {
             subject,
             nodes: opened.places(),
             cluster: live::boot(subject, opened),
-            camera: Camera::interpreted(subject.interpreter),
+            film_builder: FilmBuilder::interpreted(subject.interpreter),
             clock: Clock { seed: opened.seed.unwrap_or(1), ..Clock::default() },
             actions: Vec::new(),
             cuts: BTreeSet::new(),
@@ -176,7 +176,7 @@ impl Run {
 
     /// Counts the events that have a caption.
     pub(crate) fn notable(&self) -> usize {
-        self.camera.captions() + self.answers
+        self.film_builder.captions() + self.answers
     }
 
     /// Executes a line of a replay file at the time that it has, unless that is over.
@@ -226,7 +226,7 @@ impl Run {
 
     /// Brings the timeline and the clock up to date with the cluster.
     fn follow(&mut self) {
-        self.steps = self.cluster.record(&mut self.camera);
+        self.steps = self.cluster.record(&mut self.film_builder);
         self.clock.follow(&*self.cluster);
     }
 

@@ -1,6 +1,6 @@
 //! Answers the page's requests for a session's state, its timeline and its exports.
 //!
-//! A `Film` is the data of the HTML timeline, which the run's `camera` records step by step.
+//! A `Film` is the data of the HTML timeline, which the run's `film_builder` records step by step.
 use serde_json::{Value as Json, json};
 use synod_film::Film;
 use synod_lab_core::stage::{in_words, settings, typed_request};
@@ -44,8 +44,8 @@ impl Session {
     }
 
     pub fn film(&mut self) -> Option<Film> {
-        let Run { camera, cluster, cut_off, .. } = &mut self.run;
-        let film = camera.so_far()?.with_verdicts(&cluster.verdicts());
+        let Run { film_builder, cluster, cut_off, .. } = &mut self.run;
+        let film = film_builder.so_far()?.with_verdicts(&cluster.verdicts());
         let film = cluster.shown_violation().into_iter().fold(film, Film::violated);
         Some(cut_off.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes)))
     }

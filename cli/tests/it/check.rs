@@ -1,7 +1,7 @@
 //! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the lab crates.)
 //!
 //! The command is the model checker. A scope is a named starting state with bounds, and its budget limits the crashes, timeouts and so on
-//! along one path. `labelled` picks the line of the output that starts with a label.
+//! along one path. `lines_labelled` picks the line of the output that starts with a label.
 //!
 //! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
 //! 3 for no verdict.
@@ -14,7 +14,7 @@ use std::{
 
 use insta::assert_snapshot;
 use serde_json::Value;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, has, has_all, json_of, prints, program, stderr, stderr_of, stdout, synod};
 
@@ -34,7 +34,7 @@ fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
     let json = json_of(&exits(&folder, "check raft --scope boot --max-states 100 --json", 3));
     assert_eq!((&json["verdict"], &json["exhausted"]), (&Value::from("inconclusive"), &Value::from(false)));
     let cut = stdout(&synod(&folder, "check raft --scope boot --max-states 100"));
-    assert_snapshot!([labelled(&cut, "covered"), labelled(&cut, "?")].join("\n"), @"
+    assert_snapshot!([lines_labelled(&cut, "covered"), lines_labelled(&cut, "?")].join("\n"), @"
     covered    every path of up to 3 actions
     ? search incomplete: no violation in the explored states
     ");
@@ -100,9 +100,9 @@ fn a_scope_without_calls_names_one_that_has_some() {
     let folder = folder("check-next");
     let output = exits(&folder, "check raft --budget crashes=0,requests=1", 0);
     let text = stdout(&output);
-    assert_snapshot!(labelled(&text, "bounds"), @"bounds     3 nodes, after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
-    assert_snapshot!(labelled(&text, "next"), @"next       synod check raft --scope replication (two calls of a client under one leader)");
-    assert_snapshot!(labelled(&stderr(&output), "warning:"), @"warning: --budget crashes=0,requests=1: clients have no calls to make in the scope small; in --scope replication, they have 2");
+    assert_snapshot!(lines_labelled(&text, "bounds"), @"bounds     3 nodes, after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
+    assert_snapshot!(lines_labelled(&text, "next"), @"next       synod check raft --scope replication (two calls of a client under one leader)");
+    assert_snapshot!(lines_labelled(&stderr(&output), "warning:"), @"warning: --budget crashes=0,requests=1: clients have no calls to make in the scope small; in --scope replication, they have 2");
     let output = synod(&folder, "check raft --scope large --budget requests=2 --max-states 10");
     assert!(!stderr(&output).contains("warning"), "{}", stderr(&output));
     let last = synod(&folder, "check broadcast --scope crash");
@@ -128,7 +128,7 @@ fn bad_input_is_refused() {
         "check raft --explore nowhere",
         "check raft --explore 127.0.0.1:0 --json",
     ] {
-        messages.push(labelled(&stderr_of(&folder, line, 2), "error:"));
+        messages.push(lines_labelled(&stderr_of(&folder, line, 2), "error:"));
     }
     assert_snapshot!(messages.join("\n"), @"
     error: --show a-leader-is-lost: the scope boot has no such event: its events are a-node-crashed, a-crash-lost-a-record, a-node-came-back, a-leader-is-elected, another-leader-takes-over, two-candidates-stand-in-one-term, a-command-is-committed, an-entry-of-an-earlier-term-is-committed, a-conflicting-entry-is-cut, a-read-is-answered-without-the-log, a-call-that-took-effect-comes-again, a-leader-hears-of-a-later-term, a-snapshot-is-installed, a-change-of-members-is-committed, a-leader-is-elected-in-joint-consensus, a-follower-answers-a-read

@@ -7,7 +7,7 @@
 use std::path::PathBuf;
 
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{copy, exits, folder, json_of, own, prints};
 
@@ -46,7 +46,7 @@ fn counterexamples_of_version_0_1_end_as_they_did() {
 fn tallies_of_version_0_1_add_up() {
     let dir = files("compat-merge");
     let merged = prints(&dir, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);
-    assert_snapshot!(labelled(&merged, "seeds"), @"seeds        200 of 200, 0 violated, 0 undecided");
+    assert_snapshot!(lines_labelled(&merged, "seeds"), @"seeds        200 of 200, 0 violated, 0 undecided");
     assert!(
         merged.lines().map(|line| line.split(' ').next()).take(2).eq(["seeds", "simulated"].map(Some)),
         "{merged}"
@@ -54,8 +54,8 @@ fn tallies_of_version_0_1_add_up() {
     let document = json_of(&exits(&dir, "sweep --json --merge sweep-0-of-2.json sweep-1-of-2.json", 0));
     assert_eq!(document["hashes"], "8de32047b366dbc6");
     let violated = prints(&dir, "sweep --merge 3pc.sweep.json", 1);
-    assert_snapshot!(labelled(&violated, "✗"), @"✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit");
-    assert_snapshot!(labelled(&violated, "seeds"), @"seeds        3 of 300, 1 violated, 0 undecided");
+    assert_snapshot!(lines_labelled(&violated, "✗"), @"✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit");
+    assert_snapshot!(lines_labelled(&violated, "seeds"), @"seeds        3 of 300, 1 violated, 0 undecided");
 }
 
 #[test]

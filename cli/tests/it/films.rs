@@ -7,7 +7,7 @@
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, names_in, prints, read_file, stderr, stderr_of, synod, write_file};
 
@@ -62,7 +62,7 @@ fn every_verb_that_finds_something_films_it() {
 fn without_a_violation_there_is_no_film_of_one() {
     let dir = folder("no-film");
     let output = synod(&dir, "sweep raft --seeds 0..1 --html sweep.html");
-    assert_snapshot!(labelled(&stderr(&output), "--html:"), @"--html: nothing is violated, so no timeline was written; `synod run --html` makes one of any run");
+    assert_snapshot!(lines_labelled(&stderr(&output), "--html:"), @"--html: nothing is violated, so no timeline was written; `synod run --html` makes one of any run");
     assert!(!dir.join("sweep.html").exists());
 }
 
@@ -80,7 +80,7 @@ fn a_model_that_breaks_has_a_film() {
         &[">StartElection<", ">BecomeLeader<", ">RequestVote<", ">shared<", "leader · term 2"],
     );
     let output = synod(&dir, "spec paxos --cfg live --html none.html");
-    assert_snapshot!(labelled(&stderr(&output), "--html:"), @"--html: no model has a counterexample, so no timeline was written; name one that has with --cfg, such as wit_… or bug_…");
+    assert_snapshot!(lines_labelled(&stderr(&output), "--html:"), @"--html: no model has a counterexample, so no timeline was written; name one that has with --cfg, such as wit_… or bug_…");
     assert!(!dir.join("none.html").exists());
 }
 

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
 use serde_json::{Value, json};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{copy, folder, json_of, own, read_file, stderr_of, stdout, synod, usage_errors, write_file};
 
@@ -182,7 +182,7 @@ fn pi_says_when_open_channels_are_why_there_is_no_deadlock() {
         agent System = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<gb,pb,ga,pa>
         agent Closed = (^g,p)(g.p | 'g.'p)";
     write_file(&dir, "l.pi", agents);
-    assert_snapshot!(labelled(&stdout(&synod(&dir, "pi l.pi System")), "✓"), @"✓ deadlock-free  yes, but only if the environment uses the open channels");
+    assert_snapshot!(lines_labelled(&stdout(&synod(&dir, "pi l.pi System")), "✓"), @"✓ deadlock-free  yes, but only if the environment uses the open channels");
     let (exit, json) = report(&dir, "pi l.pi System");
     assert_eq!((exit, &json["restricted"]["open_channels"]), (0, &json!(["ga", "gb", "pa", "pb"])));
     assert_eq!(json["restricted"]["deadlock"]["moves"].as_array().map(Vec::len), Some(2));

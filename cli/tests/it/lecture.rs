@@ -9,7 +9,7 @@ use std::fs;
 use insta::assert_snapshot;
 use synod_lab::ALGORITHMS;
 use synod_telemetry::trace_file::Reader;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{again, folder, has, report, stderr, stderr_of, stdout, synod, write_file};
 
@@ -74,7 +74,7 @@ fn what_cannot_be_continued_says_what_can() {
         "play raft --step 1",
         "run raft --lecture --swarm",
     ] {
-        messages.push(labelled(&stderr_of(&dir, line, 2), "error:"));
+        messages.push(lines_labelled(&stderr_of(&dir, line, 2), "error:"));
     }
     assert_snapshot!(messages.join("\n"), @r#"
     error: film.html: say from which step of this run to continue, as in --step 120; the timeline's button "continue from here" shows the command

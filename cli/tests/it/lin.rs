@@ -5,7 +5,7 @@
 use std::{fs, io::Write};
 
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     exits, fails, folder, has, json_of, output_of, prints, program, read_file, stderr, stderr_of, stdout,
@@ -93,7 +93,7 @@ fn a_counter_gets_a_hint() {
         let [one, two] = numbers;
         let rows = format!("a,incr,{one},1,2\nb,incr,{two},3,4\nb,read,{found},5,6\n");
         write_file(&dir, "c.csv", format!("client,op,{header},start,end\n{rows}"));
-        labelled(&prints(&dir, "lin c.csv", 1), "c.csv:")
+        lines_labelled(&prints(&dir, "lin c.csv", 1), "c.csv:")
     };
     assert_snapshot!(verdict("output", [8, 9], 9), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 8, but no operation called by then explains that result; if it starts at 7, pass --initial 7");
     assert_snapshot!(verdict("output", [0, 1], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 0, but no operation called by then explains that result; if increments return the previous value, pass --operation inc=fetch-add");
@@ -280,8 +280,8 @@ fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
     write_sequential_history(&dir.join("reentrant"), &[taken, taken, stolen]);
     write_sequential_history(&dir.join("neither"), &[taken, stolen, kept]);
     let output_for = |file| stdout(&synod(&dir, &format!("lin {file}")));
-    assert_snapshot!(labelled(&output_for("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
-    assert_snapshot!(labelled(&output_for("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
+    assert_snapshot!(lines_labelled(&output_for("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
+    assert_snapshot!(lines_labelled(&output_for("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
     assert!(!output_for("neither").contains("--model"), "{}", output_for("neither"));
 }
 

@@ -1,6 +1,6 @@
 //! The liveness verdict accuses no correct algorithm, and explains settings that make progress impossible.
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, json_of, prints, report, stderr_of};
 
@@ -32,14 +32,14 @@ fn drawn_timeouts_follow_a_slow_network() {
 #[ignore = "slow"]
 fn a_timeout_that_is_shorter_than_the_round_trip_is_named() {
     let run = "run raft --seed 1 --files none --faults none --ops 20 --sim-time 1s --set network.delay=200ms..400ms";
-    assert_snapshot!(labelled(&prints(&folder("long-delay"), run, 1), "✗"), @"✗ liveness         n1 n2 n4 were up and connected, but only 0 of 10 operations succeeded in 220s: c3 got no response to put 2 3000001; 7 other calls are also unanswered; a round trip takes 400ms..800ms, which can outlast node.election_timeout (150ms..300ms), node.heartbeat_interval (50ms), client.try_for (400ms)");
+    assert_snapshot!(lines_labelled(&prints(&folder("long-delay"), run, 1), "✗"), @"✗ liveness         n1 n2 n4 were up and connected, but only 0 of 10 operations succeeded in 220s: c3 got no response to put 2 3000001; 7 other calls are also unanswered; a round trip takes 400ms..800ms, which can outlast node.election_timeout (150ms..300ms), node.heartbeat_interval (50ms), client.try_for (400ms)");
 }
 
 #[test]
 fn a_sweep_says_when_it_skips_the_untimed_runs() {
     let dir = folder("untimed-skipped");
     let note = |options: &str| {
-        labelled(&stderr_of(&dir, &format!("sweep paxos --seeds 0..2 {options}"), 0), "note:")
+        lines_labelled(&stderr_of(&dir, &format!("sweep paxos --seeds 0..2 {options}"), 0), "note:")
     };
     assert_eq!(note("--set nodes=3 --set liveness.operations=0"), "");
     assert_snapshot!([note("--faults crash"), note("--set clients=2")].join("\n"), @"

@@ -5,7 +5,7 @@
 use std::fs;
 
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, json_of, prints, program, read_file, stderr, stderr_of, write_file};
 
@@ -22,7 +22,7 @@ fn words_are_counted_though_workers_are_killed() {
     let counts = read_file(&dir, "counts/part-00000");
     assert_eq!(counts, "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n");
 
-    assert_snapshot!(labelled(&prints(&dir, "mapreduce grep --pattern to texts --out found", 0), "input"), @"input     4 lines");
+    assert_snapshot!(lines_labelled(&prints(&dir, "mapreduce grep --pattern to texts --out found", 0), "input"), @"input     4 lines");
     assert_eq!(fs::read(dir.join("found/part-00000")).expect("it is there"), b"to be or\nnot to be\n");
 }
 

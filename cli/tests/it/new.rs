@@ -4,7 +4,7 @@
 use std::{collections::BTreeSet, fs, path::Path};
 
 use insta::assert_snapshot;
-use synod_tests_child::{Program, labelled, redacted};
+use synod_tests_child::{Program, lines_labelled, redacted};
 
 use crate::{
     exits, folder, has, has_all, names_in, own, prints, program, read_file, stderr, stdout, synod,
@@ -150,7 +150,7 @@ fn credentials_get_a_warning_and_are_not_printed() {
         let printed = prints(&dir, &format!("new a --git {given} --rev v1"), 0);
         assert!(!printed.contains("secret"), "{printed}");
         insta::allow_duplicates! {
-            assert_snapshot!(labelled(&printed, "warning:"), @"warning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper");
+            assert_snapshot!(lines_labelled(&printed, "warning:"), @"warning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper");
         }
         has(&read_file(&dir, "a/Cargo.toml"), &format!("\nsynod = {{ git = \"{given}\", rev = \"v1\" }}\n"));
     }
@@ -207,7 +207,7 @@ fn a_class_is_not_graded_halfway_if_a_compiler_is_missing() {
     exits(&dir, "lab start open-broadcast ann --language go", 0);
     let output = program(&dir, "lab grade ann").env("PATH", "").output();
     assert_eq!(output.status.code(), Some(10), "{}", stderr(&output));
-    assert_snapshot!(labelled(&stderr(&output), "error:"), @"error: ann: nothing was graded, because this submission needs go: this program was not found; a node in Go needs Go on the PATH");
+    assert_snapshot!(lines_labelled(&stderr(&output), "error:"), @"error: ann: nothing was graded, because this submission needs go: this program was not found; a node in Go needs Go on the PATH");
 }
 
 #[test]

@@ -8,7 +8,7 @@
 use std::fs;
 
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     exits, folder, has, has_all, json_of, prints, stderr, stderr_of, stdout, synod, usage_errors, write_file,
@@ -37,7 +37,7 @@ fn what_could_not_be_judged_is_no_success() {
     write_file(&dir, "s.toml", rule);
     let options = "--scenario s.toml --set disk.damaged_at_most=5";
     let run = exits(&dir, &format!("run raft --seed 1 --sim-time 5s --files none {options}"), 3);
-    assert_snapshot!(labelled(&stdout(&run), "?"), @"? liveness         not checked: 2 nodes failed permanently, which is more than the cluster tolerates");
+    assert_snapshot!(lines_labelled(&stdout(&run), "?"), @"? liveness         not checked: 2 nodes failed permanently, which is more than the cluster tolerates");
     exits(&dir, &format!("sweep raft --seeds 0..8 {options}"), 3);
     // This cluster loses only as many as it tolerates.
     exits(&dir, "run raft --seed 1 --sim-time 5s --scenario s.toml --files none", 0);
@@ -95,7 +95,7 @@ fn damage_that_hits_no_disk_gets_a_warning() {
         "sweep 2pc --seeds 0..2 --faults bit-rot",
         "sweep 2pc --seeds 0..2 --scenario s.toml",
     ] {
-        warnings.push(labelled(&stderr_of(&dir, line, 0), "warning:"));
+        warnings.push(lines_labelled(&stderr_of(&dir, line, 0), "warning:"));
     }
     assert_snapshot!(warnings.join("\n"), @"
     warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
@@ -157,5 +157,5 @@ fn a_sweep_with_too_few_nodes_is_refused() {
 #[test]
 fn a_part_without_seeds_says_so_and_holds() {
     let output = exits(&folder("no-seeds"), "sweep raft --seeds 0..3 --shard 5/8", 0);
-    assert_snapshot!(labelled(&stderr(&output), "warning:"), @"warning: this shard has no seeds, because there are fewer seeds than shards");
+    assert_snapshot!(lines_labelled(&stderr(&output), "warning:"), @"warning: this shard has no seeds, because there are fewer seeds than shards");
 }

@@ -12,7 +12,7 @@ use std::{
 
 use insta::assert_snapshot;
 use serde_json::Value;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{SHORT, exits, folder, has, json_of, prints, program, read_file, stderr, stdout};
 
@@ -67,7 +67,7 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     let (address, received) = collector();
     let output =
         exits(&folder("otlp"), &format!("{SHORT} --files none --otlp http://{address}/v1/traces"), 0);
-    assert_snapshot!(labelled(&stderr(&output), "warning:").replace(&address.to_string(), "[address]"), @"warning: --otlp: http://[address]/v1/traces rejected 3 spans: too old");
+    assert_snapshot!(lines_labelled(&stderr(&output), "warning:").replace(&address.to_string(), "[address]"), @"warning: --otlp: http://[address]/v1/traces rejected 3 spans: too old");
     let text = stdout(&output);
     let line = text.lines().find(|line| line.starts_with("exported ")).expect("it is said");
     let (service, run) =
@@ -117,12 +117,12 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").env("OTEL_EXPORTER_OTLP_HEADERS", "key");
     let output = command.output();
     assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
-    assert_snapshot!(labelled(&stderr(&output), "error:"), @"error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value");
+    assert_snapshot!(lines_labelled(&stderr(&output), "error:"), @"error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value");
 
     let mut command = program(&dir, &format!("{SHORT} --files none --otlp http://{address}/v1/traces"));
     let output = command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    assert_snapshot!(labelled(&stderr(&output), "warning:"), @r#"warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: "soon" is not a number of milliseconds, such as 10000"#);
+    assert_snapshot!(lines_labelled(&stderr(&output), "warning:"), @r#"warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: "soon" is not a number of milliseconds, such as 10000"#);
 }
 
 /// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft gives.

@@ -3,7 +3,7 @@ use std::path::Path;
 
 use insta::assert_snapshot;
 use serde_json::Value;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, json_of, prints, read_file, usage_error, write_file};
 
@@ -33,7 +33,7 @@ fn the_summary_has_the_longest_outage_and_its_faults() {
     let seconds = |key: &str| outage[key].as_f64().expect("a time") / 1e9;
     assert!((0.9..1.1).contains(&seconds("from_ns")) && (3.0..4.0).contains(&seconds("to_ns")), "{outage}");
     assert_eq!(outage["faults"].as_array().map(Vec::len), Some(3), "{outage}");
-    assert_snapshot!(labelled(&prints(&dir, &format!("{RUN} --files none"), 0), "longest"), @"longest outage: no call succeeded for 2.159 s from 0.995s, during: crash n1; crash n2; crash n4");
+    assert_snapshot!(lines_labelled(&prints(&dir, &format!("{RUN} --files none"), 0), "longest"), @"longest outage: no call succeeded for 2.159 s from 0.995s, during: crash n1; crash n2; crash n4");
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn wrong_targets_and_requirements_are_refused() {
     let dir = folder("wrong-targets");
     let error = |fault: &str, requirement: &str| {
         write_scenario(&dir, fault, requirement);
-        labelled(&usage_error(&dir, RUN), "error:")
+        lines_labelled(&usage_error(&dir, RUN), "error:")
     };
     let errors = [
         error(r#"do = "crash", link = ["n1", "n2"]"#, ""),
@@ -121,7 +121,7 @@ fn a_missed_requirement_keeps_its_cluster() {
     let dir = folder("requirement-not-shrunk");
     write_scenario(&dir, r#"do = "crash", who = "majority""#, r#"max_outage = "1500ms""#);
     let report = prints(&dir, "sweep basic-raft --seeds 0..1 --scenario s.toml --out out", 1);
-    assert_snapshot!(labelled(&report, "fails"), @"fails in a timed run of 5 nodes, with 2 clients, the faults of its scenario");
+    assert_snapshot!(lines_labelled(&report, "fails"), @"fails in a timed run of 5 nodes, with 2 clients, the faults of its scenario");
     let replay = read_file(&dir, "out/basic-raft-seed-0.replay.jsonl");
     let header: Value =
         serde_json::from_str(replay.lines().next().expect("it has a header")).expect("it is JSON");

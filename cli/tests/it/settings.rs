@@ -14,7 +14,7 @@ use proptest::{
     test_runner::{Config, RngSeed},
 };
 use serde_json::Value;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{exits, folder, prints, report, stderr, stdout, synod, usage_errors, write_file};
 
@@ -246,11 +246,11 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     let output = exits(&dir, &format!("run rpc --seed 1 --files trace {set}"), 3);
     assert_snapshot!(stderr(&output), @"warning: the run was stopped at 0.077s of virtual time, after 20,002 steps, which is its max_steps");
     let text = stdout(&output);
-    assert_snapshot!(labelled(&text, "?"), @"
+    assert_snapshot!(lines_labelled(&text, "?"), @"
     ? invariants       not checked: Bounded Attempts, At Least Once: the run reached its limit of steps at 0.077s
     ? liveness         not checked: the run reached its limit of steps at 0.077s
     ? receipts         not checked: no call was answered
     ");
     exits(&dir, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500", 3);
-    assert_snapshot!(labelled(&prints(&dir, "sweep raft --seeds 0..2 --set max_steps=100", 3), "seeds"), @"seeds        2 of 2, 0 violated, 2 undecided");
+    assert_snapshot!(lines_labelled(&prints(&dir, "sweep raft --seeds 0..2 --set max_steps=100", 3), "seeds"), @"seeds        2 of 2, 0 violated, 2 undecided");
 }

@@ -6,7 +6,7 @@ use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     exits, folder, has, json_of, prints, program, report, stderr, stdout, synod, usage_errors, write_file,
@@ -82,7 +82,7 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
     error: tla-checker stopped at a limit (memory) in M.cfg, after # states: there is no verdict
       try a larger --memory, smaller constants, or --engine tlc. If a variable can grow without end, bound it with a CONSTRAINT
     ");
-    assert_snapshot!(crate::without_numbers(&labelled(&stdout(&output), "not")), @"not checked  deadlock freedom (the search reached its memory limit after # states)");
+    assert_snapshot!(crate::without_numbers(&lines_labelled(&stdout(&output), "not")), @"not checked  deadlock freedom (the search reached its memory limit after # states)");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use insta::assert_snapshot;
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Schedule, node_knobs};
 use synod_protocol::Violation;
 use synod_simulator::Config;
-use synod_tests_child::{Program, labelled};
+use synod_tests_child::{Program, lines_labelled};
 
 use crate::{exits, folder, has, prints, read_file, stderr, stdout};
 
@@ -47,7 +47,7 @@ fn what_is_printed_can_be_typed() {
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     let dir = folder("from-a-trace");
     let failing = "run raft --seed 4 --ops 20 --sim-time 1s --faults none --set liveness.within=1ms --set liveness.promise=under-load --out o";
-    assert_snapshot!(labelled(&prints(&dir, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
+    assert_snapshot!(lines_labelled(&prints(&dir, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
     has(&prints(&dir, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }
 
@@ -66,8 +66,8 @@ fn a_test_has_a_name_that_rust_takes() {
     has(&text, "\nfn in_2pc_ac1__agreement_seed_6() {");
 }
 
-/// A sweep lists the random node settings of a failing seed (`listed`). Applying those lines as `--set` does (`turned`) gives the same
-/// settings.
+/// A sweep lists the random node settings of a failing seed (`listed`). Applying those lines as `--set` does (`defaults_with_overrides`)
+/// gives the same settings.
 #[test]
 fn the_settings_of_nodes_are_listed_as_they_can_be_typed() {
     let mut all = String::new();
@@ -77,7 +77,12 @@ fn the_settings_of_nodes_are_listed_as_they_can_be_typed() {
             let list = node_knobs::listed(&drawn);
             let lines = list.lines().filter_map(|line| line.split_once(" = "));
             let set: Vec<_> = lines.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-            assert_eq!(node_knobs::turned(subject, &config, &set), Ok(drawn), "{}:\n{list}", subject.name);
+            assert_eq!(
+                node_knobs::defaults_with_overrides(subject, &config, &set),
+                Ok(drawn),
+                "{}:\n{list}",
+                subject.name
+            );
             all += &list;
         }
     }

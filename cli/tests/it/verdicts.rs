@@ -1,11 +1,11 @@
 //! Each property has a verdict of its own in `run`, `sweep`, `check` and timelines.
 //!
 //! A verdict is `holds`, `violated` or `not-checked`. The last applies if the run broke an assumption of the property, or never exercised
-//! it. Several invariants of Chord, for example, assume that no message is lost. `report` runs a command with `--json`, and `labelled`
-//! picks the lines that start with a word.
+//! it. Several invariants of Chord, for example, assume that no message is lost. `report` runs a command with `--json`, and
+//! `lines_labelled` picks the lines that start with a word.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{film_data, folder, has, has_all, prints, read_file, report, stderr, stdout, synod, write_file};
 
@@ -98,13 +98,13 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
     let output = synod(&dir, &format!("{line} --out whole"));
     let text = stdout(&output);
     let warned = stderr(&output);
-    assert_snapshot!(labelled(&text, "checked"), @"
+    assert_snapshot!(lines_labelled(&text, "checked"), @"
     checked      in every seed: Convergence after the heal, Linearizability, Liveness, Single Holder
     checked      in 0 of 4 seeds: Ordered Successor Lists (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     checked      in 0 of 4 seeds: Silence Means Death (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     checked      in 0 of 4 seeds: Sufficient Principals (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
     ");
-    assert_snapshot!(labelled(&warned, "warning:"), @"
+    assert_snapshot!(lines_labelled(&warned, "warning:"), @"
     warning: Ordered Successor Lists was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
     warning: Silence Means Death was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens
     warning: Sufficient Principals was checked in only 0 of 4 seeds: in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens

@@ -7,7 +7,7 @@ use std::{ops::ControlFlow, path::PathBuf, sync::atomic::AtomicBool, thread};
 use clap::Args;
 
 use synod_lab_core::comparison::{Contestant, Load, Measured};
-use synod_lab_core::sweep::hunt::hunt;
+use synod_lab_core::sweep::hunt::run_in_parallel;
 
 use crate::{
     exit::{self, Exit},
@@ -51,7 +51,7 @@ pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
     Ok(Exit::Holds)
 }
 
-/// Runs each algorithm (`Contestant`) under its load. `hunt` is a parallel map that delivers the results in order.
+/// Runs each algorithm (`Contestant`) under its load.
 fn on_all_cores(jobs: &[(Contestant, Load)]) -> Vec<Measured> {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let mut all = Vec::new();
@@ -59,7 +59,7 @@ fn on_all_cores(jobs: &[(Contestant, Load)]) -> Vec<Measured> {
         let (one, load) = &jobs[job as usize];
         (one.measure)(load)
     };
-    hunt(0..jobs.len() as u64, cores, &AtomicBool::new(false), &measure, &mut |_, measured| {
+    run_in_parallel(0..jobs.len() as u64, cores, &AtomicBool::new(false), &measure, &mut |_, measured| {
         all.push(measured);
         ControlFlow::Continue(())
     });

@@ -1,8 +1,7 @@
 //! `--html` and `--svg`: the HTML timeline (film) and the sequence diagram of a run. See `docs/stage.md`.
 //!
-//! A `Camera` builds a `Film` from the steps of a trace, and `Shown` says how many of them a file shows. A film's origin is an embedded
-//! replay file, from which `synod play` repeats the run. `node` is the nodes' configuration, and `run.promise` the verdict on the
-//! clients' history.
+//! `Shown` says how many steps of a trace a file shows. A film's origin is an embedded replay file, from which `synod play` repeats the
+//! run. `node` is the nodes' configuration, and `run.promise` the verdict on the clients' history.
 use std::{
     fs::{self, File},
     io::{self, BufRead, BufWriter, Read, Write},
@@ -12,7 +11,7 @@ use std::{
 use anstream::{eprintln, println};
 use clap::Args;
 use serde_json::Value as Json;
-use synod_film::{Camera, Film, Shown};
+use synod_film::{Film, FilmBuilder, Shown};
 use synod_lab_core::{
     Counterexample, Entry, Subject,
     counterexample::Schedule,
@@ -47,15 +46,15 @@ pub(crate) fn of_run(
         .with_node_config(node.clone())
         .with_liars(&config.liars.plan);
     let limit = Limit { bytes: MAX_TRACE_BYTES, steps: run.counts.steps, moments: run.story.moments() };
-    let mut camera = Camera::interpreted(entry.subject.interpreter);
+    let mut film_builder = FilmBuilder::interpreted(entry.subject.interpreter);
     let wanted = RecordOptions {
-        trace: Some(&mut camera),
+        trace: Some(&mut film_builder),
         spans: false,
         limit: (!whole).then_some(limit),
         is_violated: run.violation.is_some(),
     };
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
-    let film = camera.film().map_err(Failure::internal)?;
+    let film = film_builder.film().map_err(Failure::internal)?;
     let film = film.with_origin(replayable(config, node).recording(&entry.subject));
     Ok(with_run_results(film, run))
 }

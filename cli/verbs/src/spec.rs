@@ -3,7 +3,7 @@ use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
 #[cfg(not(feature = "spec"))]
-use synod_lab_core::commands::word;
+use synod_lab_core::commands::shell_quote;
 
 use crate::{
     args::integer_in,
@@ -160,7 +160,7 @@ pub(crate) fn spec(_: &SpecArgs) -> Result<Exit, Failure> {
 /// Names the command that runs the same arguments in a build with the engine.
 #[cfg(not(feature = "spec"))]
 pub(crate) fn without_engine() -> Failure {
-    let typed: Vec<String> = std::env::args().skip(1).map(|text| word(&text).into_owned()).collect();
+    let typed: Vec<String> = std::env::args().skip(1).map(|text| shell_quote(&text).into_owned()).collect();
     Failure::environment(anyhow::anyhow!(
         "this program was built without a TLA+ engine; in a checkout of synod:\n  cargo run -- {}",
         typed.join(" ")

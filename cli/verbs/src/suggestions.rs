@@ -12,7 +12,7 @@ use clap::{
 use serde_json::Value;
 use synod_lab_core::{
     Entry,
-    commands::{program, word},
+    commands::{program, shell_quote},
 };
 
 use crate::{algorithms, args::Cli};
@@ -102,7 +102,7 @@ fn misspelt_algorithm(word: &str) -> Option<&'static str> {
 
 /// Formats a command line.
 fn command(verb: &str, words: &[String]) -> String {
-    let words: Vec<_> = words.iter().map(|text| word(text)).collect();
+    let words: Vec<_> = words.iter().map(|text| shell_quote(text)).collect();
     format!("{} {verb} {}", program(), words.join(" "))
 }
 
@@ -230,7 +230,7 @@ fn with_file(file: &str) -> Option<String> {
         Kind::History => "lin",
         Kind::Scenario => {
             let algorithm = algorithms::all().first()?.name();
-            return Some(format!("{} run {algorithm} --scenario {}", program(), word(file)));
+            return Some(format!("{} run {algorithm} --scenario {}", program(), shell_quote(file)));
         }
     };
     Some(command(verb, &[file.to_owned()]))

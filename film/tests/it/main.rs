@@ -19,7 +19,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use flate2::read::GzDecoder;
 use insta::assert_snapshot;
 use serde_json::{Value, json};
-use synod_film::{Act, Camera, Film, Handled, Interpretation, Interpreter, Rank, Role, Shown};
+use synod_film::{Act, Film, FilmBuilder, Handled, Interpretation, Interpreter, Rank, Role, Shown};
 use synod_protocol::Violation;
 
 const HEADER: &str = r#"{"schema":"synod.trace/1","algorithm":"toy","seed":7,"nodes":2,"config":null}"#;
@@ -361,15 +361,15 @@ fn after_a_gap_the_nodes_stand_as_the_trace_says() {
 }
 
 #[test]
-fn a_camera_takes_a_trace_in_pieces() {
+fn a_builder_takes_a_trace_in_pieces() {
     let text = trace(&[(node(1), booted("a")), (node(2), booted("a"))]);
-    let mut camera = Camera::default();
-    text.as_bytes().chunks(7).for_each(|piece| camera.write_all(piece).expect("it takes all"));
-    assert_eq!(page(&camera.film().expect("it is a trace")), page(&film(&text)));
-    let mut camera = Camera::default();
-    camera.write_all(b"{}\n{}\n").expect("it takes all");
-    assert!(camera.film().is_err());
-    assert!(Camera::default().film().expect_err("nothing is no trace").to_string().contains("empty"));
+    let mut builder = FilmBuilder::default();
+    text.as_bytes().chunks(7).for_each(|piece| builder.write_all(piece).expect("it takes all"));
+    assert_eq!(page(&builder.film().expect("it is a trace")), page(&film(&text)));
+    let mut builder = FilmBuilder::default();
+    builder.write_all(b"{}\n{}\n").expect("it takes all");
+    assert!(builder.film().is_err());
+    assert!(FilmBuilder::default().film().expect_err("nothing is no trace").to_string().contains("empty"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use synod_lab_core::Simulated;
 use synod_protocol::contract::Checker;
 use synod_simulator::Fault;
 
-use crate::{config, node as node_config, run, size};
+use crate::{config, node_config, run, run_size};
 
 /// Checks the contract on clusters of these sizes in turn. The first cluster has no faults.
 pub fn keeps_the_contract<A: Simulated>(cluster_sizes: [u32; 4]) {
@@ -15,7 +15,7 @@ pub fn keeps_the_contract<A: Simulated>(cluster_sizes: [u32; 4]) {
     for seed in 0..8 {
         let faults = if seed == 0 { &[][..] } else { &Fault::DEFAULT };
         let nodes = cluster_sizes[seed as usize % 4];
-        let run_size = size(nodes, calls, seconds);
+        let run_size = run_size(nodes, calls, seconds);
         let config = config::<A>(seed, &run_size, faults);
         let mut checker = Checker::new(node_config::<A>(&config));
         let outcome = run::<A>(&config, &mut checker);

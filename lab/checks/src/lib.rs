@@ -16,8 +16,42 @@ mod spans;
 mod slow_disks;
 
 pub use contract::keeps_the_contract;
-pub use runs::{complaint, complaints, config, down, node, run, size};
+pub use runs::{config, failure_of, failures_in_parallel, node_config, run, run_size, with_nodes_down};
 pub use scopes::{scopes_are_as_pinned, smallest_scope_holds, stateright_finds_the_pinned_count};
 pub use slow_disks::leads_on_slow_disks;
-pub use spans::{has_rows, spans};
-pub use sweeps::{covered, seeds, sweep_holds, sweep_reaches_every_goal, swept, without_reports};
+pub use spans::{assert_has_spans, spans};
+pub use sweeps::{
+    run_sweep, run_sweep_with_coverage, seeds, sweep_holds, sweep_reaches_every_goal, without_reports,
+};
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `failure_of`")]
+pub use failure_of as complaint;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `failures_in_parallel`")]
+pub use failures_in_parallel as complaints;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `with_nodes_down`")]
+pub use with_nodes_down as down;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `node_config`")]
+pub use node_config as node;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `run_size`")]
+pub use run_size as size;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `assert_has_spans`")]
+pub use assert_has_spans as has_rows;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `run_sweep`")]
+pub use run_sweep as swept;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `run_sweep_with_coverage`")]
+pub use run_sweep_with_coverage as covered;

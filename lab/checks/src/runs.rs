@@ -1,12 +1,12 @@
 //! Helpers with which the tests of an algorithm `A` simulate runs as `synod run` does, and inspect their steps or their outcome.
 //!
-//! A test builds a `config`, calls `run`, and asks `complaint` whether an invariant, liveness or linearizability was violated.
-//! `complaints` repeats such a check for many seeds.
+//! A test builds a `config`, calls `run`, and asks `failure_of` whether an invariant, liveness or linearizability was violated.
+//! `failures_in_parallel` repeats such a check for many seeds.
 use std::{num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread, time::Duration};
 
 use synod_lab_core::{
     ConfigOf, Fault, NodeId, Observer, RunDefaults, Simulated, Subject, promise::History, simulate,
-    sweep::hunt::hunt,
+    sweep::hunt::run_in_parallel,
 };
 use synod_linearizability::{Options, Verdict, check, verify};
 use synod_simulator::{Action, Config, Liveness, Moment, Outcome, Scenario, Who};
@@ -31,23 +31,23 @@ pub fn config<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> 
 }
 
 /// Returns the size of a run: its nodes, its calls, and its length in seconds.
-pub fn size(nodes: u32, calls: u64, seconds: u64) -> RunDefaults {
+pub fn run_size(nodes: u32, calls: u64, seconds: u64) -> RunDefaults {
     RunDefaults { nodes, operations: calls, sim_time: Duration::from_secs(seconds), ..RunDefaults::default() }
 }
 
 /// Returns the default node settings for this run.
-pub fn node<A: Simulated>(config: &Config) -> ConfigOf<A> {
+pub fn node_config<A: Simulated>(config: &Config) -> ConfigOf<A> {
     let node = const { Subject::of::<A>().node }(config);
     serde_json::from_value(node).expect("settings can be read back")
 }
 
 /// Simulates a run with the default node settings.
 pub fn run<A: Simulated>(config: &Config, observer: &mut dyn Observer<A::Node>) -> Outcome<A::Node> {
-    simulate::<A>(config, node::<A>(config), observer).expect("the settings are valid")
+    simulate::<A>(config, node_config::<A>(config), observer).expect("the settings are valid")
 }
 
 /// Returns what is wrong with a run, if anything. It also verifies the checker's linearization independently.
-pub fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
+pub fn failure_of<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
     if let Some(violation) = &outcome.violation {
         return Some(violation.to_string());
     }
@@ -69,19 +69,19 @@ pub fn complaint<A: Simulated>(outcome: &Outcome<A::Node>) -> Option<String> {
 }
 
 /// Runs the checks numbered below `count` on all cores, and returns their failures in order.
-pub fn complaints(count: u64, check: &(dyn Fn(u64) -> Option<String> + Sync)) -> Vec<String> {
+pub fn failures_in_parallel(count: u64, check: &(dyn Fn(u64) -> Option<String> + Sync)) -> Vec<String> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let mut all = Vec::new();
     let interrupted = AtomicBool::new(false);
-    hunt(0..count, cores, &interrupted, &check, &mut |_, complaint| {
-        all.extend(complaint);
+    run_in_parallel(0..count, cores, &interrupted, &check, &mut |_, failure| {
+        all.extend(failure);
         ControlFlow::Continue(())
     });
     all
 }
 
 /// Takes these nodes down for `lasts`, starting at 1 s, and injects no other fault.
-pub fn down(config: Config, nodes: &[u32], lasts: Duration) -> Config {
+pub fn with_nodes_down(config: Config, nodes: &[u32], lasts: Duration) -> Config {
     let crash = |node| Action::new(Fault::Crash, lasts..lasts).who(Who::Node(NodeId(node)));
     let scenario = Scenario::new("down")
         .at(Moment::After(Duration::from_secs(1)), nodes.iter().map(|node| crash(*node)));

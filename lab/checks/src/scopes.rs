@@ -7,7 +7,7 @@ use serde::Deserialize;
 use synod_lab_core::explore::{Explored, Options, checked as model_check};
 use synod_model_check::{Engine, Limits};
 
-use crate::complaints as failures_in_parallel;
+use crate::failures_in_parallel;
 
 /// The quick test of an algorithm explores at most about this many states.
 const QUICK_STATES: u64 = 3_000;

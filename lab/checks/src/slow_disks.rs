@@ -11,7 +11,7 @@ use synod_protocol::{
 };
 use synod_simulator::{Action, Config, Fault, Moment, Scenario, Who};
 
-use crate::{config, node as node_config, run, size};
+use crate::{config, node_config, run, run_size};
 
 const SECOND: Duration = Duration::from_secs(1);
 /// Aims a fault at the node that leads when the fault begins.
@@ -68,7 +68,7 @@ fn run_with_slow_disks<A: Simulated>(
     let nodes = 3;
     let calls = 400;
     let seconds = 20;
-    let mut config = config::<A>(seed, &size(nodes, calls, seconds), &[]).with_scenario(scenario);
+    let mut config = config::<A>(seed, &run_size(nodes, calls, seconds), &[]).with_scenario(scenario);
     config.set_knob("disk.slow_sync", fsync_time).expect("a knob");
     record_event_times::<A>(&config, election_event)
 }
@@ -86,7 +86,7 @@ fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election_event: &'s
         let nodes = 5;
         let calls = 1_000;
         let seconds = 25;
-        let mut config = config::<A>(seed, &size(nodes, calls, seconds), &[]);
+        let mut config = config::<A>(seed, &run_size(nodes, calls, seconds), &[]);
         config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
         let EventTimes { elections, answers, .. } = record_event_times::<A>(&config, election_event);
         assert!(count_in_seconds(&elections, 0..6) > 0, "{}, seed {seed}: no election was seen", A::NAME);

@@ -7,16 +7,16 @@ use std::collections::BTreeSet;
 use synod_lab_core::{Fault, RunDefaults, Simulated};
 use synod_protocol::Recording;
 use synod_simulator::Outcome;
-use synod_telemetry::{Spans, span::Trace, tell, trace_file::Header};
+use synod_telemetry::{Spans, build_spans, span::Trace, trace_file::Header};
 
-use crate::{config, run, size};
+use crate::{config, run, run_size};
 
 /// Makes the run of this seed and size, and returns its spans.
 pub fn spans<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> (Spans, Outcome<A::Node>) {
     let mut recording = Recording::<A::Node>::default();
     let outcome = run::<A>(&config::<A>(seed, size, faults), &mut recording);
     let header = Header::new(A::NAME, seed, size.nodes, serde_json::Value::Null);
-    let spans = tell(&header, recording.steps(), A::narrator()).expect("the spans can be built");
+    let spans = build_spans(&header, recording.steps(), A::narrator()).expect("the spans can be built");
     (spans, outcome)
 }
 
@@ -25,14 +25,14 @@ const MAX_NAME_CHARS: usize = 30;
 
 /// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with the default faults. Names are
 /// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis, must fit on the screen.
-pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
+pub fn assert_has_spans<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
     let mut name_pairs = BTreeSet::new();
     let nodes = 5;
     let seconds = 10;
     for seed in 1..=4 {
-        let (spans, _) = spans::<A>(seed, &size(nodes, calls, seconds), &Fault::DEFAULT);
+        let (spans, _) = spans::<A>(seed, &run_size(nodes, calls, seconds), &Fault::DEFAULT);
         let without_digits = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
-        let summary_traces = spans.traces.iter().filter(|trace| trace.is_story());
+        let summary_traces = spans.traces.iter().filter(|trace| trace.is_summary());
         for Trace { spans, .. } in summary_traces {
             for span in spans {
                 let short_name = span.name.split(" (").next().unwrap_or_default();

@@ -30,12 +30,16 @@ pub const fn without_reports<A: Simulated>() -> Subject {
 }
 
 /// Sweeps the first seeds under these faults and settings, and goes on after a violation.
-pub fn swept<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> Tally {
-    covered::<A>(seeds, faults, set).0
+pub fn run_sweep<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> Tally {
+    run_sweep_with_coverage::<A>(seeds, faults, set).0
 }
 
-/// Sweeps as [`swept`] does, and also returns in how many seeds each property was checked.
-pub fn covered<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> (Tally, Coverage) {
+/// Sweeps as [`run_sweep`] does, and also returns in how many seeds each property was checked.
+pub fn run_sweep_with_coverage<A: Simulated>(
+    seeds: u64,
+    faults: &[Fault],
+    set: &[(&str, &str)],
+) -> (Tally, Coverage) {
     let subject = const { without_reports::<A>() };
     let set = set.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let options = Options {
@@ -69,11 +73,11 @@ pub fn sweep_reaches_every_goal<A: Simulated>() {
 /// (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
 fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
     let name = A::NAME;
-    let (tally, coverage) = covered::<A>(seeds, A::FAULTS, &[]);
+    let (tally, coverage) = run_sweep_with_coverage::<A>(seeds, A::FAULTS, &[]);
     let mut tallies = vec![tally];
     if A::FAULTS.contains(&Fault::Wipe) {
         // So few seeds hardly ever draw a cluster that can tolerate a lost disk, and then lose one.
-        tallies.push(swept::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
+        tallies.push(run_sweep::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
     }
     let mut goals = Goals::default();
     for Tally { violated, undecided, sometimes, .. } in &tallies {

@@ -3,5 +3,5 @@ use crate::summary;
 pub use crate::summary::*;
 
 pub type Line = summary::Line;
-pub type Story = summary::Story;
-pub type Storyteller<N> = summary::Storyteller<N>;
+pub type Story = summary::RunSummary;
+pub type Storyteller<N> = summary::SummaryCollector<N>;

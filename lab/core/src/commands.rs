@@ -8,7 +8,7 @@ static PROGRAM: OnceLock<String> = OnceLock::new();
 /// Records the name under which this program was started. A program with algorithms of its own is not called `synod`.
 pub fn started_as(program: &str) {
     // A process starts once, so the first call wins.
-    let _ = PROGRAM.set(word(program).into_owned());
+    let _ = PROGRAM.set(shell_quote(program).into_owned());
 }
 
 /// Returns the first word of every command that is printed.
@@ -17,7 +17,7 @@ pub fn program() -> &'static str {
 }
 
 /// Quotes a command-line argument if a shell would split it.
-pub fn word(text: &str) -> Cow<'_, str> {
+pub fn shell_quote(text: &str) -> Cow<'_, str> {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || path::is_separator(c) || "._-:=,%+@".contains(c);
     match !text.is_empty() && text.chars().all(is_plain) {
         true => text.into(),
@@ -26,7 +26,7 @@ pub fn word(text: &str) -> Cow<'_, str> {
 }
 
 /// Formats a duration with a single unit, such as `90s` or `1500ms`.
-pub fn span(time: Duration) -> String {
+pub fn format_duration(time: Duration) -> String {
     let units = [(1_000_000_000, "s"), (1_000_000, "ms"), (1_000, "us"), (1, "ns")];
     let nanos = time.as_nanos();
     let whole = units.into_iter().find(|(unit, _)| nanos.is_multiple_of(*unit));
@@ -46,8 +46,16 @@ pub fn faults(faults: &[Fault]) -> String {
 
 /// Formats settings as flags: ` --set nodes=3 --set 'client.think=0ms .. 5ms'`.
 pub fn knobs(set: &[Override]) -> String {
-    set.iter().map(|(name, value)| format!(" --set {}", word(&format!("{name}={value}")))).collect()
+    set.iter().map(|(name, value)| format!(" --set {}", shell_quote(&format!("{name}={value}")))).collect()
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `shell_quote`")]
+pub use shell_quote as word;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `format_duration`")]
+pub use format_duration as span;
 
 #[cfg(test)]
 mod tests {
@@ -59,7 +67,7 @@ mod tests {
             [(90_000_000_000, "90s"), (1_500_000_000, "1500ms"), (2_001, "2001ns"), (0, "0s")]
         {
             let time = Duration::from_nanos(nanos);
-            assert_eq!(span(time), word);
+            assert_eq!(format_duration(time), word);
             assert_eq!(humantime::parse_duration(word), Ok(time));
         }
     }
@@ -70,9 +78,10 @@ mod tests {
         for text in
             ["nodes=3", "a b", "", "it's", "$HOME;`ls`", "network.delay=exponential 1ms..2s mean 20ms", "ü"]
         {
-            let echo = synod_tests_child::Program::shell(&format!("printf %s {}", word(text))).output();
+            let echo =
+                synod_tests_child::Program::shell(&format!("printf %s {}", shell_quote(text))).output();
             assert_eq!(String::from_utf8_lossy(&echo.stdout), text);
         }
-        assert_eq!(word("disk.checksums=false"), "disk.checksums=false");
+        assert_eq!(shell_quote("disk.checksums=false"), "disk.checksums=false");
     }
 }

@@ -172,7 +172,7 @@ impl<'a, N: Node> Done<'a, N> {
 
 /// Lists the ids of the reads that an action answers in its field `answered`, if there are any. The trace spec then checks that the node
 /// is allowed to answer each of them.
-pub fn tell_reads(action: &mut Json, ids: impl Iterator<Item = Json>) {
+pub fn add_answered_reads(action: &mut Json, ids: impl Iterator<Item = Json>) {
     let ids: Vec<Json> = ids.collect();
     if !ids.is_empty() {
         action["answered"] = json!({ "$set": ids });
@@ -196,7 +196,7 @@ pub fn read_id(Caller { client, number, via }: Caller) -> String {
 }
 
 /// Returns whether `ids` is exactly n1, n2, … for a cluster of this size.
-pub fn are_all(ids: &[NodeId], nodes: u32) -> bool {
+pub fn are_all_nodes(ids: &[NodeId], nodes: u32) -> bool {
     ids.iter().copied().eq((1..=nodes).map(NodeId))
 }
 
@@ -204,3 +204,11 @@ pub fn are_all(ids: &[NodeId], nodes: u32) -> bool {
 pub fn names(nodes: u32) -> Vec<String> {
     (1..=nodes).map(|node| NodeId(node).to_string()).collect()
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `add_answered_reads`")]
+pub use add_answered_reads as tell_reads;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `are_all_nodes`")]
+pub use are_all_nodes as are_all;

@@ -8,8 +8,8 @@
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, deviations::Deviation};
 
-// `nothing` makes the placeholder that a replay file has instead of a violation if its run violated nothing.
-pub use crate::data::{Counterexample, Schedule, compat::nothing};
+// `no_violation` makes the placeholder that a replay file has instead of a violation if its run violated nothing.
+pub use crate::data::{Counterexample, Schedule, compat::no_violation};
 use crate::{
     diagram::Rows,
     styles::{BAD, count},
@@ -261,8 +261,9 @@ impl Counterexample {
     ) -> (Vec<String>, usize, Option<NodeId>) {
         match subject.replay_until(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
-                // A timed run is full of heartbeats, so `telling` selects its significant rows. `end` takes the last rows.
-                let lines = if self.needs_timing() { rows.telling(max) } else { rows.end(max) };
+                // A timed run is full of heartbeats, so only its significant rows are shown.
+                let lines =
+                    if self.needs_timing() { rows.significant_lines(max) } else { rows.last_lines(max) };
                 (lines, rows.len(), rows.last_node())
             }
             Err(error) => (vec![format!("  the run cannot be replayed: {error}")], 0, None),
@@ -276,6 +277,10 @@ impl Counterexample {
     }
 }
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `no_violation`")]
+pub use no_violation as nothing;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -288,7 +293,7 @@ mod tests {
             let healed = (1..=needed).map(NodeId).collect();
             let within = config.liveness.within;
             let stuck = synod_simulator::Liveness::Stuck { core: healed, succeeded: 0, wanted: 1, within };
-            let violation = Violation::new("Liveness", crate::verdict::after_the_heal(&stuck));
+            let violation = Violation::new("Liveness", crate::verdict::describe_liveness(&stuck));
             let course = Schedule::Timed(Box::new(config));
             Counterexample { seed: None, nodes: 3, node: ().into(), violation, course }.headline(None)
         };

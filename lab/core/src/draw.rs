@@ -19,7 +19,7 @@ use synod_simulator::{
 use crate::{
     byzantine,
     load::{
-        MIXED, OLD_DISK, SEARCH, WorkloadParams,
+        MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, WorkloadParams,
         compat::{reset_liveness_promise, set_threshold},
         take_size,
     },
@@ -52,7 +52,7 @@ impl Overrides {
             return Ok(None);
         }
         let drawn = self.drawn_node(subject, config);
-        node_knobs::turned_from(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
+        node_knobs::with_overrides(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
     }
 
     /// Returns the settings of the scenario and then those of the command line.
@@ -126,7 +126,7 @@ pub fn try_draw(
     check_size(subject, &config)?;
     subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
     // The user's `node.*` overrides apply on top of the drawn settings.
-    let node = node_knobs::turned_from(
+    let node = node_knobs::with_overrides(
         subject,
         overrides.drawn_node(subject, &config),
         config.nodes,
@@ -244,10 +244,11 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }
     // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the user changes the load, the
     // algorithm's usual check applies again. Only the settings with these prefixes leave the load unchanged.
-    if overrides
-        .settings()
-        .any(|(name, _)| ![byzantine::PREFIX, SEARCH, MIXED, OLD_DISK].iter().any(|it| name.starts_with(it)))
-    {
+    if overrides.settings().any(|(name, _)| {
+        ![byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
+            .iter()
+            .any(|it| name.starts_with(it))
+    }) {
         reset_liveness_promise(&mut config);
     }
     slow_network::slow_down(&mut config, overrides.slowdown());
@@ -259,7 +260,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         config.operations = u64::MAX;
         config = config.with_scenario(scenario.clone());
     }
-    for (name, value) in overrides.set.iter().filter(|setting| !node_knobs::is_of_nodes(setting)) {
+    for (name, value) in overrides.set.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
         // The names and values were validated when they were parsed.
         let _ = config.set_knob(name, value);
     }

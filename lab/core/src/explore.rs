@@ -7,8 +7,10 @@
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 
+use synod_model_check::{
+    ActionPath, Call, CheckError, Checked, Cluster, Counts, FaultModel, Progress, Promise,
+};
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
-use synod_model_check::{Call, CheckError, Checked, Cluster, Counts, FaultModel, Progress, Promise, Way};
 use synod_protocol::{
     Algorithm, ConfigOf, Node, Time, Violation,
     verdicts::{Verdict, Verdicts},
@@ -176,7 +178,7 @@ pub fn model_check<A: Explored>(
 ) -> Result<CheckReport, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
     let search: Search<A::Node, A::Memory> = |cluster, goal, engine, threads, limits, progress, _| {
-        cluster.check_showing(goal, engine, threads, limits, progress)
+        cluster.check_with_goal_path(goal, engine, threads, limits, progress)
     };
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
@@ -232,7 +234,7 @@ pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, Optio
     let (scope, faults) = own_scope::<A>(options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
     let (checked, _goal_path) =
-        cluster.check_showing(NO_GOAL, options.engine, options.threads, &options.limits, &|_| true)?;
+        cluster.check_with_goal_path(NO_GOAL, options.engine, options.threads, &options.limits, &|_| true)?;
     Ok(checked)
 }
 
@@ -281,7 +283,7 @@ pub fn as_a_word(name: &str) -> String {
 }
 
 /// The result of a search, with the path to the requested coverage goal.
-type SearchResult<N> = Result<(Checked<N>, Option<Way<N>>), CheckError>;
+type SearchResult<N> = Result<(Checked<N>, Option<ActionPath<N>>), CheckError>;
 
 /// Searches a cluster with its [`Watch`] alone, or also with the simulator's invariants. It adds to the verdicts each of those invariants
 /// that some path did not check.

@@ -12,7 +12,7 @@ use synod_protocol::{Effect, Node, NodeId, Note, Place, Step, StepKind, verdicts
 use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::Header;
 
-pub use crate::presentation::{Captions, Described, Holds, Roles};
+pub use crate::presentation::{Captions, Described, Roles, StateRenderer};
 use crate::{
     byzantine,
     conform::{Conforms, Done},
@@ -310,3 +310,7 @@ fn to_html(film: Option<Film>) -> String {
     let _ = film.map(|film| film.write(&mut page));
     String::from_utf8(page).unwrap_or_default()
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `StateRenderer`")]
+pub use StateRenderer as Holds;

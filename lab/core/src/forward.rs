@@ -53,7 +53,7 @@ macro_rules! forward {
     (@sometimes $to:expr) => { fn sometimes() -> Box<dyn $crate::Sometimes<Self::Node>> { Box::new($to) } };
     (@predicates $to:expr) => { fn predicates() -> $crate::simulator::Predicates<Self::Node> { $to } };
     (@roles $to:expr) => { fn roles() -> Option<Box<dyn $crate::film::Roles<Self::Node>>> { Some(Box::new($to)) } };
-    (@holds $to:expr) => { fn holds() -> Option<Box<dyn $crate::film::Holds<Self::Node>>> { Some(Box::new($to)) } };
+    (@holds $to:expr) => { fn holds() -> Option<Box<dyn $crate::film::StateRenderer<Self::Node>>> { Some(Box::new($to)) } };
     (@summary $to:expr) => { fn summary() -> Box<dyn $crate::summary::Summary<Self::Node>> { Box::new($to) } };
     (@narrator $to:expr) => { fn narrator() -> Box<dyn ::synod_telemetry::Narrator<Self::Node>> { Box::new($to) } };
 }

@@ -89,6 +89,9 @@ pub mod hot;
 mod forward;
 pub mod prelude;
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ReuseResponse`")]
+pub use self::ReuseResponse as Repeat;
 pub use confirmed_reads::ConfirmedReads;
 pub use counterexample::{Counterexample, replay::holds};
 pub use differing::differing;
@@ -108,8 +111,8 @@ pub use subject::Subject;
 pub use synod_linearizability::{self as linearizability, DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
 pub use synod_simulator::{
-    self as simulator, ClientCall, Disagreement, Draws, Fault, Group, LivenessPromise, Repeat, Sometimes,
-    Tally, Tolerance,
+    self as simulator, ClientCall, Disagreement, Draws, Fault, Group, LivenessPromise, ReuseResponse,
+    Sometimes, Tally, Tolerance,
 };
 #[cfg(feature = "stateright")]
 #[doc(inline)]

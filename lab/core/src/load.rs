@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
-use synod_simulator::{self as simulator, Draws, Repeat};
+use synod_simulator::{self as simulator, Draws, ReuseResponse};
 
 /// The parameters of a workload. The algorithm interprets them, and the simulator only stores them.
 pub type WorkloadParams = BTreeMap<String, String>;
@@ -17,13 +17,13 @@ pub use compat::require_progress_under_load;
 pub(crate) use compat::take_size;
 
 /// Settings with this prefix tune the coverage-guided search, and do not affect ordinary simulations.
-pub(crate) const SEARCH: &str = "search.";
+pub(crate) const SEARCH_PREFIX: &str = "search.";
 
 /// Settings with this prefix describe a rolling change of the nodes' configuration.
-pub(crate) const MIXED: &str = "mixed.";
+pub(crate) const MIXED_PREFIX: &str = "mixed.";
 
 /// Settings with this prefix control the fault in which a replaced disk boots again.
-pub(crate) const OLD_DISK: &str = "old_disk.";
+pub(crate) const OLD_DISK_PREFIX: &str = "old_disk.";
 
 /// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other sizes. `draw_params` is the
 /// algorithm's generator of workload parameters, and one sample shows whether they include a size.
@@ -41,7 +41,7 @@ pub(crate) type RequestGenerator<N> =
 pub struct Load<N: Node> {
     generate: Arc<RequestGenerator<N>>,
     /// This function copies an earlier response into a new request, such as a lock's token into a write.
-    repeat: Option<Repeat<N>>,
+    repeat: Option<ReuseResponse<N>>,
     /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run. If it is set, clients also
     /// follow redirects in that phase.
     #[doc(hidden)]
@@ -56,7 +56,7 @@ impl<N: Node> Load<N> {
 
     /// Lets requests reuse earlier responses, such as a fencing token; see [`Simulated::repeats`](crate::Simulated::repeats).
     #[must_use]
-    pub fn repeating(self, repeat: Option<Repeat<N>>) -> Self {
+    pub fn repeating(self, repeat: Option<ReuseResponse<N>>) -> Self {
         Load { repeat, ..self }
     }
 

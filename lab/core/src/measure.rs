@@ -11,7 +11,7 @@ use crate::{
     meter::Readings,
     run::Waits,
     subject::Subject,
-    sweep::{hunt::hunt, plan::Seeds},
+    sweep::{hunt::run_in_parallel, plan::Seeds},
 };
 
 mod over;
@@ -78,22 +78,27 @@ pub fn table(
     let mut rows = Vec::new();
     let mut row = RowBuilder::default();
     let mut error = None;
-    // `hunt` makes the runs on several threads, and hands their results to the closure in order.
-    hunt(0..count * values.len() as u64, thread_count(plan), interrupted, &run, &mut |number, sample| {
-        let (value, seed) = run_of(number);
-        match sample {
-            Ok(sample) => row.add(seed, sample, plan),
-            Err(why) => {
-                error = Some(refused(value, why));
-                return ControlFlow::Break(());
+    run_in_parallel(
+        0..count * values.len() as u64,
+        thread_count(plan),
+        interrupted,
+        &run,
+        &mut |number, sample| {
+            let (value, seed) = run_of(number);
+            match sample {
+                Ok(sample) => row.add(seed, sample, plan),
+                Err(why) => {
+                    error = Some(refused(value, why));
+                    return ControlFlow::Break(());
+                }
             }
-        }
-        if seed + 1 == seeds.to {
-            rows.push(std::mem::take(&mut row).into_row(value));
-        }
-        progress();
-        ControlFlow::Continue(())
-    });
+            if seed + 1 == seeds.to {
+                rows.push(std::mem::take(&mut row).into_row(value));
+            }
+            progress();
+            ControlFlow::Continue(())
+        },
+    );
     error.map_or_else(|| Ok(Table::new(subject.name, plan, rows)), Err)
 }
 

@@ -5,7 +5,7 @@ use bytesize::ByteSize;
 use serde_json::{Map, Value as Json, json};
 use synod_simulator::from_json;
 
-use crate::commands::span;
+use crate::commands::format_duration;
 
 /// Sets a field from its text. `check_type` checks whether the settings fit the algorithm's type.
 pub(crate) fn set_field(
@@ -87,9 +87,9 @@ fn as_duration_setting(value: &Json) -> Option<DurationSetting> {
 /// Converts the durations in a value to strings: `"50ms"`, `"150ms..300ms"`.
 fn with_duration_strings(value: &Json) -> Json {
     match (as_duration_setting(value), value) {
-        (Some(DurationSetting::Fixed(time)), _) => span(time).into(),
+        (Some(DurationSetting::Fixed(time)), _) => format_duration(time).into(),
         (Some(DurationSetting::Between(Range { start, end })), _) => {
-            format!("{}..{}", span(start), span(end)).into()
+            format!("{}..{}", format_duration(start), format_duration(end)).into()
         }
         (None, Json::Object(fields)) => Json::Object(
             fields.iter().map(|(name, value)| (name.clone(), with_duration_strings(value))).collect(),

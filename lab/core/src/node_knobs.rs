@@ -1,6 +1,6 @@
 //! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of each node.
 //!
-//! A knob is a setting, and to turn it is to override it. An `Override` is a name and a value, both as text.
+//! A knob is a setting. An `Override` is a name and a value, both as text.
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, Scenario};
 
@@ -15,7 +15,7 @@ use crate::{
 pub const PREFIX: &str = "node.";
 
 /// Returns whether a setting belongs to the nodes and not to the simulator.
-pub fn is_of_nodes((name, _): &Override) -> bool {
+pub fn is_node_setting((name, _): &Override) -> bool {
     name.starts_with(PREFIX)
 }
 
@@ -25,14 +25,17 @@ pub(crate) fn node_overrides(scenario: Option<&Scenario>, overrides: &[Override]
         .into_iter()
         .flat_map(|it| &it.knobs)
         .chain(overrides)
-        .filter(|it| is_of_nodes(it))
+        .filter(|it| is_node_setting(it))
         .cloned()
         .collect()
 }
 
 /// Corrects the names of settings that belong to the workload: `node.type=tags` becomes `load.type=tags` if the nodes have no `type`
 /// and the workload has one.
-pub fn named(subject: &Subject, overrides: impl IntoIterator<Item = Override>) -> Vec<Override> {
+pub fn with_corrected_names(
+    subject: &Subject,
+    overrides: impl IntoIterator<Item = Override>,
+) -> Vec<Override> {
     let node_config =
         subject.default_node_settings(&Config { nodes: subject.least_nodes.max(3), ..Config::new(0) });
     let corrected = |(name, value): Override| {
@@ -54,15 +57,19 @@ pub fn named(subject: &Subject, overrides: impl IntoIterator<Item = Override>) -
 ///
 /// # Errors
 /// Fails if a setting is unknown, has an invalid value, or conflicts with the others.
-pub fn turned(subject: &Subject, run: &Config, overrides: &[Override]) -> Result<Json, String> {
-    turned_from(subject, subject.default_node_settings(run), run.nodes, overrides)
+pub fn defaults_with_overrides(
+    subject: &Subject,
+    run: &Config,
+    overrides: &[Override],
+) -> Result<Json, String> {
+    with_overrides(subject, subject.default_node_settings(run), run.nodes, overrides)
 }
 
 /// Applies the `node.*` settings among `overrides` to `node_config`, and validates the result for a cluster of this size.
 ///
 /// # Errors
-/// Fails as [`turned`] does.
-pub fn turned_from(
+/// Fails as [`defaults_with_overrides`] does.
+pub fn with_overrides(
     subject: &Subject,
     node_config: Json,
     nodes: u32,
@@ -71,7 +78,7 @@ pub fn turned_from(
     apply(subject, node_config, nodes, overrides).map_err(|error| error.describe(&format!("--set {PREFIX}")))
 }
 
-/// Works like [`turned_from`], and leaves the wording of an error to the caller.
+/// Works like [`with_overrides`], and leaves the wording of an error to the caller.
 #[doc(hidden)]
 pub fn apply(
     subject: &Subject,
@@ -117,3 +124,19 @@ pub fn listed(node_config: &Json) -> String {
     let fields = node_config.as_object().into_iter().flatten();
     fields.map(|(name, value)| format!("{PREFIX}{name} = {}\n", format_value(value))).collect()
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `is_node_setting`")]
+pub use is_node_setting as is_of_nodes;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `with_corrected_names`")]
+pub use with_corrected_names as named;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `defaults_with_overrides`")]
+pub use defaults_with_overrides as turned;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `with_overrides`")]
+pub use with_overrides as turned_from;

@@ -22,18 +22,18 @@ impl<N: Node, F: Fn(NodeId, &N::View) -> Role> Roles<N> for F {
 }
 
 /// Shows a node's state as rows in the timeline and the debugger. A closure `|node| vec![Row::list(…)]` implements this trait.
-pub trait Holds<N: Node> {
+pub trait StateRenderer<N: Node> {
     /// Returns the rows for a node's current state. The timeline calls this after each step of the node.
     fn rows(&self, id: NodeId, node: &N) -> Vec<Row>;
 
-    /// Observes each step of a node before [`rows`](Holds::rows) is called. Use it for rows that show something which the node does not
-    /// keep.
+    /// Observes each step of a node before [`rows`](StateRenderer::rows) is called. Use it for rows that show something which the node does
+    /// not keep.
     fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
         let _ = (id, step);
     }
 }
 
-impl<N: Node, F: Fn(&N) -> Vec<Row>> Holds<N> for F {
+impl<N: Node, F: Fn(&N) -> Vec<Row>> StateRenderer<N> for F {
     fn rows(&self, _: NodeId, node: &N) -> Vec<Row> {
         self(node)
     }

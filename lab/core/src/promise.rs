@@ -308,7 +308,7 @@ fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BT
     abandoned_calls
 }
 
-/// Returns the calls that a node may have carried out: those that were answered, or whose request reached a node.
+/// Returns the calls that a node may have carried out: those that were answered, or whose request reached a node or still may.
 fn possibly_executed<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
     calls.iter().filter(|call| call.returned.is_some() || call.reached)
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use synod_protocol::{Node, Nodes, Observer, Step, Time, Violation, fault::FaultEvent};
 use synod_simulator::{Config, ConfigError};
 use synod_telemetry::{
-    Narrator, SpanBuilder, Spans, TellError,
+    BuildSpansError, Narrator, SpanBuilder, Spans,
     trace_file::{Header, TraceFileError, Writer},
 };
 use thiserror::Error;
@@ -73,7 +73,7 @@ pub enum RecordError {
     Trace(#[from] TraceFileError),
     /// The steps cannot be converted into spans.
     #[error(transparent)]
-    Spans(#[from] TellError),
+    Spans(#[from] BuildSpansError),
 }
 
 /// Runs a configuration again, and records its steps. Copying each step slows a run by half, so the first run does not record.

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use synod_protocol::{Effect, Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
 use synod_simulator::Config;
 
-use crate::{commands::span as format_duration, durations, readable};
+use crate::{commands::format_duration, durations, readable};
 
 /// Collects the timers that nodes set after the heal for less than a mean round trip.
 pub(crate) struct ShortTimers {

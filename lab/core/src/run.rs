@@ -15,10 +15,10 @@ use crate::{
     node_knobs,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
     round_trip::ShortTimers,
-    series::Counter,
+    series::SeriesRecorder,
     simulated::{Simulated, safety_checks, simulation},
     subject::{Subject, latency_ns, node_config_from_json},
-    summary::{FaultPeriods, Story, Storyteller, WithFirstEvents},
+    summary::{FaultPeriods, RunSummary, SummaryCollector, WithFirstEvents},
     verdict::{Properties, RunEnd, liveness},
 };
 
@@ -29,7 +29,7 @@ use compat::RunFindings;
 #[derive(Debug)]
 pub struct Run {
     /// The notable events of the run, with their times.
-    pub story: Story,
+    pub story: RunSummary,
     /// The algorithm's own statistics, such as Raft's elections.
     pub summary: Map<String, Value>,
     /// The algorithm's summary in one line.
@@ -107,7 +107,7 @@ pub fn spread_calls(config: &mut Config) {
 /// # Errors
 /// Fails if a setting is invalid, or the algorithm needs more nodes.
 pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override]) -> Result<Value, String> {
-    for (name, value) in overrides.iter().filter(|setting| !node_knobs::is_of_nodes(setting)) {
+    for (name, value) in overrides.iter().filter(|setting| !node_knobs::is_node_setting(setting)) {
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
     check_size(subject, config)?;
@@ -115,7 +115,7 @@ pub fn configure(subject: &Subject, config: &mut Config, overrides: &[Override])
     config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
-    let node_settings = node_knobs::turned(subject, config, overrides)?;
+    let node_settings = node_knobs::defaults_with_overrides(subject, config, overrides)?;
     // A run may restart nodes with changed settings. This validates those.
     subject.table().mixing.new_settings(config, &node_settings)?;
     config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_settings));
@@ -147,9 +147,9 @@ pub fn run<A: Simulated>(
 ) -> Result<Run, RunError> {
     // This observer collects the run's notable events, such as elections, for the printed summary.
     let main_events =
-        WithFirstEvents { collector: Storyteller::new(A::summary(), verbose), describe: A::describe };
+        WithFirstEvents { collector: SummaryCollector::new(A::summary(), verbose), describe: A::describe };
     let coverage = Counting::new(A::sometimes());
-    let time_series = Counter::new(config, A::count, A::takes_effect);
+    let time_series = SeriesRecorder::new(config, A::count, A::takes_effect);
     let counters = (coverage, time_series);
     // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a round trip.
     let diagnostics = (FaultPeriods::default(), ShortTimers::new(config));
@@ -186,7 +186,7 @@ pub fn run<A: Simulated>(
             invariants.not_checked(name)
         }),
         longest_outage: outage.map(|period| fault_periods.explain(period, config)),
-        reached_step_limit: config.has_stopped(&outcome.counts, outcome.end),
+        reached_step_limit: config.reached_step_limit(&outcome.counts, outcome.end),
     };
     let outcome = finished.outcome;
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);

@@ -116,7 +116,7 @@ fn add_at(sums: &mut Vec<u64>, row: usize, amount: u64) {
 }
 
 /// Counts the steps of a run. Only `observe` is compiled for each algorithm.
-pub(crate) struct Counter<N: Node> {
+pub(crate) struct SeriesRecorder<N: Node> {
     /// The algorithm's function that adds an event to its own counts.
     count: fn(&N::Event, &mut Series),
     takes_effect: fn(&N::Response) -> bool,
@@ -137,17 +137,17 @@ pub(crate) struct SeriesBuilder {
     end: u64,
 }
 
-impl<N: Node> Counter<N> {
+impl<N: Node> SeriesRecorder<N> {
     pub(crate) fn new(
         config: &Config,
         count: fn(&N::Event, &mut Series),
         takes_effect: fn(&N::Response) -> bool,
     ) -> Self {
-        Counter { count, takes_effect, builder: SeriesBuilder::new(config) }
+        SeriesRecorder { count, takes_effect, builder: SeriesBuilder::new(config) }
     }
 }
 
-impl<N: Node> Observer<N> for Counter<N> {
+impl<N: Node> Observer<N> for SeriesRecorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let builder = &mut self.builder;
         if !builder.advance(step.at) {

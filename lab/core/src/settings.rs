@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use synod_simulator::{Config, Fault, Override, Scenario};
 
 use crate::{
-    commands::span as format_duration,
+    commands::format_duration,
     draw::{check_size, make_time_for_liveness, time_for_liveness},
     node_knobs,
     run::{configure, spread_calls},
@@ -89,7 +89,7 @@ impl Settings {
         if let Some(scenario) = self.active_scenario() {
             config = config.with_scenario(scenario.clone());
         }
-        for (name, value) in self.set.iter().filter(|it| !node_knobs::is_of_nodes(it)) {
+        for (name, value) in self.set.iter().filter(|it| !node_knobs::is_node_setting(it)) {
             config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
         }
         Ok(config)
@@ -133,7 +133,7 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     for (name, value) in config.workload() {
         let words = value.split(|c: char| !c.is_alphanumeric());
         let mut named_nodes = words.filter_map(|word| word.strip_prefix('n')?.parse::<u64>().ok());
-        let highest_node_id = config.places();
+        let highest_node_id = config.nodes_and_twins();
         if let Some(node) = named_nodes.find(|node| !(1..=highest_node_id.into()).contains(node)) {
             let nodes = config.nodes;
             warnings.push(format!(

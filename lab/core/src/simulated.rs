@@ -8,8 +8,8 @@ use synod_protocol::{
     deployment::Deployment,
 };
 use synod_simulator::{
-    Disagreement, Draws, Fault, KnobError, LivenessPromise, Predicates, Repeat, Site, Sometimes, Tolerance,
-    from_json,
+    Disagreement, Draws, Fault, KnobError, LivenessPromise, Predicates, ReuseResponse, Site, Sometimes,
+    Tolerance, from_json,
 };
 use synod_telemetry::Narrator;
 
@@ -18,7 +18,7 @@ use crate::{
     lecture,
     load::{Load, WorkloadParams},
     meter::Meter,
-    presentation::{Captions, Holds, Roles},
+    presentation::{Captions, Roles, StateRenderer},
     promise::Promise,
     readable,
     series::Series,
@@ -105,19 +105,19 @@ pub trait Simulated: Algorithm {
     /// long pause. Only the run's latest 1,024 calls are searched.
     ///
     /// ```
-    /// # use synod_lab_core::{ClientCall, Repeat, protocol::*};
+    /// # use synod_lab_core::{ClientCall, ReuseResponse, protocol::*};
     /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
     /// # enum Ask { Acquire, Write { token: u64, value: i64 } }
     /// # #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
     /// # enum Answer { Token(u64), Written(bool) }
-    /// # fn repeats<N: Node<Request = Ask, Response = Answer>>() -> Option<Repeat<N>> {
+    /// # fn repeats<N: Node<Request = Ask, Response = Answer>>() -> Option<ReuseResponse<N>> {
     /// Some(|request, earlier| match (request, &earlier.returned) {
     ///     (Ask::Write { value, .. }, Some((_, Answer::Token(token)))) => Some(Ask::Write { token: *token, value: *value }),
     ///     _ => None,
     /// })
     /// # }
     /// ```
-    fn repeats() -> Option<Repeat<Self::Node>> {
+    fn repeats() -> Option<ReuseResponse<Self::Node>> {
         None
     }
 
@@ -411,13 +411,13 @@ pub trait Simulated: Algorithm {
     /// Lays out a node's contents as rows of cells, for the timeline and the debugger. By default, they draw the lists in [`Node::view`].
     ///
     /// ```
-    /// # use synod_lab_core::{film::{Holds, Row}, protocol::Node};
+    /// # use synod_lab_core::{film::{StateRenderer, Row}, protocol::Node};
     /// # trait Queued: Node { fn queue(&self) -> &[u64]; }
-    /// # fn holds<Server: Queued>() -> Option<Box<dyn Holds<Server>>> {
+    /// # fn holds<Server: Queued>() -> Option<Box<dyn StateRenderer<Server>>> {
     /// Some(Box::new(|node: &Server| vec![Row::list("queue", node.queue())]))
     /// # }
     /// ```
-    fn holds() -> Option<Box<dyn Holds<Self::Node>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Self::Node>>> {
         None
     }
 

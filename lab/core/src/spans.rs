@@ -1,12 +1,12 @@
 //! Helps an algorithm group the steps of a run into OpenTelemetry traces, which it does by implementing [`Narrator`].
 //!
 //! `DefaultNarrator` serves algorithms without an implementation of their own. The others can use `Attempts` to give each election or
-//! ballot a trace: `begin` creates the trace, and `began`, `mark` and `end` handle its first, later and last events. These three return
-//! `Milestone`s, which put the event on the trace's root span, and may end the trace with an outcome.
+//! ballot a trace: `begin` creates the trace, and `first_milestones`, `mark` and `end` handle its first, later and last events. These three
+//! return `Milestone`s, which put the event on the trace's root span, and may end the trace with an outcome.
 use std::{collections::BTreeMap, fmt::Display};
 
 use synod_protocol::{Node, NodeId, Note};
-use synod_telemetry::{Milestone, Narrator, Story as TraceKey};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 /// The default narrator. It creates a trace for each call, each timer that fires, each incarnation of a node, and each change of leader
 /// that the events' notes show.
@@ -31,7 +31,7 @@ impl<N: Node> Narrator<N> for DefaultNarrator<N> {
 pub struct Attempts {
     /// The term or ballot of each node's attempt, and its trace.
     current: BTreeMap<NodeId, (String, TraceKey)>,
-    /// The attempt that each node's current one replaced, until [`began`](Attempts::began) ends its trace.
+    /// The attempt that each node's current one replaced, until [`first_milestones`](Attempts::first_milestones) ends its trace.
     replaced: BTreeMap<NodeId, TraceKey>,
 }
 
@@ -59,7 +59,7 @@ impl Attempts {
     }
 
     /// Returns the milestones of the event that begins an attempt. The attempt before it has timed out.
-    pub fn began(&mut self, node: NodeId) -> Vec<Milestone> {
+    pub fn first_milestones(&mut self, node: NodeId) -> Vec<Milestone> {
         let before = self.replaced.remove(&node).map(|trace| Milestone::end(trace, "timed out"));
         before.into_iter().chain(self.current(node).map(Milestone::of)).collect()
     }
@@ -77,5 +77,11 @@ impl Attempts {
     /// Forgets the attempt of a node that crashed. The crash ends its trace.
     pub fn forget(&mut self, node: NodeId) {
         self.current.remove(&node);
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `first_milestones`")]
+    pub fn began(&mut self, node: NodeId) -> Vec<Milestone> {
+        self.first_milestones(node)
     }
 }

@@ -62,7 +62,7 @@ pub(crate) fn play<A: Simulated>(
     // An action is skipped if it is not enabled when its turn comes.
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
-    let further_actions = cluster.go_on(&auto_steps.cut_off, auto_steps.most);
+    let further_actions = cluster.auto_step(&auto_steps.cut_off, auto_steps.most);
     let violation = cluster.violation().cloned().or_else(|| checker.verdict(cluster.calls()));
     let choices = if cluster.violation().is_some() { Vec::new() } else { choices::<A, _>(&cluster) };
     // After a violation, the user is offered the messages that never arrived.
@@ -98,7 +98,7 @@ impl<N: Node> Observer<N> for TraceSink<'_> {
 
 /// Lists the actions that the user can take next, each with its text.
 fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node, O>) -> Vec<Choice> {
-    let mut enabled = cluster.possible();
+    let mut enabled = cluster.enabled_actions();
     enabled.extend(retries(cluster));
     enabled.extend(requests::<A, O>(cluster));
     let lines = actions::to_lines(&enabled);
@@ -115,7 +115,7 @@ fn choices<A: Simulated, O: Observer<A::Node>>(cluster: &UntimedCluster<A::Node,
         };
         // A delivery is labelled with the contents of the packet in flight.
         let text = match action {
-            Action::Deliver(address) => match cluster.on_its_way(address) {
+            Action::Deliver(address) => match cluster.input_in_flight(address) {
                 Some(Input::Message(_, message)) => format!("{text}: {}", A::label(message)),
                 Some(Input::Request(_, request)) => {
                     format!("{text}: {}", debugger_request_text::<A>(request))

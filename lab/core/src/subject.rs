@@ -23,7 +23,7 @@ use crate::{
     simulated::{
         self, Simulated, adapted_to_faults, new_config, safety_checks, simulation, to_json, with_hooks,
     },
-    verdict::{CheckedRun, Ended, OVERLOADED, Properties},
+    verdict::{CheckedRun, OVERLOADED, Properties, RunResult},
 };
 
 pub(crate) mod compat;
@@ -72,13 +72,13 @@ pub struct Subject {
     pub needed: fn(&Json) -> Option<u32>,
 
     /// Runs a seed of a sweep, with these settings of the nodes, or those that it draws.
-    pub seed: fn(&Config, Option<&Json>) -> Result<(Ended, Tally), ConfigError>,
+    pub seed: fn(&Config, Option<&Json>) -> Result<(RunResult, Tally), ConfigError>,
     /// Makes the untimed runs of the seed, with its guided search if it has one, and returns what they violate.
     pub moves: fn(&Config) -> Option<Violation>,
     /// Makes the same runs, and shrinks the violation that one ends in.
     pub shrink_moves: fn(&Config) -> Option<Found>,
     /// Runs a configuration.
-    pub run: fn(&Config, &Json) -> Result<Ended, ConfigError>,
+    pub run: fn(&Config, &Json) -> Result<RunResult, ConfigError>,
     /// Runs a configuration and measures it, with or without the bytes of its messages.
     pub sample: fn(config: &Config, node_config: &Json, counts_bytes: bool) -> Result<Sample, ConfigError>,
     /// Runs a configuration, and returns one that lists the run's deviations from a fault-free run, such as late packets and crashes.
@@ -134,7 +134,7 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
     node_config: ConfigOf<A>,
     observer: O,
-) -> Result<(Ended, Verdicts, O), ConfigError> {
+) -> Result<(RunResult, Verdicts, O), ConfigError> {
     run_with_liveness::<A, O>(config, node_config, observer)
         .map(|(ended, verdicts, observer, _)| (ended, verdicts, observer))
 }
@@ -144,7 +144,7 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
     config: &Config,
     node_config: ConfigOf<A>,
     observer: O,
-) -> Result<(Ended, Verdicts, O, Liveness), ConfigError> {
+) -> Result<(RunResult, Verdicts, O, Liveness), ConfigError> {
     let properties = Properties::of::<A>(&node_config);
     let observers = RefCell::new((observer, safety_checks::<A>()));
     let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
@@ -156,7 +156,7 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
 
 /// The result of a seed's timed run.
 pub(crate) struct TimedRun {
-    pub(crate) ended: Ended,
+    pub(crate) ended: RunResult,
     pub(crate) verdicts: Verdicts,
     /// How often the run reached each coverage goal.
     pub(crate) goals: Tally,

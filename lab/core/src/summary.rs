@@ -1,11 +1,11 @@
 //! Summarizes a run as the list of its main events that `synod run` prints.
 //!
 //! - [`Summary`] is the algorithm's part: it turns events into [`Line`]s, by default from each event's description, a `Note`.
-//! - [`Storyteller`] is the observer that collects these lines, and adds those of faults, crashes and restarts.
-//! - [`Story`] is the resulting list of lines.
+//! - [`SummaryCollector`] is the observer that collects these lines, and adds those of faults, crashes and restarts.
+//! - [`RunSummary`] is the resulting list of lines.
 //!
 //! The trace of a long run is too large to write in full, so its files keep only excerpts around notable steps. The summary selects those
-//! steps too: a line marks its step with `is_moment`, and `Story::moments` lists them.
+//! steps too: a line marks its step with `is_moment`, and `RunSummary::moments` lists them.
 pub(crate) mod compat;
 mod first_events;
 mod leaders;
@@ -88,9 +88,9 @@ impl<N: Node> Summary<N> for DefaultSummary<N> {
 
 /// A summary without the algorithm's events. It lists only faults, crashes and restarts.
 #[derive(Clone, Copy, Debug)]
-pub struct Untold;
+pub struct FaultsOnly;
 
-impl<N: Node> Summary<N> for Untold {
+impl<N: Node> Summary<N> for FaultsOnly {
     fn tell(&mut self, _: Time, _: NodeId, _: &N::Event) -> Option<Line> {
         None
     }
@@ -117,8 +117,7 @@ impl Line {
         let is_in_capitals =
             |word: &str| !word.contains(char::is_lowercase) && word.matches(char::is_uppercase).count() > 1;
         let mut text = if note.has_subject { String::new() } else { format!("{node} ") };
-        // `explained` gives the note's text followed by its reason.
-        for word in note.explained()?.split_inclusive(' ') {
+        for word in note.text_with_reason()?.split_inclusive(' ') {
             match is_in_capitals(word) {
                 true => text += &word.to_lowercase(),
                 false => text += word,
@@ -144,21 +143,21 @@ impl Line {
 }
 
 /// Collects the summary of a run: faults, crashes, restarts, and the events that the algorithm selects.
-pub struct Storyteller<N: Node> {
+pub struct SummaryCollector<N: Node> {
     /// The algorithm's own summary, which picks the events.
     pub algorithm: Box<dyn Summary<N>>,
     /// The lines that were collected so far.
-    pub lines: Story,
+    pub lines: RunSummary,
 }
 
-impl<N: Node> Storyteller<N> {
+impl<N: Node> SummaryCollector<N> {
     /// Creates the observer. Without `verbose`, it keeps only the lines that are printed without `--verbose`.
     pub fn new(algorithm: Box<dyn Summary<N>>, verbose: bool) -> Self {
-        Storyteller { algorithm, lines: Story { verbose, ..Story::default() } }
+        SummaryCollector { algorithm, lines: RunSummary { verbose, ..RunSummary::default() } }
     }
 
     /// Returns the summary of a run that ended at this time.
-    pub(crate) fn finish(mut self, end: Time, series: Series) -> (Story, Box<dyn Summary<N>>) {
+    pub(crate) fn finish(mut self, end: Time, series: Series) -> (RunSummary, Box<dyn Summary<N>>) {
         self.lines.series = series;
         // No step belongs to these lines, and none of them is a moment.
         self.algorithm.left_open().into_iter().for_each(|line| self.lines.push(0, end, line));
@@ -166,7 +165,7 @@ impl<N: Node> Storyteller<N> {
     }
 }
 
-impl<N: Node> Observer<N> for Storyteller<N> {
+impl<N: Node> Observer<N> for SummaryCollector<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let line = match (&step.what, step.place) {
             (StepKind::Fault { .. }, _) => {
@@ -210,7 +209,7 @@ impl<N: Node> Observer<N> for Storyteller<N> {
 
 /// The lines of a run's summary, with their virtual times.
 #[derive(Clone, Debug, Default)]
-pub struct Story {
+pub struct RunSummary {
     /// Whether to keep details and the middle of a long summary.
     verbose: bool,
     lines: Vec<(Time, Line)>,
@@ -232,7 +231,7 @@ const MAX_LINES: usize = 40;
 const HEAD_LINES: usize = 13;
 const TAIL_LINES: usize = 6;
 
-impl Story {
+impl RunSummary {
     /// Adds a line. Without `verbose`, details are dropped, and of the lines beyond `MAX_LINES` only the last few stay.
     fn push(&mut self, step: u64, at: Time, line: Line) {
         self.main_line_count += usize::from(!line.is_detail);
@@ -288,12 +287,24 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
     event
 }
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `SummaryCollector`")]
+pub use SummaryCollector as Storyteller;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RunSummary`")]
+pub use RunSummary as Story;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `FaultsOnly`")]
+pub use FaultsOnly as Untold;
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn summary_of(lines: u64, verbose: bool) -> Story {
-        let mut summary = Story { verbose, ..Story::default() };
+    fn summary_of(lines: u64, verbose: bool) -> RunSummary {
+        let mut summary = RunSummary { verbose, ..RunSummary::default() };
         for number in 0..lines {
             summary.push(number, Time(number), Line::new(format!("line {number}")));
             summary.push(number, Time(number), Line::detail("a detail"));

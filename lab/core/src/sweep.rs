@@ -39,7 +39,7 @@ pub mod tally;
 mod untimed;
 
 use coverage::Coverage;
-use hunt::hunt;
+use hunt::run_in_parallel;
 use plan::{Seeds, Shard};
 #[doc(hidden)]
 pub use progress_log::ProgressLog;
@@ -131,8 +131,7 @@ pub fn sweep_with_coverage(
     // A search of a later seed need not finish once the sweep has its result.
     let has_ended = Arc::new(AtomicBool::new(false));
     let monitor = searches::cancellable(has_ended.clone(), progress.search_monitor());
-    // `hunt` runs the seeds in parallel, and hands their results to the last closure in seed order.
-    hunt(
+    run_in_parallel(
         options.seeds.of(options.shard),
         jobs.max(1),
         interrupted,
@@ -320,7 +319,7 @@ impl Report {
         let search::Found { counterexample, before: size_before_shrinking, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
         let quoted_path = |ending: &str| {
-            commands::word(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
+            commands::shell_quote(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
         };
         let mut lines = counterexample.replayed_headline(subject, *size_before_shrinking);
         lines.extend(effort.note());
@@ -376,7 +375,7 @@ impl Options {
         let mut again =
             format!("{} sweep {} --seeds {seed}..{}", commands::program(), subject.name, seed + 1);
         if let Some((file, _)) = &self.overrides.scenario {
-            again += &format!(" --scenario {}", commands::word(&file.display().to_string()));
+            again += &format!(" --scenario {}", commands::shell_quote(&file.display().to_string()));
         }
         again += &commands::knobs(&self.overrides.set);
         let default = if self.overrides.scenario.is_some() { &[] } else { subject.faults };

@@ -17,7 +17,7 @@ mod determinism;
 mod report;
 mod steps;
 mod swept;
-pub use explored::{Effort, explored};
+pub use explored::{SearchLimits, explored};
 #[cfg(feature = "stateright")]
 pub use model::model;
 pub use model_check::ModelCheck;
@@ -84,7 +84,7 @@ impl Sweep {
 /// response.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
-    model_check::conclude(explored::<A>(budget, scripts, &Test::this(), Effort::default()));
+    model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));
 }
 
 /// Measures an algorithm without faults, as `synod measure ALGORITHM --faults none --over OVER --seeds SEEDS --set ...` does, and
@@ -97,7 +97,7 @@ pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::R
 /// A setting is invalid, or a run violates a property or cannot be checked.
 #[track_caller]
 pub fn measure<A: Simulated>(over: &str, seeds: Range<u64>, set: &[&str]) -> Table {
-    match measured::measured(subject::<A>(), over, seeds, set) {
+    match measured::try_measure(subject::<A>(), over, seeds, set) {
         Ok(table) => table,
         Err(report) => panic!("{report}"),
     }
@@ -118,3 +118,7 @@ fn print_uncaptured(line: &str) {
 const fn subject<A: Simulated>() -> &'static Subject {
     &const { Subject::of::<A>() }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `SearchLimits`")]
+pub use SearchLimits as Effort;

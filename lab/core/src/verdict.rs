@@ -1,6 +1,6 @@
 //! The checks of a run: its invariants, its consistency guarantee, and liveness after the faults end.
 //!
-//! `CheckedRun` checks a timed run after its end, and [`Ended`] is the result. `UntimedChecker` builds and checks the cluster of an
+//! `CheckedRun` checks a timed run after its end, and [`RunResult`] is the result. `UntimedChecker` builds and checks the cluster of an
 //! untimed run. It implements the simulator's trait `Judge`, through which the shrinker replays lists of actions.
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use synod_protocol::{
     verdicts::Verdicts,
 };
 use synod_simulator::{
-    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, FinishedRun, Liveness, Repeat,
-    STABLE_LEADER, STANDSTILL, Tolerance,
+    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, FinishedRun, Liveness,
+    ReuseResponse, STABLE_LEADER, STANDSTILL, Tolerance,
     untimed::{self, Action, LivenessCheck, UntimedCluster, run_fault_free},
 };
 
@@ -24,7 +24,7 @@ use crate::{
 
 pub use crate::confirmed_reads::CONFIRMED_READS;
 pub(crate) mod liveness;
-pub use liveness::after_the_heal;
+pub use liveness::describe_liveness;
 
 mod properties;
 pub use properties::Exemption;
@@ -58,7 +58,7 @@ const CHECKER_STEPS: u64 = 2_000_000;
 
 /// How a run ended, without the types of the algorithm.
 #[derive(Clone, Debug)]
-pub struct Ended {
+pub struct RunResult {
     /// The first property that was violated.
     pub violation: Option<Violation>,
     /// The history was too hard to check, too few nodes were left to check liveness, or the run reached its limit of steps.
@@ -77,7 +77,7 @@ pub struct Ended {
 
 /// A run after all its checks.
 pub(crate) struct CheckedRun {
-    pub(crate) ended: Ended,
+    pub(crate) ended: RunResult,
     pub(crate) verdicts: Verdicts,
     /// The violation in `ended`, with its kind.
     pub(crate) failure: Option<Failure>,
@@ -111,7 +111,7 @@ impl CheckedRun {
         };
         let violation = failure.as_ref().map(Failure::violation).cloned();
         violation.iter().for_each(|violation| verdicts.violate(violation));
-        let ended = Ended {
+        let ended = RunResult {
             violation,
             is_undecided,
             counts: outcome.counts,
@@ -298,7 +298,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     }
 
     /// Returns the function that updates a request which quotes an earlier response, because shrinking changes the responses.
-    fn repeats(&self) -> Option<Repeat<A::Node>> {
+    fn repeats(&self) -> Option<ReuseResponse<A::Node>> {
         A::repeats()
     }
 
@@ -323,3 +323,11 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         if self.has_liveness_phase { Self::run_liveness_phase(cluster).0 } else { None }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `describe_liveness`")]
+pub use describe_liveness as after_the_heal;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RunResult`")]
+pub use RunResult as Ended;

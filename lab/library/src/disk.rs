@@ -118,7 +118,7 @@ impl Disk {
     }
 
     /// Hands over the records whose sync has begun, and returns the number of the latest clone among all so far.
-    pub(crate) fn take_syncing(&self, take: impl FnMut(Record)) -> u64 {
+    pub(crate) fn drain_syncing_records(&self, take: impl FnMut(Record)) -> u64 {
         let mut state = lock(&self.0);
         state.syncing.drain(..).for_each(take);
         state.latest_clone

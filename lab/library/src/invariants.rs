@@ -1,7 +1,6 @@
 //! The checks that look into the adapters: a test's own invariants, and the voters that a node names.
 //!
 //! An adapter is the user's type that wraps the library under test; each simulated node (`Hosted`) holds one.
-//! `inside_node` turns a panic into an error.
 use std::{
     any::{Any, TypeId, type_name},
     sync::Arc,
@@ -9,7 +8,7 @@ use std::{
 
 use synod_lab_core::{
     protocol::{Nodes, Observer, Step, StepKind, Violation},
-    simulator::inside_node,
+    simulator::catch_node_panic,
 };
 
 use crate::{Cluster, Library, disk::lock, node::Hosted};
@@ -49,7 +48,9 @@ impl Observer<Hosted> for UserInvariants {
             nodes.iter().filter_map(|(id, it)| Some((id, lock(it.running.as_ref()?)))).collect();
         let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.adapter.as_any())).collect();
         self.0.iter_mut().try_for_each(|(name, check)| {
-            inside_node(|| check.check(&adapters)).flatten().map_err(|message| Violation::new(name, message))
+            catch_node_panic(|| check.check(&adapters))
+                .flatten()
+                .map_err(|message| Violation::new(name, message))
         })
     }
 }

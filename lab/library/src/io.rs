@@ -125,7 +125,7 @@ impl Io {
             pending_syncs: VecDeque::new(),
             completed_syncs: 0,
             // The disk has no pending records yet, so this only reads the number of the clone that survived.
-            last_awaited_clone: boot.disk.take_syncing(drop),
+            last_awaited_clone: boot.disk.drain_syncing_records(drop),
             messages_since_tick: 0,
             bytes_since_tick: 0,
         };
@@ -158,7 +158,7 @@ impl Io {
 
     /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then waits for them.
     pub(crate) fn persist(&mut self) {
-        let latest_clone = self.disk.take_syncing(|record| self.out.persist(record));
+        let latest_clone = self.disk.drain_syncing_records(|record| self.out.persist(record));
         if latest_clone >= self.last_awaited_clone + MAX_CLONES {
             self.last_awaited_clone = latest_clone;
             self.await_disk(SyncPurpose::Clone(latest_clone));

@@ -25,7 +25,7 @@ use crate::{
     Action, Call, Fault, Plan, Planned, Services, Start, Test, Timing,
     host::{Host, host},
     network::Network,
-    trace::{Foreign, Trace},
+    trace::{ExternalNode, Trace},
 };
 
 /// The time between the end of the plan and the final reads.
@@ -323,7 +323,7 @@ impl<'a> Engine<'a> {
     }
 
     /// Adds a step to the trace, at the present time.
-    fn trace(&mut self, place: Place, what: StepKind<'static, Foreign>) {
+    fn trace(&mut self, place: Place, what: StepKind<'static, ExternalNode>) {
         self.run.trace.push(self.now, place, what);
     }
 

@@ -143,7 +143,7 @@ impl Test {
                     let mut report = Report { mode, why, first, took, repeated: None, shrunk: None, folder };
                     // The repeated and shrunk runs print neither sent nor received messages.
                     test.logs_network = (false, false);
-                    test.follow_up(&mut report, mode.driver(), progress)?;
+                    test.repeat_and_shrink(&mut report, mode.driver(), progress)?;
                     return Ok(report);
                 }
             };
@@ -202,7 +202,7 @@ impl Test {
     ///
     /// # Errors
     /// Fails if a file cannot be written.
-    pub fn follow_up(
+    pub fn repeat_and_shrink(
         &self,
         report: &mut Report,
         virtual_time_driver: Option<Start<'_>>,
@@ -263,5 +263,16 @@ impl Test {
             report.shrunk = Some(shrunk).filter(|shrunk| shrunk.fails_with(&failure));
         }
         Ok(())
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `repeat_and_shrink`")]
+    pub fn follow_up(
+        &self,
+        report: &mut Report,
+        virtual_time_driver: Option<Start<'_>>,
+        progress: &dyn Fn(&str),
+    ) -> io::Result<()> {
+        self.repeat_and_shrink(report, virtual_time_driver, progress)
     }
 }

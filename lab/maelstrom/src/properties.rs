@@ -1,7 +1,7 @@
 //! Gives each property of a test a verdict of its own.
 //!
 //! The checkers report findings, each with a `kind` such as "lost value"; this module maps kinds to properties. `unknown` lists reasons
-//! why a run proves too little. `Verdict::unless(reason)` is "holds" for `None`, and otherwise "not checked".
+//! why a run proves too little.
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
 use crate::{CheckedRun, Findings, Test, finding_kind};
@@ -70,17 +70,17 @@ impl CheckedRun {
             why_all_unchecked.or(is_malformed.then_some("a reply is malformed")).map(str::to_owned);
         let why_workload_unchecked =
             why_workload_unchecked.or_else(|| (!unknown.is_empty()).then(|| unknown.join("; ")));
-        let mut verdicts = test.all_properties(&Verdict::unless(why_workload_unchecked));
+        let mut verdicts = test.all_properties(&Verdict::holds_unless_unchecked(why_workload_unchecked));
         let has_replies = self.run.calls.iter().any(|call| call.reply.is_some());
         verdicts.set(
             WELL_FORMED,
-            Verdict::unless(why_all_unchecked.or((!has_replies).then_some("no reply came"))),
+            Verdict::holds_unless_unchecked(why_all_unchecked.or((!has_replies).then_some("no reply came"))),
         );
         if test.workload.needs_every_reply() {
-            verdicts.set(EVERY_REPLY, Verdict::unless(why_all_unchecked));
+            verdicts.set(EVERY_REPLY, Verdict::holds_unless_unchecked(why_all_unchecked));
         }
         if test.availability.is_some() {
-            verdicts.set(AVAILABILITY, Verdict::unless(why_all_unchecked));
+            verdicts.set(AVAILABILITY, Verdict::holds_unless_unchecked(why_all_unchecked));
         }
         for finding in violations.iter().rev() {
             let message = format!("{}: {}", finding.kind, finding.text.lines().next().unwrap_or_default());

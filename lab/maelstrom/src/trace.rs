@@ -1,6 +1,6 @@
 //! Records a Maelstrom test as a `Trace` of Synod's `Step`s, from which timelines and spans are made.
 //!
-//! A `Step` is generic over a `Node`, so `Foreign` stands in for the external programs.
+//! A `Step` is generic over a `Node`, so `ExternalNode` stands in for the external programs.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -34,9 +34,9 @@ const MAX_KINDS: usize = 256;
 
 /// The types of a trace. No value of this type exists, because the nodes are other processes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Foreign {}
+pub(crate) enum ExternalNode {}
 
-impl Node for Foreign {
+impl Node for ExternalNode {
     type Config = ();
     type Message = Body;
     type Timer = Timer;
@@ -105,7 +105,7 @@ impl synod_protocol::Message for Body {
 /// The first steps of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Trace {
-    pub(crate) steps: Vec<Step<'static, Foreign>>,
+    pub(crate) steps: Vec<Step<'static, ExternalNode>>,
     /// The fault events of the whole run, by the numbers of their steps.
     pub(crate) fault_events: BTreeMap<u64, FaultEvent>,
     /// The number of steps of the whole run.
@@ -123,7 +123,7 @@ impl Trace {
     }
 
     /// Returns the number of the step.
-    pub(crate) fn push(&mut self, at: Duration, place: Place, what: StepKind<'static, Foreign>) -> u64 {
+    pub(crate) fn push(&mut self, at: Duration, place: Place, what: StepKind<'static, ExternalNode>) -> u64 {
         if self.is_kept && self.steps.len() < MAX_STEPS && self.bytes < MAX_BYTES {
             self.bytes += message_bytes(&what);
             self.steps.push(Step { number: self.length, at: Time::ZERO.after(at), place, what });
@@ -162,8 +162,8 @@ impl Trace {
         &mut self,
         at: Duration,
         node: NodeId,
-        input: Option<(PacketId, Input<Foreign>)>,
-        effects: Vec<Effect<Foreign>>,
+        input: Option<(PacketId, Input<ExternalNode>)>,
+        effects: Vec<Effect<ExternalNode>>,
     ) -> u64 {
         let (packet, input) = input.map_or((None, Input::Timer(Timer::Wakes)), |(id, it)| (Some(id), it));
         let clock = Time::ZERO.after(at);
@@ -184,8 +184,8 @@ impl Trace {
     }
 }
 
-fn message_bytes(what: &StepKind<'static, Foreign>) -> usize {
-    let size = |effect: &Effect<Foreign>| match effect {
+fn message_bytes(what: &StepKind<'static, ExternalNode>) -> usize {
+    let size = |effect: &Effect<ExternalNode>| match effect {
         Effect::Send(_, body) | Effect::Reply(_, Answer::Done(body)) => body.0.len(),
         _ => 0,
     };
@@ -193,7 +193,7 @@ fn message_bytes(what: &StepKind<'static, Foreign>) -> usize {
 }
 
 /// Counts the steps that fit into a file.
-fn count_steps_that_fit(steps: &mut dyn Iterator<Item = &Step<'static, Foreign>>) -> usize {
+fn count_steps_that_fit(steps: &mut dyn Iterator<Item = &Step<'static, ExternalNode>>) -> usize {
     let mut sum = 0;
     steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += message_bytes(&step.what)).is_some()).count()
 }
@@ -219,7 +219,7 @@ impl Interpreter for CallLabels {
 /// Names the spans. The field has the names of the nodes and services.
 pub(crate) struct SpanNames<'a>(pub(crate) &'a [String]);
 
-impl Narrator<Foreign> for SpanNames<'_> {
+impl Narrator<ExternalNode> for SpanNames<'_> {
     fn service(&self, node: NodeId) -> String {
         self.0[node.0 as usize - 1].clone()
     }

@@ -64,7 +64,7 @@ impl Findings {
     }
 
     /// Adds a doubt: an error that Maelstrom lets pass, and that is a warning by default.
-    pub fn doubt(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+    pub fn warn(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
         add(&mut self.doubts, kind, calls, text);
     }
 
@@ -75,9 +75,15 @@ impl Findings {
 
     /// Adds the doubt that Maelstrom's schema does not allow something in a reply.
     pub(crate) fn warn_of_schema(&mut self, call: usize, what: &str) {
-        self.doubt(finding_kind::REFUSED_REPLY, &[call], &|| {
+        self.warn(finding_kind::REFUSED_REPLY, &[call], &|| {
             format!("Maelstrom would refuse {what} in this reply")
         });
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `warn`")]
+    pub fn doubt(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
+        self.warn(kind, calls, text);
     }
 }
 
@@ -95,12 +101,12 @@ impl Test {
             None => {}
         }
         if let Some(what) = &run.schema_violation {
-            findings.doubt(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
+            findings.warn(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
         }
         // `ignored_reply` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
         run.ignored_reply
             .iter()
-            .for_each(|what| findings.doubt(finding_kind::ODD_REPLY, &[], &|| what.clone()));
+            .for_each(|what| findings.warn(finding_kind::ODD_REPLY, &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
         if self.workload.needs_every_reply() {
@@ -137,7 +143,7 @@ impl Test {
                 if !body["code"].is_u64() {
                     findings.malformed(index, "an integer `code`");
                 } else if !body["text"].is_string() && !body["text"].is_null() {
-                    findings.doubt(finding_kind::ODD_REPLY, &[index], &|| {
+                    findings.warn(finding_kind::ODD_REPLY, &[index], &|| {
                         "the `text` of an error must be a string".into()
                     });
                 }
@@ -148,8 +154,7 @@ impl Test {
                     findings.malformed(index, &format!("the field `{missing}`"));
                 }
                 if let Some((kind, what)) = schema_violation(&body, fields) {
-                    findings
-                        .doubt(kind, &[index], &|| format!("Maelstrom would refuse {what} in this reply"));
+                    findings.warn(kind, &[index], &|| format!("Maelstrom would refuse {what} in this reply"));
                 }
             }
         }

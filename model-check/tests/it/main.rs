@@ -2,13 +2,13 @@
 //!
 //! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `LeaderWatch` checks for one leader per term. It is correct only if votes are
 //!   persisted, and not sent before their fsync (`EARLY`).
-//! * `SendThenRecord` sends an item to n2 and then records it as sent, and `ArrivalWatch` checks that it arrived. Only `Cursors::Both`
+//! * `SendThenRecord` sends an item to n2 and then records it as sent, and `ArrivalWatch` checks that it arrived. Only `CrashModel::Both`
 //!   lets a crash keep that record and lose the earlier message.
 //! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without. `RollbackWatch` notices when a
 //!   restart loses two of them.
 //!
 //! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
-//! number of threads, the limits, and a progress callback that returns whether to continue. `check_ways` also passes each path to a
+//! number of threads, the limits, and a progress callback that returns whether to continue. `check_paths` also passes each path to a
 //! callback.
 #[cfg(feature = "stateright")]
 mod symmetry;
@@ -21,7 +21,7 @@ use insta::assert_snapshot;
 #[cfg(feature = "stateright")]
 use synod_model_check::Symmetry;
 use synod_model_check::{
-    ASSERTION, Action, Budget, CheckError, Checked, Cluster, Cursors, Engine, Limits, Moment, Opening,
+    ASSERTION, Action, Budget, CheckError, Checked, Cluster, CrashModel, Engine, Limits, Moment, Opening,
     Promise, Scope, Seen, Watch,
 };
 use synod_protocol::{
@@ -36,7 +36,7 @@ use toys::{
 
 const ONE_THREAD: usize = 1;
 
-/// `check_ways` can also return the path to a named coverage goal, which these tests do not need.
+/// `check_paths` can also return the path to a named coverage goal, which these tests do not need.
 const NO_GOAL: &str = "";
 
 /// Searches without limits.
@@ -81,7 +81,7 @@ fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
 
 #[test]
 fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
-    for cursors in [Cursors::Records, Cursors::Both] {
+    for cursors in [CrashModel::Records, CrashModel::Both] {
         let scope = Scope { cursors, ..Scope::new("votes", "", 3, 3, budget("crashes=1,timers=2")) };
         let found = check_all(Cluster::<Voter<true, true>, LeaderWatch>::new(scope, None), Engine::Bfs);
         assert_eq!(violated_property(&found), ONE_LEADER);
@@ -217,7 +217,7 @@ fn a_path_checker_sees_every_state_once() {
     let mut states = 1;
     let mut before = Vec::new();
     let (checked, _) = correct_voters("crashes=1,timers=1")
-        .check_ways(
+        .check_paths(
             NO_GOAL,
             Engine::Bfs,
             ONE_THREAD,
@@ -247,7 +247,7 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
                 .position(|action| matches!(action, Action::Crash { .. }))?;
             Some((shared_prefix + crash + 1, objection()))
         };
-        let checked = correct_voters("crashes=1,timers=1").check_ways(
+        let checked = correct_voters("crashes=1,timers=1").check_paths(
             NO_GOAL,
             engine,
             ONE_THREAD,
@@ -278,7 +278,7 @@ fn any_number_of_threads_comes_to_the_same() {
     assert_eq!(one, with(3));
 }
 
-/// With `Cursors::One`, a crash cuts a step's effects at a single point. With `Cursors::Both`, it cuts the records and the messages
+/// With `CrashModel::One`, a crash cuts a step's effects at a single point. With `CrashModel::Both`, it cuts the records and the messages
 /// independently.
 #[test]
 fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
@@ -290,9 +290,9 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
         };
         check_all(Cluster::<_, ArrivalWatch>::new(scope, None), Engine::Bfs)
     };
-    let one = check_with(Cursors::One);
+    let one = check_with(CrashModel::One);
     assert_eq!((violated_property(&one), one.is_exhausted), ("none", true));
-    let both = check_with(Cursors::Both);
+    let both = check_with(CrashModel::Both);
     assert_eq!(violated_property(&both), ARRIVED);
     let actions = both.counterexample.expect("it is violated").actions;
     assert!(

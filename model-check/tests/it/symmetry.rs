@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use synod_model_check::{CheckError, Cluster, Cursors, Engine, Limits, Scope, Symmetry};
+use synod_model_check::{CheckError, Cluster, CrashModel, Engine, Limits, Scope, Symmetry};
 use synod_protocol::{Caller, Effects, Names, Never, Node, NodeId, Renamed, macros::Message};
 
 use crate::{
@@ -50,8 +50,9 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     };
     assert_eq!(refused(voters("timers=1")), CheckError::NoSymmetry);
     let nodes = 3;
-    // With `Cursors::Both`, a crash may fall between two sends, whose order depends on the node ids.
-    let scope = Scope { cursors: Cursors::Both, ..Scope::new("votes", "", nodes, nodes, budget("timers=1")) };
+    // With `CrashModel::Both`, a crash may fall between two sends, whose order depends on the node ids.
+    let scope =
+        Scope { cursors: CrashModel::Both, ..Scope::new("votes", "", nodes, nodes, budget("timers=1")) };
     let ordered = Cluster::new(scope, None).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 

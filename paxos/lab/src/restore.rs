@@ -9,7 +9,7 @@ use synod_paxos::{
     multi::{self, Acceptor, Config, Record, Schedule, Slot, Snapshot, Timer, Value},
 };
 use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
+use synod_runtime_driver::{FirstRecords, Salvage, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -21,13 +21,14 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 
-pub(crate) const MULTI_PAXOS: Restorable = Restorable { read: puts::read::<Request>, salvage: reader };
+pub(crate) const MULTI_PAXOS: Restorable =
+    Restorable { read: puts::read_request_json::<Request>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
     salvage::<MultiPaxosNode>(MultiPaxos::config(1), read)
 }
 
-fn read(acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
+fn read(acceptor: Acceptor<Store>) -> Result<SalvagedData, String> {
     let (store, position) = replayed(acceptor);
     Ok(puts::salvaged(&store, position, seed))
 }
@@ -39,7 +40,7 @@ pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     }
 }
 
-fn read_machine<M: Workload>(acceptor: Acceptor<M>) -> Result<Salvaged, String> {
+fn read_machine<M: Workload>(acceptor: Acceptor<M>) -> Result<SalvagedData, String> {
     let (state, position) = replayed(acceptor);
     machine::check_snapshot(&state)?;
     Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {

@@ -9,7 +9,7 @@ use synod::{
     Sometimes,
     deployment::Deployment,
     explore::Watch,
-    film::{Captions, Cell, Described, Holds, Row, Status, in_sentences},
+    film::{Captions, Cell, Described, Row, StateRenderer, Status, in_sentences},
     key_value,
     load::{Load, WorkloadParams},
     prelude::*,
@@ -150,7 +150,7 @@ impl Simulated for BasicRaft {
         Some(in_sentences(captions, crate::phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn Holds<KvServer>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<KvServer>>> {
         Some(Box::new(|server: &KvServer| {
             vec![Row::log("log", 1..=server.disk.log.len() as u64, &|index| {
                 let entry = server.disk.log.get(index as usize - 1)?;

@@ -7,7 +7,7 @@ use synod_raft::{
     Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Server, Settings, Snapshot, Term,
     Timer,
 };
-use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
+use synod_runtime_driver::{FirstRecords, Salvage, SalvagedData, salvage};
 
 use crate::{
     machine::{self, Workload},
@@ -19,13 +19,14 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 
-pub(crate) const RAFT: Restorable = Restorable { read: puts::read::<Request<Command>>, salvage: reader };
+pub(crate) const RAFT: Restorable =
+    Restorable { read: puts::read_request_json::<Request<Command>>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
     salvage::<FullNode>(FullRaft::config(1), read)
 }
 
-fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
+fn read(durable: Persistent<Command>) -> Result<SalvagedData, String> {
     replayed(durable).map(|(store, position)| puts::salvaged(&store, position, seed))
 }
 
@@ -36,7 +37,7 @@ pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     }
 }
 
-fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<Salvaged, String> {
+fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<SalvagedData, String> {
     let (state, position) = replayed::<M>(durable)?;
     Snapshot::first(&state, &FullRaft::config(1))
         .map_err(|why| format!("its state cannot be encoded: {why}"))?;

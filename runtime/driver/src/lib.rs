@@ -24,10 +24,17 @@ pub use setup::Setup;
 
 // This module turns one surviving log into the first records of a new cluster, for `synod admin restore`.
 mod salvage;
-pub use salvage::{FirstRecords, Salvage, Salvaged, Seed, salvage};
+pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage};
 
 // These modules record each node's steps from a boot to its end, and merge those recordings into one trace.
 mod recorder;
-pub use recorder::{Life, Recorder, record_fault, record_fault_event};
+pub use recorder::{Recorder, RecordingHeader, record_fault, record_fault_event};
 mod merge;
 pub use merge::{MergeError, Merged, merge};
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `RecordingHeader`")]
+pub use self::RecordingHeader as Life;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `SalvagedData`")]
+pub use self::SalvagedData as Salvaged;

@@ -15,9 +15,9 @@ pub(crate) const SCHEMA: &str = "synod.life/1";
 pub(crate) const RECORDING_SUFFIX: &str = ".steps.jsonl";
 pub(crate) const FAULTS_FILE: &str = "faults.jsonl";
 
-/// The header of a recording.
+/// Says which incarnation of which node a recording belongs to.
 #[derive(Clone, Debug)]
-pub struct Life {
+pub struct RecordingHeader {
     /// The cluster's name. Recordings with different names cannot be merged.
     pub cluster: String,
     /// The name by which a reader of the trace finds the algorithm, such as `raft`.
@@ -47,8 +47,8 @@ pub struct Recorder {
 impl Recorder {
     /// # Errors
     /// The folder cannot be written, or already has a recording of this incarnation.
-    pub fn create(folder: &Path, life: &Life) -> io::Result<Recorder> {
-        let Life { cluster, algorithm, nodes, node_config, node, life, disk, booted } = life;
+    pub fn create(folder: &Path, header: &RecordingHeader) -> io::Result<Recorder> {
+        let RecordingHeader { cluster, algorithm, nodes, node_config, node, life, disk, booted } = header;
         fs::create_dir_all(folder)?;
         let file = File::create_new(folder.join(format!("{node}-life-{life}{RECORDING_SUFFIX}")))?;
         let first = json!({

@@ -12,11 +12,11 @@ use crate::{Setup, encoding::Named, setup::Replaying};
 pub trait Salvage: Replay {
     /// # Errors
     /// The log holds no data of clients.
-    fn finish(self: Box<Self>) -> Result<Salvaged, String>;
+    fn finish(self: Box<Self>) -> Result<SalvagedData, String>;
 }
 
 /// The data of a cluster, without its members, votes and sessions.
-pub struct Salvaged {
+pub struct SalvagedData {
     /// The number of keys that were found, for the operator to see.
     pub keys: u64,
     /// Says how far the log went, so that an operator can compare two folders: `term 3, entry 120`.
@@ -69,7 +69,7 @@ pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage
     Box::new(Salvaging { log: setup.replaying(Default::default()), finish })
 }
 
-type Finish<N> = fn(<N as Node>::Durable) -> Result<Salvaged, String>;
+type Finish<N> = fn(<N as Node>::Durable) -> Result<SalvagedData, String>;
 
 struct Salvaging<N: Node> {
     /// The durable state so far. `Named` is the encoding that identifies fields by name.
@@ -92,7 +92,7 @@ impl<N: Node> Replay for Salvaging<N> {
 }
 
 impl<N: Node> Salvage for Salvaging<N> {
-    fn finish(self: Box<Self>) -> Result<Salvaged, String> {
+    fn finish(self: Box<Self>) -> Result<SalvagedData, String> {
         (self.finish)(self.log.durable)
     }
 }

@@ -4,14 +4,14 @@
 //! removed before the file that replaces it is durable.
 //!
 //! The segment `log-N` holds the records from number N on, and `snapshot-N` replaces those before N. A segment begins with two copies of
-//! a *mark*, which counts the records that were *promised*, that is, reported as durable. From the offset `FRAMES` on, each record
+//! a *mark*, which counts the records that were *promised*, that is, reported as durable. From the offset `HEADER_BYTES` on, each record
 //! follows in a checksummed *frame*.
 use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
     File, Folder, Identity, LogError, Owner,
     files::ErrorTrackingFile,
-    segment::{self, Damage, FRAMES, Position},
+    segment::{self, Damage, HEADER_BYTES, Position},
     snapshot_file,
 };
 
@@ -109,7 +109,7 @@ impl Log {
         let last = file_name(SEGMENT, first);
         let mut file = open_tracking_errors(dir, &last)?;
         let (offset, frames) =
-            segment::unpromised(&file, first).map_err(io_error_or_damage(dir, &last, &file))?;
+            segment::unmarked_frames(&file, first).map_err(io_error_or_damage(dir, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk_error(dir, &last))?;
@@ -124,7 +124,7 @@ impl Log {
         write_identity(dir, &identity)?;
         remove_replaced(dir, snapshot.unwrap_or(0))?;
         let segment::Scanned { end, was_torn } = scanned;
-        let bytes_since_snapshot = (sealed_bytes + end.offset - FRAMES) as u64;
+        let bytes_since_snapshot = (sealed_bytes + end.offset - HEADER_BYTES) as u64;
         let log =
             Log { folder, file, first, end, allocated: end.offset, segment_bytes, bytes_since_snapshot };
         Ok(Opened { log, identity, snapshot_bytes, was_torn })
@@ -191,7 +191,7 @@ impl Log {
         self.file = dir.open(&next).map_err(disk_error(dir, &next))?;
         self.first = first;
         self.end = Position::first(first);
-        self.allocated = FRAMES;
+        self.allocated = HEADER_BYTES;
         Ok(())
     }
 
@@ -246,7 +246,7 @@ fn identify(dir: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
     // A crash of the very first boot may have left an empty first segment.
     let is_used = match file_numbers(&names, SEGMENT)[..] {
         [] => false,
-        [0] => read(dir, &file_name(SEGMENT, 0))?.len() > FRAMES,
+        [0] => read(dir, &file_name(SEGMENT, 0))?.len() > HEADER_BYTES,
         _ => true,
     };
     if is_used || !file_numbers(&names, SNAPSHOT).is_empty() {
@@ -266,7 +266,7 @@ fn write_identity(dir: &dyn Folder, identity: &Identity) -> Result<(), LogError>
 
 fn make_segment(dir: &dyn Folder, first: u64) -> Result<(), LogError> {
     write_atomically(dir, &file_name(SEGMENT, first), &mut |file| {
-        file.write(0, &[0; FRAMES])?;
+        file.write(0, &[0; HEADER_BYTES])?;
         segment::mark(file, first)
     })
 }
@@ -280,7 +280,7 @@ fn seal(file: &mut dyn File) -> io::Result<()> {
 fn ensure_sealed(dir: &dyn Folder, first: u64) -> Result<(), LogError> {
     let name = file_name(SEGMENT, first);
     let mut file = open_tracking_errors(dir, &name)?;
-    if segment::promised(&file) == Ok(SEALED) {
+    if segment::marked_records(&file) == Ok(SEALED) {
         Ok(())
     } else {
         seal(&mut file).map_err(disk_error(dir, &name))

@@ -21,22 +21,22 @@ use crate::{
 
 /// The unit in which a disk writes.
 pub const SECTOR: usize = 512;
-/// The frames begin at this offset.
-pub const FRAMES: usize = 2 * SECTOR;
+/// The header has one sector for each of the two marks. The frames follow it.
+pub const HEADER_BYTES: usize = 2 * SECTOR;
 
 /// A place between two frames.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
     /// How many records the node wrote before this place, in any segment.
     pub records: u64,
-    /// The bytes from the start of the file, so at least [`FRAMES`].
+    /// The bytes from the start of the file, so at least [`HEADER_BYTES`].
     pub offset: usize,
 }
 
 impl Position {
     /// Returns the start of a segment that follows `records` records.
     pub fn first(records: u64) -> Position {
-        Position { records, offset: FRAMES }
+        Position { records, offset: HEADER_BYTES }
     }
 }
 
@@ -72,7 +72,7 @@ pub fn recover(
     verified: bool,
     take: Take<'_>,
 ) -> Result<Scanned, Damage> {
-    let promised = if verified { promised(file)? } else { 0 };
+    let promised = if verified { marked_records(file)? } else { 0 };
     let scanned = scan(file, from, promised, verified, take)?;
     let Position { records, offset } = scanned.end;
     // A process that was killed may have left frames in the cache of the operating system. They are durable before a mark says so.
@@ -82,10 +82,10 @@ pub fn recover(
 }
 
 /// Returns the frames behind the promised ones, with their offset. `first` is the number of the file's first record.
-pub(crate) fn unpromised(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>), Damage> {
-    let promised = promised(file)?;
-    let bytes = file.read(FRAMES..usize::MAX);
-    let bytes = bytes.map_err(|error| Damage { offset: FRAMES, what: error.to_string() })?;
+pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>), Damage> {
+    let promised = marked_records(file)?;
+    let bytes = file.read(HEADER_BYTES..usize::MAX);
+    let bytes = bytes.map_err(|error| Damage { offset: HEADER_BYTES, what: error.to_string() })?;
     let mut start = 0;
     let mut end = 0;
     let mut number = first;
@@ -96,7 +96,7 @@ pub(crate) fn unpromised(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>)
             start = end;
         }
     }
-    Ok((FRAMES + start, bytes[start..end].to_vec()))
+    Ok((HEADER_BYTES + start, bytes[start..end].to_vec()))
 }
 
 /// Reads the records from a position on, and changes nothing.
@@ -110,11 +110,11 @@ pub fn scan(
     verified: bool,
     take: Take<'_>,
 ) -> Result<Scanned, Damage> {
-    let bytes = file.read(FRAMES..usize::MAX);
-    let bytes = bytes.map_err(|error| Damage { offset: FRAMES, what: error.to_string() })?;
+    let bytes = file.read(HEADER_BYTES..usize::MAX);
+    let bytes = bytes.map_err(|error| Damage { offset: HEADER_BYTES, what: error.to_string() })?;
     let mut number = from.records;
-    let mut end = from.offset - FRAMES;
-    let damage = |end, what| Err(Damage { offset: FRAMES + end, what });
+    let mut end = from.offset - HEADER_BYTES;
+    let damage = |end, what| Err(Damage { offset: HEADER_BYTES + end, what });
     while let Some(frame) = frame::read(&bytes, end, number, verified) {
         match take(frame.payload) {
             Ok(()) => {}
@@ -130,7 +130,7 @@ pub fn scan(
         return damage(end, format!("record {number} of the {promised} that were promised is damaged"));
     }
     let was_torn = bytes[end..].iter().any(|&byte| byte != 0);
-    Ok(Scanned { end: Position { records: number, offset: FRAMES + end }, was_torn })
+    Ok(Scanned { end: Position { records: number, offset: HEADER_BYTES + end }, was_torn })
 }
 
 /// Writes both marks.
@@ -147,9 +147,9 @@ pub fn mark(file: &mut dyn File, records: u64) -> io::Result<()> {
 ///
 /// # Errors
 /// Both marks are damaged.
-pub fn promised(file: &dyn File) -> Result<u64, Damage> {
+pub fn marked_records(file: &dyn File) -> Result<u64, Damage> {
     let mark = |at| Mark::from_bytes(&file.read(at..at + SECTOR).ok()?);
-    let is_blank = || file.read(SECTOR..FRAMES).is_ok_and(|mark| mark.iter().all(|&byte| byte == 0));
+    let is_blank = || file.read(SECTOR..HEADER_BYTES).is_ok_and(|mark| mark.iter().all(|&byte| byte == 0));
     match [mark(0), mark(SECTOR)].into_iter().flatten().map(|mark| mark.records).max() {
         Some(records) => Ok(records),
         // No fsync has ever completed.
@@ -157,3 +157,10 @@ pub fn promised(file: &dyn File) -> Result<u64, Damage> {
         None => Err(Damage { offset: 0, what: "both marks of what was promised are damaged".into() }),
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `HEADER_BYTES`")]
+pub use self::HEADER_BYTES as FRAMES;
+#[doc(hidden)]
+#[deprecated(note = "renamed to `marked_records`")]
+pub use self::marked_records as promised;

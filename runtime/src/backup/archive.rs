@@ -10,7 +10,7 @@ use std::{
 
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use serde::{Deserialize, Serialize};
-use synod_runtime_log::segment::FRAMES;
+use synod_runtime_log::segment::HEADER_BYTES;
 
 const MAGIC: &str = "synod-backup ";
 const FORMAT: &str = "1";
@@ -85,12 +85,12 @@ impl Pieces {
     }
 }
 
-/// Opens one file for copying. The first `FRAMES` bytes of a segment are its marks, which count its durable records. They are read before
-/// the length and the records, so they count no record that the copy lacks.
+/// Opens one file for copying. A segment's header holds its marks, which count its durable records. They are read before the length and the
+/// records, so they count no record that the copy lacks.
 fn open(data: &Path, name: &str) -> io::Result<(ManifestEntry, Box<dyn Read + Send>)> {
     let file = File::open(data.join(name))?;
     let mut marks = Vec::new();
-    (&file).take(FRAMES as u64).read_to_end(&mut marks)?;
+    (&file).take(HEADER_BYTES as u64).read_to_end(&mut marks)?;
     let bytes = file.metadata()?.len();
     Ok((ManifestEntry { name: name.to_owned(), bytes }, Box::new(Cursor::new(marks).chain(file).take(bytes))))
 }

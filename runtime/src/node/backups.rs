@@ -14,7 +14,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
-use super::{ask, calls::QueuedCall, event_loop::Control, members::setting, services::Services};
+use super::{ask_event_loop, calls::QueuedCall, event_loop::Control, members::setting, services::Services};
 use crate::{
     backup::{IDLE_TIMEOUT, archive::Pieces},
     compat::other_cluster,
@@ -73,7 +73,7 @@ impl Service {
 
     /// Returns the node's role and epoch, if it belongs to a chain.
     async fn role_and_epoch(&self) -> Result<Option<(Json, Json)>, Status> {
-        let status = ask(&self.node.control, Control::Status).await.ok_or_else(shut_down_error)?;
+        let status = ask_event_loop(&self.node.control, Control::Status).await.ok_or_else(shut_down_error)?;
         let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
         // An algorithm with several kinds of nodes wraps the view of a chain server in the variant `Link`.
         let view = view.get("Link").unwrap_or(&view);

@@ -282,7 +282,7 @@ impl EventLoop {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
         let current = live_config.get();
         let missing = voters.iter().find(|voter| current.addresses.file().member(**voter).is_none());
-        if let Some(missing) = missing.filter(|_| members.are_replicated() && members.ids.contains(id)) {
+        if let Some(missing) = missing.filter(|_| members.changes_are_in_log() && members.ids.contains(id)) {
             warn(&format!(
                 "the config of {id} lacks the voter {missing}. Add it, or always start {id} with --join, so that {id} cannot begin a \
                  second cluster if it loses its data folder"
@@ -314,7 +314,7 @@ impl EventLoop {
         ) {
             tracing::info!("{line}");
         }
-        self.outputs.peers.publish_standing(
+        self.outputs.peers.publish_health(
             self.readiness.standing,
             self.pause_reason.is_some(),
             self.last_report.store_bytes.unwrap_or(0),

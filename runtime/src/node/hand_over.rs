@@ -47,7 +47,7 @@ impl EventLoop {
             return;
         };
         // The node requests the transfer as its own client. Recorded calls must be numbered from 1 for each client, so the id includes the
-        // boot count. The id cannot collide with a real client's, whose bits 10 to 16 hold a node's id and are zero here.
+        // boot count. The id cannot collide with one from `Calls::open`, whose bits 10 to 16 hold a node's id and are zero here.
         let client = ClientId(0b111 << 29 | (self.info.boots as u32 & 0xfff) << 17 | id.0);
         let caller = Caller { client, number: 1, via: id };
         let request = json!({ "transfer_leadership": to.0 }).to_string();

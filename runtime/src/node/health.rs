@@ -11,7 +11,7 @@ use tonic_health::pb::{
     HealthCheckRequest, HealthCheckResponse, health_check_response::ServingStatus, health_server::Health,
 };
 
-use super::{ask, event_loop::Control};
+use super::{ask_event_loop, event_loop::Control};
 use crate::metrics::to_prometheus;
 
 /// The channel says whether the node is ready.
@@ -60,7 +60,7 @@ pub(super) fn pages(control: mpsc::UnboundedSender<Control>) -> Router {
     let probe = |needs_readiness: bool| {
         let control = control.clone();
         get(move || async move {
-            let not_ready_reason = match ask(&control, Control::Status).await {
+            let not_ready_reason = match ask_event_loop(&control, Control::Status).await {
                 Some(status) if status.ready || !needs_readiness => {
                     return (StatusCode::OK, "ok\n".to_owned());
                 }
@@ -71,7 +71,8 @@ pub(super) fn pages(control: mpsc::UnboundedSender<Control>) -> Router {
         })
     };
     let probes = Router::new().route("/readyz", probe(true)).route("/livez", probe(false));
-    let metrics =
-        move || async move { to_prometheus(&ask(&control, Control::Metrics).await.unwrap_or_default()) };
+    let metrics = move || async move {
+        to_prometheus(&ask_event_loop(&control, Control::Metrics).await.unwrap_or_default())
+    };
     probes.route("/metrics", get(metrics))
 }

@@ -23,7 +23,7 @@ use super::{
     listener::Remote,
     outbound::{self, Link, Links},
     peer_table::{PeerHandshake, PeerTable},
-    profile::Profile,
+    profile::DiskProfile,
     start::profile_in,
 };
 use crate::{
@@ -34,14 +34,14 @@ use crate::{
     tls, warn,
 };
 
-/// These are keys of gRPC metadata. A peer sets `REPORTS` to announce that it will report its `Standing`.
+/// These are keys of gRPC metadata. A peer sets `SENDS_REPORTS` to announce that it will report its `Standing`.
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const ADDRESS: &str = "synod-address";
-pub(super) const REPORTS: &str = "synod-reports";
+pub(super) const SENDS_REPORTS: &str = "synod-reports";
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 /// A peer that does not set this key must be sent the compact encoding, without the names of fields and variants.
-pub(super) const NAMES: &str = "synod-names";
+pub(super) const READS_FIELD_NAMES: &str = "synod-names";
 pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 
@@ -115,11 +115,11 @@ impl Service {
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
         // A peer may announce its address only if the members are replicated, that is, kept in the algorithm's log.
         let announced =
-            address.filter(|it| members.are_replicated() && self.info.check_address(from, it).is_ok());
+            address.filter(|it| members.changes_are_in_log() && self.info.check_address(from, it).is_ok());
         if from == *id || announced.is_none() && live_config.get().config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is not a peer of {id} in its config")));
         }
-        let profile = Profile::read(request.metadata());
+        let profile = DiskProfile::read(request.metadata());
         let handshake =
             PeerHandshake { hello, origin, profile, reported_records, reads_addresses: address.is_some() };
         self.check_address_of_new_disk(&handshake).await?;
@@ -138,7 +138,7 @@ impl Service {
         let NodeInfo { id, members, live_config, greeting, .. } = &*self.info;
         // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing it would prove nothing.
         let can_be_asked = handshake.profile.is_some() && !handshake.is_probe();
-        if members.are_replicated() || !can_be_asked || !self.peer_table.is_new_disk(&handshake.hello) {
+        if members.changes_are_in_log() || !can_be_asked || !self.peer_table.is_new_disk(&handshake.hello) {
             return Ok(());
         }
         let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
@@ -209,7 +209,7 @@ impl Peer for Service {
             // A new stream resets the peer's standing until its first report. A probe must not, because no report follows it.
             if !is_probe {
                 link.note_peer_report(
-                    request.metadata().contains_key(REPORTS).then(Standing::default),
+                    request.metadata().contains_key(SENDS_REPORTS).then(Standing::default),
                     request.metadata(),
                 );
             }

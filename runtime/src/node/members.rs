@@ -13,7 +13,7 @@ use super::{meta::Meta, peer_table::identity};
 use crate::{Config, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin};
 
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
-pub(super) const FIXED: &str = "synod-fixed-bin";
+pub(super) const FIXED_SETTINGS: &str = "synod-fixed-bin";
 
 /// The settings by which the algorithms name their first members. Nodes of earlier releases store and compare these and those of
 /// [`LAYOUT`], so they are fixed for any algorithm. The settings `spares` and `workers` also list nodes, but may grow.
@@ -56,7 +56,7 @@ pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
 
 impl FirstMembers {
     /// Says whether the later members and their addresses are in the algorithm's log.
-    pub(super) fn are_replicated(&self) -> bool {
+    pub(super) fn changes_are_in_log(&self) -> bool {
         self.declared.replicates_members()
     }
 
@@ -147,7 +147,8 @@ impl FirstMembers {
                 self.mismatch_message((&id.to_string(), &self.text), (&peer.to_string(), &theirs)),
             ));
         }
-        let theirs = metadata.get_bin(FIXED).and_then(|it| serde_json::from_slice(&it.to_bytes().ok()?).ok());
+        let theirs =
+            metadata.get_bin(FIXED_SETTINGS).and_then(|it| serde_json::from_slice(&it.to_bytes().ok()?).ok());
         let theirs: BTreeMap<String, String> = theirs.unwrap_or_default();
         match self.fixed.iter().find(|(name, ours)| theirs.get(*name).is_some_and(|it| it != *ours)) {
             Some((name, ours)) => Err(Status::aborted(format!(

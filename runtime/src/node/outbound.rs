@@ -34,7 +34,7 @@ use super::{
     NodeInfo,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{MAX_ENVELOPE_BYTES, NAMES, PAUSED, STORE_BYTES},
+    inbound::{MAX_ENVELOPE_BYTES, PAUSED, READS_FIELD_NAMES, STORE_BYTES},
     readiness::ReachablePeer,
     reload::LiveConfig,
 };
@@ -143,7 +143,7 @@ impl Link {
         let state = &mut *self.state();
         state.peer_standing = standing;
         state.is_peer_paused = metadata.contains_key(PAUSED);
-        state.needs_compact = !metadata.contains_key(NAMES);
+        state.needs_compact = !metadata.contains_key(READS_FIELD_NAMES);
         state.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
@@ -225,7 +225,7 @@ impl Peers {
         self.links.lock().values().for_each(|(link, _)| link.synced.store(records, Relaxed));
     }
 
-    pub(super) fn publish_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
+    pub(super) fn publish_health(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
             let state = &mut *link.state();
             state.own_standing = standing;

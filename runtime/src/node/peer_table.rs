@@ -27,7 +27,7 @@ use super::{
     lineage::Lineage,
     members::FirstMembers,
     meta::{read_json, write_json},
-    profile::Profile,
+    profile::DiskProfile,
 };
 use crate::{
     Config, Error,
@@ -75,7 +75,7 @@ pub(super) struct PeerHandshake {
     /// The stamps of the peer's boots and the length of its log. A peer that runs Synod's first release sends none.
     pub(super) origin: Option<Origin>,
     /// Further facts about the peer's disk, and what it knows of this node's, from the gRPC metadata.
-    pub(super) profile: Option<Profile>,
+    pub(super) profile: Option<DiskProfile>,
     /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
     /// Whether its release can read addresses in the replicated log.

@@ -1,4 +1,4 @@
-//! `Profile`: the facts about data folders that two peers exchange with each call and answer, in order to notice a lost or replaced
+//! `DiskProfile`: the facts about data folders that two peers exchange with each call and answer, in order to notice a lost or replaced
 //! folder. `Refusal` records that a peer has rejected this node's folder. A node of an earlier release sends no profile.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
@@ -11,7 +11,7 @@ const PROFILE: &str = "synod-profile-bin";
 /// The sender's own disk, and what it knows of the receiver's. It travels as JSON in gRPC metadata.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Profile {
+pub(crate) struct DiskProfile {
     /// How often the sender's disk was replaced.
     pub(super) disk: u64,
     /// The random id of the sender's data folder.
@@ -30,8 +30,8 @@ pub(crate) struct Profile {
     pub(super) your_last_disk: Option<u64>,
 }
 
-impl Profile {
-    pub(super) fn read(metadata: &MetadataMap) -> Option<Profile> {
+impl DiskProfile {
+    pub(super) fn read(metadata: &MetadataMap) -> Option<DiskProfile> {
         serde_json::from_slice(&metadata.get_bin(PROFILE)?.to_bytes().ok()?).ok()
     }
 

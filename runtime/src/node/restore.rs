@@ -10,7 +10,7 @@ use std::{fs, path::Path, sync::Arc};
 
 use serde_json::Value as Json;
 use synod_protocol::NodeId;
-use synod_runtime_driver::{FirstRecords, Salvaged};
+use synod_runtime_driver::{FirstRecords, SalvagedData};
 use synod_runtime_log::{Identity, Log, Opened, OsFolder, Owner};
 
 use super::{
@@ -29,7 +29,7 @@ pub fn restore(
     old: &Identity,
     (config, node_config): (&Config, &Json),
     ids: &[NodeId],
-    salvage: impl FnOnce() -> Result<Salvaged, Error>,
+    salvage: impl FnOnce() -> Result<SalvagedData, Error>,
 ) -> Result<(), Error> {
     if config.name == old.cluster {
         return Err(Error::Setup(format!(

@@ -20,7 +20,7 @@ use tokio::sync::{
 use tonic::{Request, Response, Status};
 
 use super::{
-    NodeInfo, ask,
+    NodeInfo, ask_event_loop,
     calls::{QueuedCall, overloaded, session_metadata, with_pushback},
     event_loop::Control,
     outbound::Links,
@@ -173,7 +173,7 @@ impl Services {
     ) -> RpcResult<Out> {
         // The pair is for the trace: the name of the method, and a function that names the status code of an answer.
         let answer = self
-            .call_in_any_form((&path[1..], codes::code_name_of_answer), &rpc, request(rpc.get_ref()))
+            .call_with_kv_request((&path[1..], codes::code_name_of_answer), &rpc, request(rpc.get_ref()))
             .await;
         let read = |json: String| {
             Ok(response(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
@@ -182,7 +182,7 @@ impl Services {
     }
 
     /// Offers the request in each of its forms, until the algorithm reads one.
-    async fn call_in_any_form(
+    async fn call_with_kv_request(
         &self,
         method: Method,
         rpc: &Request<impl SessionRequest>,
@@ -220,7 +220,7 @@ impl Services {
             return Ok(());
         }
         // A node that Raft has removed may stay in the config, and may never start again.
-        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+        let (report, _) = ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
             outdated_ids.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
         }
@@ -360,11 +360,11 @@ impl Kv for Services {
 #[tonic::async_trait]
 impl Admin for Services {
     async fn status(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::StatusResponse> {
-        ask(&self.control, Control::Status).await.map(Response::new).ok_or_else(shut_down_error)
+        ask_event_loop(&self.control, Control::Status).await.map(Response::new).ok_or_else(shut_down_error)
     }
 
     async fn describe(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::Description> {
-        let (report, _) = ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+        let (report, _) = ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let details = report
             .details
             .into_iter()
@@ -409,7 +409,7 @@ impl Admin for Services {
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
         self.compact_log().await?;
-        ask(&self.control, Control::Snapshot)
+        ask_event_loop(&self.control, Control::Snapshot)
             .await
             .ok_or_else(shut_down_error)?
             .map(Response::new)
@@ -420,7 +420,8 @@ impl Admin for Services {
 #[tonic::async_trait]
 impl Calls for Services {
     async fn open(&self, _: Request<proto::OpenRequest>) -> RpcResult<Session> {
-        let (session, leader) = ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
+        let (session, leader) =
+            ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
         if let Some(leader) = leader {
             response.metadata_mut().insert(LEADER, leader.into());
@@ -436,7 +437,7 @@ impl Calls for Services {
         let path = "/synod.v1.Calls/Call";
         let method: Method = (&path[1..], |_| "OK");
         let response = |json| proto::CallResponse { json };
-        if self.info.members.are_replicated()
+        if self.info.members.changes_are_in_log()
             && !request.metadata().contains_key(TYPED_CLIENT)
             && let Some(edit) = Edit::of_call(json)?
         {

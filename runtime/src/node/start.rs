@@ -16,7 +16,7 @@ use super::{
     meta::Meta,
     outbound::Greeting,
     peer_table::{PeerTable, identity},
-    profile::Profile,
+    profile::DiskProfile,
 };
 use crate::{
     Error,
@@ -53,11 +53,11 @@ pub(super) struct Startup<'a> {
 type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<GreetingReply>, Error>;
 
 /// A peer admits the node, or says why it does not.
-pub(super) type GreetingReply = (NodeId, Result<Option<Profile>, Status>);
+pub(super) type GreetingReply = (NodeId, Result<Option<DiskProfile>, Status>);
 
 /// Returns the profile in which the peer describes itself, whether or not it admits the node.
-pub(super) fn profile_in((_, answer): &GreetingReply) -> Option<Profile> {
-    answer.as_ref().map_or_else(|refusal| Profile::read(refusal.metadata()), Clone::clone)
+pub(super) fn profile_in((_, answer): &GreetingReply) -> Option<DiskProfile> {
+    answer.as_ref().map_or_else(|refusal| DiskProfile::read(refusal.metadata()), Clone::clone)
 }
 
 /// A data folder whose log has been replayed.
@@ -164,7 +164,7 @@ impl Startup<'_> {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty
             && data_folder.opened.identity.disk > 0
-            && (self.options.algorithm == "raft" || self.members.are_replicated())
+            && (self.options.algorithm == "raft" || self.members.changes_are_in_log())
         {
             warn(&format!(
                 "{id} has a replaced disk, and joins only through a leader. Stop the earlier {id} if it still runs. If most nodes have \
@@ -236,7 +236,7 @@ impl Startup<'_> {
             fixed: serde_json::to_vec(&self.members.fixed).unwrap_or_default(),
             address: config
                 .member(*id)
-                .filter(|_| self.members.are_replicated())
+                .filter(|_| self.members.changes_are_in_log())
                 .map(|own| own.address.clone()),
             encodes_field_names: self.encodes_field_names,
             peer_table: self.peer_table.clone(),

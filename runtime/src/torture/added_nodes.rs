@@ -17,7 +17,7 @@ use crate::{
     Config, Error, Launch, Member, certs,
     config::MOST_NODES,
     free_ports,
-    markers::{AWAITS_ADDITION, LISTENS, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
+    markers::{AWAITS_ADDITION, LISTENS_ON, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
     signing,
 };
 
@@ -121,7 +121,7 @@ impl ExtraNode {
             let log = fs::read_to_string(&self.log).unwrap_or_default();
             match end.ok().flatten() {
                 None if log.contains(AWAITS_ADDITION) => return None,
-                _ if log.contains(LISTENS) => break "takes part".to_owned(),
+                _ if log.contains(LISTENS_ON) => break "takes part".to_owned(),
                 Some(status) if status.code() == Some(EXIT_REFUSED) && log.contains(MEMBERS_DIFFER) => {
                     return None;
                 }

@@ -2,8 +2,8 @@
 //! too few file descriptors.
 //!
 //! A node under test simulates a fault of its disk or clock while its data folder has a file named after the fault, such as `full-disk`.
-//! `Operator` injects the fault into its node `id`, one of the child processes in `local`, and checks the reaction. An expected reaction
-//! that does not come is added to `report.missing`, which fails the test.
+//! `FaultInjector` injects the fault into its node `id`, one of the child processes in `local`, and checks the reaction. An expected
+//! reaction that does not come is added to `report.missing`, which fails the test.
 use std::{
     fs,
     io::{self, Write},
@@ -18,14 +18,14 @@ use tokio::time::sleep;
 
 use super::{
     Fault,
-    mistakes::{EXIT_FAILED, Operator, POLL_INTERVAL, TIMEOUT},
+    mistakes::{EXIT_FAILED, FaultInjector, POLL_INTERVAL, TIMEOUT},
 };
 use crate::{Error, markers::DISK_HANGS};
 
 /// The node has this long to notice a hung disk, which it does after five seconds.
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(9);
 
-impl Operator<'_> {
+impl FaultInjector<'_> {
     /// Injects the fault into a cluster without other faults, and describes it. Returns `None` if the cluster was not ready. The node may
     /// be down afterwards.
     pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
@@ -46,7 +46,7 @@ impl Operator<'_> {
                 self.local.restart(id)?;
                 self.must_exit(EXIT_FAILED, "with a full disk").await;
                 // This is the error at the end of the node's log.
-                let last_error = self.local.last_words(id);
+                let last_error = self.local.last_error(id);
                 self.report.missing.extend(
                     (!last_error.contains(FULL_DISK_REMEDY))
                         .then(|| format!("{id} misreads a full disk: {last_error}")),

@@ -30,7 +30,7 @@ pub(super) const EXIT_REFUSED: i32 = 2;
 pub(super) const EXIT_FAILED: i32 = 10;
 
 /// Acts on the node `id`, and adds each wrong reaction to `report.missing`, which fails the test.
-pub(super) struct Operator<'a> {
+pub(super) struct FaultInjector<'a> {
     pub(super) config: &'a Config,
     pub(super) launch: &'a Launch,
     /// The nodes' processes.
@@ -40,7 +40,7 @@ pub(super) struct Operator<'a> {
     pub(super) id: NodeId,
 }
 
-impl Operator<'_> {
+impl FaultInjector<'_> {
     /// Makes the mistake in a cluster without other faults, and says what it was. `None`: the cluster was not ready for it.
     pub(super) async fn make_mistake(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
@@ -159,7 +159,7 @@ impl Operator<'_> {
         // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
         // was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
-            let last_error = self.local.last_words(self.id);
+            let last_error = self.local.last_error(self.id);
             self.report_failure(format!("{} does not rejoin with a replaced disk: {last_error}", self.id));
         }
     }
@@ -267,7 +267,7 @@ impl Operator<'_> {
             match self.local.exit_status(id) {
                 Some(status) if status.code() == Some(code) => return,
                 Some(status) => {
-                    break format!("{id} ended {circumstances} ({status}): {}", self.local.last_words(id));
+                    break format!("{id} ended {circumstances} ({status}): {}", self.local.last_error(id));
                 }
                 None if began.elapsed() > TIMEOUT => break format!("{id} goes on {circumstances}"),
                 None => sleep(POLL_INTERVAL).await,

@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 use super::{
     Plan, Report,
     changes::{MemberChanges, Settings, write_settings},
-    mistakes::Operator,
+    mistakes::FaultInjector,
     proxy::Links,
     wait_until,
 };
@@ -286,17 +286,23 @@ impl<'a> Nemesis<'a> {
         let connections = self.connections;
         let any = NodeId(self.rng.random_range(1..=config.nodes.len() as u32));
         let id = leader.filter(|_| self.rng.random_ratio(2, 3)).unwrap_or(any);
-        let mut operator =
-            Operator { config, launch: &self.launch, local: &mut self.processes, connections, report, id };
+        let mut injector = FaultInjector {
+            config,
+            launch: &self.launch,
+            local: &mut self.processes,
+            connections,
+            report,
+            id,
+        };
         let what = match fault {
-            Fault::AddedNodes => operator.add_nodes(self.spare_ports.clone()).await?,
+            Fault::AddedNodes => injector.add_nodes(self.spare_ports.clone()).await?,
             Fault::OldDisk => {
                 // A trace has one process for each node, so no message of the old one may arrive in a recorded run.
                 let may_split = self.plan.record.is_none();
-                operator.boot_old_disk(&self.links, self.spare_ports.clone(), may_split).await?
+                injector.boot_old_disk(&self.links, self.spare_ports.clone(), may_split).await?
             }
-            _ if Fault::MACHINE.contains(&fault) => operator.break_machine(fault).await?,
-            _ => operator.make_mistake(fault).await?,
+            _ if Fault::MACHINE.contains(&fault) => injector.break_machine(fault).await?,
+            _ => injector.make_mistake(fault).await?,
         };
         if let Some(what) = what {
             *report.faults.entry(fault).or_default() += 1;
@@ -320,7 +326,7 @@ impl<'a> Nemesis<'a> {
         for (id, status) in self.processes.ended() {
             report
                 .missing
-                .push(format!("{id} exited unexpectedly ({status}): {}", self.processes.last_words(id)));
+                .push(format!("{id} exited unexpectedly ({status}): {}", self.processes.last_error(id)));
         }
     }
 

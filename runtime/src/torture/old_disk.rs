@@ -1,6 +1,7 @@
 //! A fault of the torture test: a machine that was replaced boots again, beside its replacement.
 //!
-//! The torture test injects faults into real processes, whose links run through proxies (`Links`). `Operator` does this to its node `id`:
+//! The torture test injects faults into real processes, whose links run through proxies (`Links`). `FaultInjector` does this to its node
+//! `id`:
 //!
 //! 1. Kill the node, move its data folder aside, and start a replacement with an empty disk.
 //! 2. Start a second process on the old folder.
@@ -21,7 +22,7 @@ use tokio::time::{sleep, timeout};
 use super::{
     Fault,
     added_nodes::ExtraNode,
-    mistakes::{EXIT_REFUSED, Operator, POLL_INTERVAL, TIMEOUT},
+    mistakes::{EXIT_REFUSED, FaultInjector, POLL_INTERVAL, TIMEOUT},
     proxy::Links,
 };
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
@@ -29,7 +30,7 @@ use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 /// This is long enough for the side of the old process to elect a leader and to answer clients, if it could.
 const PARTITION_DURATION: Duration = Duration::from_secs(3);
 
-impl Operator<'_> {
+impl FaultInjector<'_> {
     /// Injects the fault and describes it, or returns `None` if the cluster was not ready. The old process listens on the first of
     /// `ports`, or else on any free port.
     pub(super) async fn boot_old_disk(

@@ -11,7 +11,7 @@ use std::{
 use insta::assert_snapshot;
 use serde_json::Value as Json;
 use synod_protocol::{NodeId, Step, Time};
-use synod_runtime::driver::{Life, Machine, Recorder, merge};
+use synod_runtime::driver::{Machine, Recorder, RecordingHeader, merge};
 use synod_tests_child::redacted;
 
 use crate::{
@@ -37,7 +37,7 @@ fn boot_with_recorder(
     let cluster = "test".into();
     let algorithm = "adder".into();
     let booted = UNIX_EPOCH + Duration::from_secs(unix_seconds);
-    let header = Life {
+    let header = RecordingHeader {
         cluster,
         algorithm,
         nodes: 2,

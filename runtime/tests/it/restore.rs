@@ -12,7 +12,7 @@ use synod_protocol::NodeId;
 use synod_runtime::{
     Config,
     backup::restore,
-    driver::{FirstRecords, Salvaged},
+    driver::{FirstRecords, SalvagedData},
 };
 use synod_runtime_log::Identity;
 
@@ -37,7 +37,12 @@ fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
     let backup_origin = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
     // The restore calls `seed` to write the backup's data to each new node.
     let read_backup = || {
-        Ok(Salvaged { keys: 0, position: String::new(), digest: 1, seed: Box::new(panic_instead_of_writing) })
+        Ok(SalvagedData {
+            keys: 0,
+            position: String::new(),
+            digest: 1,
+            seed: Box::new(panic_instead_of_writing),
+        })
     };
     let node_config = Json::Null;
     let run_restore =

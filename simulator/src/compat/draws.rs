@@ -6,7 +6,8 @@
 //! |---|---|---|---|
 //! | a message | sender | receiver | index of the packet |
 //! | a request or an answer | client, with flag bits | call number | index of the packet |
-//! | a timer, fsync, crash or clock | node | incarnation | index of the decision |
+//! | a timer, fsync, crash or clock offset | node | incarnation | index of the decision |
+//! | a clock's drift | node | 0 | 0 |
 //! | a client's pause | client | call number | index of the pause |
 use synod_protocol::{ClientId, NodeId};
 
@@ -20,7 +21,7 @@ const ANSWER: u64 = 1 << 33;
 
 /// Tells the draws of one [`Site`] apart. Each `index` counts from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct DrawPlace {
+pub(crate) struct DrawId {
     a: u64,
     b: u64,
     k: u64,
@@ -34,38 +35,38 @@ pub(crate) enum Route {
     Answer { client: u64, call: u64 },
 }
 
-impl DrawPlace {
-    pub(crate) fn of_packet(route: Route, index: u64) -> DrawPlace {
+impl DrawId {
+    pub(crate) fn of_packet(route: Route, index: u64) -> DrawId {
         match route {
-            Route::Message { from, to } => DrawPlace { a: from, b: to, k: index },
-            Route::Request { client, call } => DrawPlace { a: CLIENT | client, b: call, k: index },
-            Route::Answer { client, call } => DrawPlace { a: ANSWER | CLIENT | client, b: call, k: index },
+            Route::Message { from, to } => DrawId { a: from, b: to, k: index },
+            Route::Request { client, call } => DrawId { a: CLIENT | client, b: call, k: index },
+            Route::Answer { client, call } => DrawId { a: ANSWER | CLIENT | client, b: call, k: index },
         }
     }
 
     /// Names a timer, an fsync, a draw of a crash, or the offset of a clock.
-    pub(crate) fn of_node(node: NodeId, incarnation: u64, index: u64) -> DrawPlace {
-        DrawPlace { a: node.0.into(), b: incarnation, k: index }
+    pub(crate) fn of_node(node: NodeId, incarnation: u64, index: u64) -> DrawId {
+        DrawId { a: node.0.into(), b: incarnation, k: index }
     }
 
     /// Names the drift of a clock, which belongs to no incarnation.
-    pub(crate) fn of_drift(node: NodeId) -> DrawPlace {
-        DrawPlace { a: node.0.into(), b: 0, k: 0 }
+    pub(crate) fn of_drift(node: NodeId) -> DrawId {
+        DrawId { a: node.0.into(), b: 0, k: 0 }
     }
 
     /// Names a pause of a client. The first one is its think time before the call.
-    pub(crate) fn of_pause(client: ClientId, call: u64, index: u64) -> DrawPlace {
-        DrawPlace { a: client.0.into(), b: call, k: index }
+    pub(crate) fn of_pause(client: ClientId, call: u64, index: u64) -> DrawId {
+        DrawId { a: client.0.into(), b: call, k: index }
     }
 }
 
 impl Draw {
-    pub(crate) fn new(site: Site, DrawPlace { a, b, k }: DrawPlace, value: i64) -> Draw {
+    pub(crate) fn new(site: Site, DrawId { a, b, k }: DrawId, value: i64) -> Draw {
         Draw { site, a, b, k, value }
     }
 
-    pub(crate) fn place(&self) -> DrawPlace {
-        DrawPlace { a: self.a, b: self.b, k: self.k }
+    pub(crate) fn id(&self) -> DrawId {
+        DrawId { a: self.a, b: self.b, k: self.k }
     }
 
     pub(crate) fn is_drift(&self) -> bool {

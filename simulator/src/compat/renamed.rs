@@ -1,9 +1,24 @@
 //! The earlier names of methods and constants. Those of types and functions are aliases in their own modules.
-use synod_protocol::{Node, Observer};
+use std::collections::BTreeSet;
 
-use crate::{Config, Fault, KnobError, Simulation, Workload};
+use synod_protocol::{ClientId, Input, Node, NodeId, Observer, Time};
+
+use crate::untimed::{Action, Address, RandomChoices, UntimedCluster};
+use crate::{Config, Counts, Fault, KnobError, Simulation, Workload};
 
 impl Config {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `nodes_and_twins`")]
+    pub fn places(&self) -> u32 {
+        self.nodes_and_twins()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `reached_step_limit`")]
+    pub fn has_stopped(&self, counts: &Counts, end: Time) -> bool {
+        self.reached_step_limit(counts, end)
+    }
+
     #[doc(hidden)]
     #[deprecated(note = "renamed to `uses_fault`")]
     pub fn does(&self, fault: Fault) -> bool {
@@ -42,5 +57,46 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     #[must_use]
     pub fn whole(self, has_rejoined: fn(&N) -> bool) -> Self {
         self.has_rejoined(has_rejoined)
+    }
+}
+
+impl Address {
+    #[must_use]
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `with_content`")]
+    pub fn saying<N: Node>(self, input: &Input<N>) -> Address {
+        self.with_content(input)
+    }
+}
+
+impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `with_random_choices`")]
+    pub fn with_chance(nodes: u32, config: N::Config, observer: O, random_choices: RandomChoices) -> Self {
+        Self::with_random_choices(nodes, config, observer, random_choices)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `enabled_actions`")]
+    pub fn possible(&self) -> Vec<Action<N>> {
+        self.enabled_actions()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `input_in_flight`")]
+    pub fn on_its_way(&self, address: &Address) -> Option<&Input<N>> {
+        self.input_in_flight(address)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `auto_step`")]
+    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max_actions: usize) -> Vec<Action<N>> {
+        self.auto_step(cut_off, max_actions)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `node_of_open_call`")]
+    pub fn asked_last(&self, name: ClientId) -> Option<NodeId> {
+        self.node_of_open_call(name)
     }
 }

@@ -42,8 +42,8 @@ impl Lying {
 
 impl Config {
     /// Returns the number of nodes and twins.
-    pub fn places(&self) -> u32 {
-        self.liars.plan.places(self.nodes)
+    pub fn nodes_and_twins(&self) -> u32 {
+        self.liars.plan.nodes_and_twins(self.nodes)
     }
 
     pub(super) fn check_liars(&self) -> Result<(), ConfigError> {

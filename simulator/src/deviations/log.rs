@@ -13,7 +13,7 @@ use synod_protocol::{ClientId, NodeId, PacketId, Time};
 
 use super::{Call, Deviation, Draw, Strike, StrikeKind};
 use crate::clock::Clock;
-use crate::compat::{DrawPlace, Route};
+use crate::compat::{DrawId, Route};
 use crate::config::Config;
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, nanos};
@@ -26,7 +26,7 @@ use crate::network::Delivery;
 const NOT_LOST: i64 = 0;
 const NO_DUPLICATE: u64 = 0;
 
-/// The engine passes each random decision through this log. A `DrawPlace` says which decision it is, and a `Strike` is an injected fault.
+/// The engine passes each random decision through this log. A `DrawId` says which decision it is, and a `Strike` is an injected fault.
 #[derive(Clone, Debug)]
 pub(crate) struct DeviationLog {
     /// The number of nodes, including the second copies of Byzantine ones.
@@ -44,11 +44,11 @@ enum Mode {
         deviations: Vec<Deviation>,
         /// Packets that wait for their turn by priority or for the end of a clog: where their delays are drawn, and since
         /// when they wait.
-        waiting: Vec<(PacketId, DrawPlace, Time)>,
+        waiting: Vec<(PacketId, DrawId, Time)>,
     },
     Replay {
-        /// The listed values, by the number of each draw's site and by its place.
-        draws: BTreeMap<(u64, DrawPlace), i64>,
+        /// The listed values, by the number of each draw's site and by its id.
+        draws: BTreeMap<(u64, DrawId), i64>,
         calls: BTreeMap<(ClientId, u64), Call>,
         strikes: Vec<Strike>,
     },
@@ -59,7 +59,7 @@ impl DeviationLog {
         let usual_delays = config.network.delay.usual_range();
         let packets = BTreeMap::new();
         Box::new(DeviationLog {
-            nodes: config.places().into(),
+            nodes: config.nodes_and_twins().into(),
             nominal_delay: middle(&usual_delays),
             packets,
             mode,
@@ -78,13 +78,13 @@ impl DeviationLog {
         for deviation in config.deviations.as_ref()? {
             match deviation {
                 Deviation::Draw(draw) => {
-                    draws.insert((draw.site as u64, draw.place()), draw.value);
+                    draws.insert((draw.site as u64, draw.id()), draw.value);
                 }
                 Deviation::Call(call) => {
                     calls.insert((call.client, call.number), *call);
                 }
                 // Shrinking may have removed nodes, so each fault is restricted to those that remain.
-                Deviation::Strike(strike) => strikes.extend(strike.within(config.places())),
+                Deviation::Strike(strike) => strikes.extend(strike.within(config.nodes_and_twins())),
             }
         }
         Some(DeviationLog::new(config, Mode::Replay { draws, calls, strikes }))
@@ -94,9 +94,9 @@ impl DeviationLog {
         match self.mode {
             Mode::Record { mut deviations, waiting } => {
                 // Packets that still wait at the end must arrive after it.
-                let late = |(_, place, since): (PacketId, DrawPlace, Time)| {
+                let late = |(_, draw_id, since): (PacketId, DrawId, Time)| {
                     let value = (end.0 - since.0 + self.nominal_delay) as i64;
-                    Deviation::Draw(Draw::new(Site::Delay, place, value))
+                    Deviation::Draw(Draw::new(Site::Delay, draw_id, value))
                 };
                 deviations.extend(waiting.into_iter().map(late));
                 deviations
@@ -105,36 +105,36 @@ impl DeviationLog {
         }
     }
 
-    /// Records a draw that is not nominal, or returns the value that replaces it. `site` is the kind of decision, and `place` says which
+    /// Records a draw that is not nominal, or returns the value that replaces it. `site` is the kind of decision, and `draw_id` says which
     /// one of that kind it is.
-    fn decide(&mut self, site: Site, place: DrawPlace, drawn: i64, nominal: i64) -> i64 {
+    fn decide(&mut self, site: Site, draw_id: DrawId, drawn: i64, nominal: i64) -> i64 {
         match &mut self.mode {
-            Mode::Replay { draws, .. } => draws.get(&(site as u64, place)).copied().unwrap_or(nominal),
+            Mode::Replay { draws, .. } => draws.get(&(site as u64, draw_id)).copied().unwrap_or(nominal),
             Mode::Record { deviations, .. } => {
                 if drawn != nominal {
-                    deviations.push(Deviation::Draw(Draw::new(site, place, drawn)));
+                    deviations.push(Deviation::Draw(Draw::new(site, draw_id, drawn)));
                 }
                 drawn
             }
         }
     }
 
-    fn decide_unsigned(&mut self, site: Site, place: DrawPlace, drawn: u64, nominal: u64) -> u64 {
-        self.decide(site, place, drawn as i64, nominal as i64).max(0) as u64
+    fn decide_unsigned(&mut self, site: Site, draw_id: DrawId, drawn: u64, nominal: u64) -> u64 {
+        self.decide(site, draw_id, drawn as i64, nominal as i64).max(0) as u64
     }
 
     /// Decides on the loss, the delay and the duplication of a packet.
-    pub(crate) fn packet(&mut self, place: DrawPlace, drawn: Delivery) -> Delivery {
+    pub(crate) fn packet(&mut self, draw_id: DrawId, drawn: Delivery) -> Delivery {
         let (is_lost, after, duplicate) = match drawn {
             Delivery::Lost => (true, self.nominal_delay, None),
             Delivery::Carried { after, duplicate_after } => (false, after, duplicate_after),
         };
-        if self.decide(Site::Loss, place, is_lost.into(), NOT_LOST) != NOT_LOST {
+        if self.decide(Site::Loss, draw_id, is_lost.into(), NOT_LOST) != NOT_LOST {
             return Delivery::Lost;
         }
-        let after = self.decide_unsigned(Site::Delay, place, after, self.nominal_delay).max(1);
+        let after = self.decide_unsigned(Site::Delay, draw_id, after, self.nominal_delay).max(1);
         let duplicate_after =
-            self.decide_unsigned(Site::Duplication, place, duplicate.unwrap_or(NO_DUPLICATE), NO_DUPLICATE);
+            self.decide_unsigned(Site::Duplication, draw_id, duplicate.unwrap_or(NO_DUPLICATE), NO_DUPLICATE);
         Delivery::Carried {
             after,
             duplicate_after: (duplicate_after != NO_DUPLICATE).then_some(duplicate_after),
@@ -145,44 +145,44 @@ impl DeviationLog {
     pub(crate) fn hold_for_priority(
         &mut self,
         packet: PacketId,
-        place: DrawPlace,
+        draw_id: DrawId,
         now: Time,
         delivery: Delivery,
     ) {
         if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
-            self.decide_unsigned(Site::Duplication, place, duplicate, NO_DUPLICATE);
+            self.decide_unsigned(Site::Duplication, draw_id, duplicate, NO_DUPLICATE);
         }
-        self.hold(packet, place, now);
+        self.hold(packet, draw_id, now);
     }
 
     /// Records the delay of a packet that has waited for its turn by priority.
     pub(crate) fn release_by_priority(&mut self, packet: PacketId, arrives: Time) {
-        let Some((place, since)) = self.take_waiting(packet) else { return };
-        self.decide_unsigned(Site::Delay, place, arrives.0 - since.0, self.nominal_delay);
+        let Some((draw_id, since)) = self.take_waiting(packet) else { return };
+        self.decide_unsigned(Site::Delay, draw_id, arrives.0 - since.0, self.nominal_delay);
     }
 
     /// Records that the packet is held on a clogged link, for a time that is not known yet.
-    pub(crate) fn hold(&mut self, packet: PacketId, place: DrawPlace, now: Time) {
+    pub(crate) fn hold(&mut self, packet: PacketId, draw_id: DrawId, now: Time) {
         if let Mode::Record { waiting, .. } = &mut self.mode {
-            waiting.push((packet, place, now));
+            waiting.push((packet, draw_id, now));
         }
     }
 
     /// Records that the clog has ended, and that the packet's delay begins.
     pub(crate) fn release(&mut self, packet: PacketId, now: Time, delivery: Delivery) {
-        let Some((place, since)) = self.take_waiting(packet) else { return };
+        let Some((draw_id, since)) = self.take_waiting(packet) else { return };
         if let Delivery::Carried { after, duplicate_after } = delivery {
             let held = now.0 - since.0;
             let duplicate_after = duplicate_after.map(|after| held + after);
-            self.packet(place, Delivery::Carried { after: held + after, duplicate_after });
+            self.packet(draw_id, Delivery::Carried { after: held + after, duplicate_after });
         }
     }
 
-    fn take_waiting(&mut self, packet: PacketId) -> Option<(DrawPlace, Time)> {
+    fn take_waiting(&mut self, packet: PacketId) -> Option<(DrawId, Time)> {
         let Mode::Record { waiting, .. } = &mut self.mode else { return None };
         let found = waiting.iter().position(|(other, ..)| *other == packet)?;
-        let (_, place, since) = waiting.swap_remove(found);
-        Some((place, since))
+        let (_, draw_id, since) = waiting.swap_remove(found);
+        Some((draw_id, since))
     }
 
     /// Decides a timer's delay. Nominally, node i of n takes the middle of the i-th of n equal parts of the range, so that nodes do not
@@ -190,7 +190,7 @@ impl DeviationLog {
     pub(crate) fn timer(
         &mut self,
         node: NodeId,
-        place: DrawPlace,
+        draw_id: DrawId,
         range: &Range<Duration>,
         drawn: u64,
     ) -> u64 {
@@ -198,17 +198,17 @@ impl DeviationLog {
         let end = nanos(range.end);
         let share = u128::from(end.saturating_sub(start)) * (2 * u128::from(node.0) - 1);
         let nominal = start + (share / u128::from(2 * self.nodes)) as u64;
-        self.decide_unsigned(Site::Timer, place, drawn, nominal)
+        self.decide_unsigned(Site::Timer, draw_id, drawn, nominal)
     }
 
     /// Decides how long an fsync takes.
-    pub(crate) fn sync(&mut self, place: DrawPlace, range: &Range<Duration>, drawn: u64) -> u64 {
-        self.decide_unsigned(Site::Sync, place, drawn, middle(range))
+    pub(crate) fn sync(&mut self, draw_id: DrawId, range: &Range<Duration>, drawn: u64) -> u64 {
+        self.decide_unsigned(Site::Sync, draw_id, drawn, middle(range))
     }
 
     /// Decides how many records or outputs survive a crash, up to `max`.
-    pub(crate) fn crash(&mut self, place: DrawPlace, drawn: u64, max: u64) -> u64 {
-        self.decide_unsigned(Site::Crash, place, drawn, 0).min(max)
+    pub(crate) fn crash(&mut self, draw_id: DrawId, drawn: u64, max: u64) -> u64 {
+        self.decide_unsigned(Site::Crash, draw_id, drawn, 0).min(max)
     }
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
@@ -216,9 +216,9 @@ impl DeviationLog {
         let drift = match (&self.mode, incarnation) {
             // The first boot has already recorded the drift.
             (Mode::Record { .. }, 2..) => drift,
-            _ => self.decide(Site::Clock, DrawPlace::of_drift(node), drift, 0),
+            _ => self.decide(Site::Clock, DrawId::of_drift(node), drift, 0),
         };
-        (drift, self.decide_unsigned(Site::Clock, DrawPlace::of_node(node, incarnation, 0), offset, 0))
+        (drift, self.decide_unsigned(Site::Clock, DrawId::of_node(node, incarnation, 0), offset, 0))
     }
 
     pub(crate) fn request(&mut self, client: ClientId, number: u64, drawn: Delivery) -> Delivery {
@@ -233,7 +233,7 @@ impl DeviationLog {
         let packets = self.packets.entry(route).or_insert(0);
         *packets += 1;
         let index = *packets - 1;
-        self.packet(DrawPlace::of_packet(route, index), drawn)
+        self.packet(DrawId::of_packet(route, index), drawn)
     }
 
     /// Returns the next call of a client. Nominally there is none.
@@ -253,8 +253,8 @@ impl DeviationLog {
     }
 
     /// Returns how long a client thinks before a call of the liveness phase, or backs off in any phase.
-    pub(crate) fn pause(&mut self, place: DrawPlace, range: &Range<Duration>, drawn: Duration) -> Duration {
-        Duration::from_nanos(self.decide_unsigned(Site::Client, place, nanos(drawn), middle(range)))
+    pub(crate) fn pause(&mut self, draw_id: DrawId, range: &Range<Duration>, drawn: Duration) -> Duration {
+        Duration::from_nanos(self.decide_unsigned(Site::Client, draw_id, nanos(drawn), middle(range)))
     }
 
     pub(crate) fn strikes(&self) -> &[Strike] {

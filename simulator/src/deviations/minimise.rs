@@ -9,7 +9,7 @@ use synod_protocol::{ClientId, Time};
 use super::{Call, Deviation, Draw, Strike, StrikeKind};
 use crate::Config;
 use crate::draw::Site;
-use crate::shrinking::{Progress, goes_on};
+use crate::shrinking::{Progress, report_progress};
 use crate::untimed::removal::{Trial, remove_chunks, remove_pairs};
 
 /// The caller's verdict on one trial run.
@@ -114,7 +114,7 @@ impl Shrinker<'_> {
         self.steps += steps + 1;
         // The caller's progress monitor may stop the search, but only after the violation was reproduced.
         if (fails || self.tries > 1)
-            && !goes_on(Progress { tries: self.tries, length: self.deviations().len() })
+            && !report_progress(Progress { tries: self.tries, length: self.deviations().len() })
         {
             self.step_budget = 0;
         }

@@ -2,7 +2,7 @@
 //!
 //! `write` only caches a record. `sync(n)` makes the first n records durable, and `crash(n)` lets the first n survive. The disk's header
 //! has two copies (marks) of the number of durable records. `recover` reads the disk at a boot. It may skip records that the caller has
-//! from the last boot, and `Recovered::known` says how many it skipped.
+//! from the last boot, and `Recovered::already_decoded` says how many it skipped.
 use proptest::prelude::*;
 
 use super::*;
@@ -55,7 +55,7 @@ proptest! {
         store.write(&"after".to_owned());
         store.sync(kept as u64 + 1);
         let again = store.recover::<String>(WITH_CHECKSUMS, kept as u64).expect("nothing was damaged");
-        prop_assert_eq!(again, Recovered { known: kept as u64, records: vec!["after".into()], was_torn: false });
+        prop_assert_eq!(again, Recovered { already_decoded: kept as u64, records: vec!["after".into()], was_torn: false });
     }
 
     /// However many sectors are corrupted, lost or misdirected, the store reads back all durable records or reports an error.
@@ -195,9 +195,9 @@ proptest! {
                 let all = rereading.recover::<String>(verify_checksums, SKIP_NONE);
                 let rest = skipping.recover::<String>(verify_checksums, known_records.len() as u64);
                 let joined = rest.map(|rest| {
-                    known_records.truncate(rest.known as usize);
+                    known_records.truncate(rest.already_decoded as usize);
                     known_records.extend(rest.records);
-                    Recovered { known: 0, records: known_records.clone(), was_torn: rest.was_torn }
+                    Recovered { already_decoded: 0, records: known_records.clone(), was_torn: rest.was_torn }
                 });
                 prop_assert_eq!(&joined, &all);
                 if joined.is_err() {
@@ -217,11 +217,11 @@ fn a_boot_skips_known_records_unless_their_bytes_changed() {
         store.write(&"one more".to_owned());
         store.sync(6);
         fault(&mut store);
-        store.recover::<String>(WITHOUT_CHECKSUMS, 5).expect("what is there is believed").known
+        store.recover::<String>(WITHOUT_CHECKSUMS, 5).expect("what is there is believed").already_decoded
     };
     assert_eq!(skipped_after(&|_| {}), 5);
     assert_eq!(skipped_after(&|store| store.crash(6)), 5);
-    // The first record begins at byte `FIRST_FRAME`, and `flip` takes the index of a bit.
-    assert_eq!(skipped_after(&|store| store.device.flip(FIRST_FRAME * 8)), 0);
-    assert_eq!(skipped_after(&|store| store.device.write(FIRST_FRAME + SECTOR, b"astray")), 0);
+    // The first record begins at byte `HEADER_BYTES`, and `flip` takes the index of a bit.
+    assert_eq!(skipped_after(&|store| store.device.flip(HEADER_BYTES * 8)), 0);
+    assert_eq!(skipped_after(&|store| store.device.write(HEADER_BYTES + SECTOR, b"astray")), 0);
 }

@@ -76,16 +76,16 @@ impl<N: Node> Records<N> {
     }
 
     /// Applies all remaining records, and returns the state to boot from. All records of a node that is down are durable.
-    pub(super) fn fold(&mut self) -> &N::Durable {
+    pub(super) fn apply_remaining(&mut self) -> &N::Durable {
         self.applied_count = self.written();
         self.has_wrong_expansion |= !apply_all::<N>(&mut self.durable, std::mem::take(&mut self.unapplied));
         &self.durable
     }
 
-    /// Works like `fold`, but panics if a short record expanded wrongly. This runs within the node's boot, so the panic is reported as a
-    /// violation of that node.
+    /// Works like `apply_remaining`, but panics if a short record expanded wrongly. This runs within the node's boot, so the panic is
+    /// reported as a violation of that node.
     pub(super) fn recover(&mut self) -> &N::Durable {
-        self.fold();
+        self.apply_remaining();
         assert!(
             !self.has_wrong_expansion,
             "`Node::expanded` does not return the record that `Node::shortened` was given"
@@ -109,26 +109,26 @@ impl<N: Node> Records<N> {
                 return Ok(ReadBack { records: Err(violation), was_torn: false });
             }
         };
-        // `read.records` follow the first `read.known` records, which an earlier boot has decoded.
+        // `read.records` follow the first `read.already_decoded` records, which an earlier boot has decoded.
         let was_torn = read.was_torn;
         if verify_checksums && !self.matches_written(&read) {
-            let known = read.known;
+            let already_decoded = read.already_decoded;
             let written = self.written();
             let message = format!(
-                "{id} wrote {written} records that make {:?}, and reads back these after the first {known}: {:?}",
-                self.fold(),
+                "{id} wrote {written} records that make {:?}, and reads back these after the first {already_decoded}: {:?}",
+                self.apply_remaining(),
                 read.records,
             );
             let violation = Violation::new(READ_BACK_PROPERTY, message);
             return Ok(ReadBack { records: Err(violation), was_torn });
         }
         // The records that an earlier boot has read are applied already.
-        if read.known == 0 {
+        if read.already_decoded == 0 {
             self.durable = N::Durable::default();
         }
         // Records that agree keep their long form, so that the boot can compare their expansions with it.
-        if !verify_checksums || read.known != self.applied_count {
-            self.applied_count = read.known;
+        if !verify_checksums || read.already_decoded != self.applied_count {
+            self.applied_count = read.already_decoded;
             self.unapplied = read.records;
         }
         Ok(ReadBack { records: Ok(self.written()), was_torn })
@@ -137,19 +137,19 @@ impl<N: Node> Records<N> {
     /// Returns whether the decoded records are those that were written. Applied records are no longer kept, so if the whole disk was
     /// decoded again, this compares the resulting states.
     fn matches_written(&mut self, read: &Recovered<N::Record>) -> bool {
-        if read.known + read.records.len() as u64 != self.written() {
+        if read.already_decoded + read.records.len() as u64 != self.written() {
             return false;
         }
-        if read.known == self.applied_count {
+        if read.already_decoded == self.applied_count {
             let is_same = |(read, written): (&N::Record, &N::Record)| {
                 read == N::shortened(written).as_ref().unwrap_or(written)
             };
             return read.records.iter().zip(&self.unapplied).all(is_same);
         }
-        read.known == 0 && {
+        read.already_decoded == 0 && {
             let mut durable = N::Durable::default();
             apply_all::<N>(&mut durable, read.records.clone());
-            durable == *self.fold()
+            durable == *self.apply_remaining()
         }
     }
 }

@@ -113,7 +113,7 @@ impl Address {
 
     /// Prefers one with this content.
     #[must_use]
-    pub fn saying<N: Node>(self, input: &Input<N>) -> Address {
+    pub fn with_content<N: Node>(self, input: &Input<N>) -> Address {
         Address { digest: Some(digest(&Content::Input(input.clone()))), ..self }
     }
 

@@ -13,7 +13,7 @@ use crate::DynObserver;
 /// Replaces addresses by content with addresses by age, which can be written to a file.
 pub fn named_by_age<N: Node>(nodes: u32, config: N::Config, actions: &mut [Action<N>]) {
     let no_observer = RefCell::new(());
-    UntimedCluster::<N, DynObserver<'_, N>>::with_chance(
+    UntimedCluster::<N, DynObserver<'_, N>>::with_random_choices(
         nodes,
         config,
         &no_observer,

@@ -141,13 +141,18 @@ impl<N: Node> NodeHost<N> {
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Boots this many nodes from empty disks. Their random choices come from a fixed seed.
     pub fn new(nodes: u32, config: N::Config, observer: O) -> Self {
-        UntimedCluster::with_chance(nodes, config, observer, RandomChoices::default())
+        UntimedCluster::with_random_choices(nodes, config, observer, RandomChoices::default())
     }
 
     /// Creates an untimed cluster whose nodes get their random choices from `random_choices`. An untimed cluster for a list of actions
     /// needs [`RandomChoices::of`].
     #[inline(never)]
-    pub fn with_chance(nodes: u32, config: N::Config, observer: O, random_choices: RandomChoices) -> Self {
+    pub fn with_random_choices(
+        nodes: u32,
+        config: N::Config,
+        observer: O,
+        random_choices: RandomChoices,
+    ) -> Self {
         UntimedCluster::with_liars(nodes, config, &Liars::default(), observer, random_choices)
     }
 
@@ -160,7 +165,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         observer: O,
         random_choices: RandomChoices,
     ) -> Self {
-        let nodes_and_twins = liars.places(nodes);
+        let nodes_and_twins = liars.nodes_and_twins(nodes);
         install_hook();
         let mut down = Vec::new();
         let mut hosts = Vec::new();
@@ -284,14 +289,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let is_up = |id: NodeId| self.nodes.get(node_index(id)).is_some_and(Option::is_some);
         let exists = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         match action {
-            Action::Deliver(address) => match (address.to, self.flights.list.find(address)) {
+            Action::Deliver(address) => match (address.to, self.flights.index.find(address)) {
                 (Place::Node(to), Some(_)) => is_up(to),
                 // The notice of a new connection needs no packet in flight, because delivering it breaks the old connection.
                 (Place::Node(to), None) => self.is_notice(address) && is_up(to),
                 (Place::Client(_), Some(flight)) => self.is_awaited(address, flight),
                 _ => false,
             },
-            Action::Drop(address) => self.flights.list.find(address).is_some(),
+            Action::Drop(address) => self.flights.index.find(address).is_some(),
             Action::Fire { node, timer } => is_up(*node) && self.find_armed_timer(*node, timer).is_some(),
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
@@ -331,7 +336,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns how many packets of the same link and kind are newer than the one that the address names now.
     pub fn age(&self, address: &Address) -> Option<u32> {
-        self.flights.list.age(address)
+        self.flights.index.age(address)
     }
 
     /// Returns every action that is enabled at this node, with the text that a panic's violation would have for it.
@@ -368,7 +373,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     pub(super) fn content(&self, address: &Address) -> Option<&Content<N>> {
-        self.flights.content(self.flights.list.find(address)?)
+        self.flights.content(self.flights.index.find(address)?)
     }
 
     pub(super) fn ids(&self) -> Vec<NodeId> {
@@ -377,11 +382,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the packets in flight on the selected links, in sending order.
     pub(super) fn in_flight_on(&self, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        self.flights.list.since(0, is_selected)
+        self.flights.index.since(0, is_selected)
     }
 
     pub(super) fn flights(&self) -> &FlightIndex {
-        &self.flights.list
+        &self.flights.index
     }
 
     /// Returns the first violation that the observer reported, or the first panic of a node.

@@ -11,7 +11,7 @@ use super::flights::digest;
 use super::timeouts::MAX_TICKS;
 use super::view_summary::ViewSummary;
 use super::{Action, Address, LostDisks, UntimedCluster, WalkOptions};
-use crate::{Draws, Repeat, repeating};
+use crate::{Draws, ReuseResponse, repeating};
 
 const RETRY_CHANCE: f64 = 0.15;
 const DISCONNECT_CHANCE: f64 = 0.25;
@@ -63,7 +63,7 @@ pub(super) trait ErasedCluster {
     /// Fires the timer that is due first in the group, and returns its node.
     fn fire_next(&mut self, group: &[NodeId]) -> Option<NodeId>;
     /// Lets the client make a new call at this node, or retry its open one.
-    fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws);
+    fn start_call(&mut self, client: ClientId, via: NodeId, draws: &mut Draws);
     /// Lets the client retry its open call. Unless the request `arrives` at once, it stays in flight.
     fn retry(&mut self, client: ClientId, via: NodeId, arrives: bool);
     /// Returns the node that this answer names, if it is a redirect.
@@ -83,7 +83,7 @@ pub(super) struct ActionRecorder<'a, N: Node, O> {
     cluster: &'a mut UntimedCluster<N, O>,
     options: &'a WalkOptions<'a, N>,
     /// This function copies an earlier response, such as a lock's token, into a new request.
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
     /// The algorithm's rules for when a node may lose its disk. With `None`, no node may.
     lost_disks: Option<&'a LostDisks<'a, N>>,
     /// The first ticket that `newly_sent` has not returned.
@@ -95,7 +95,7 @@ impl<'a, N: Node, O: Observer<N>> ActionRecorder<'a, N, O> {
     pub(super) fn new(
         cluster: &'a mut UntimedCluster<N, O>,
         options: &'a WalkOptions<'a, N>,
-        repeats: Option<Repeat<N>>,
+        repeats: Option<ReuseResponse<N>>,
         lost_disks: Option<&'a LostDisks<'a, N>>,
     ) -> Self {
         // The list begins with the random choices of the nodes' first boots.
@@ -157,7 +157,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
 
     fn idle_client(&self, draws: &mut Draws) -> ClientId {
         let clients = (1..=self.options.clients).map(ClientId);
-        let idle: Vec<_> = clients.filter(|id| self.cluster.asked_last(*id).is_none()).collect();
+        let idle: Vec<_> = clients.filter(|id| self.cluster.node_of_open_call(*id).is_none()).collect();
         draws.pick(&idle).copied().unwrap_or_else(|| self.any_client(draws))
     }
 
@@ -246,7 +246,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
         None
     }
 
-    fn ask(&mut self, client: ClientId, via: NodeId, draws: &mut Draws) {
+    fn start_call(&mut self, client: ClientId, via: NodeId, draws: &mut Draws) {
         if draws.chance(RETRY_CHANCE) {
             let arrives = true;
             return self.retry(client, via, arrives);

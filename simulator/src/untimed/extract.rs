@@ -16,7 +16,7 @@ pub use recorded::RecordedStep;
 
 /// Watches a run, or reads its recorded steps, and records what happened without the times.
 #[derive(Debug)]
-pub struct Extract<N: Node> {
+pub struct ActionExtractor<N: Node> {
     actions: Vec<Action<N>>,
     /// How many records each node has written.
     written: SortedMap<NodeId, u64>,
@@ -31,9 +31,9 @@ pub struct Extract<N: Node> {
     pending_choices: Vec<(NodeId, Vec<u32>)>,
 }
 
-impl<N: Node> Default for Extract<N> {
+impl<N: Node> Default for ActionExtractor<N> {
     fn default() -> Self {
-        Extract {
+        ActionExtractor {
             actions: Vec::new(),
             written: SortedMap::default(),
             has_booted: Vec::new(),
@@ -45,7 +45,7 @@ impl<N: Node> Default for Extract<N> {
     }
 }
 
-impl<N: Node> Extract<N> {
+impl<N: Node> ActionExtractor<N> {
     /// Returns the actions of the steps so far.
     pub fn actions(&self) -> &[Action<N>] {
         &self.actions
@@ -116,7 +116,7 @@ impl<N: Node> Extract<N> {
     }
 }
 
-impl<N: Node> Extract<N> {
+impl<N: Node> ActionExtractor<N> {
     fn booted(&mut self, id: NodeId) {
         self.push_choices(id);
         if self.has_booted.contains(&id) {
@@ -163,7 +163,7 @@ impl<N: Node> Extract<N> {
     }
 }
 
-impl<N: Node> Observer<N> for Extract<N> {
+impl<N: Node> Observer<N> for ActionExtractor<N> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Booted { .. }, Place::Node(id)) => self.booted(id),

@@ -12,11 +12,11 @@ use super::links::Links;
 use crate::hash::TraceHash;
 use crate::sorted_map::SortedMap;
 
-/// The messages, requests and answers that have not arrived. Their contents are stored apart from the index `list`, so that the code
+/// The messages, requests and answers that have not arrived. Their contents are stored apart from `index`, so that the code
 /// which searches the index is not generic, and is compiled once.
 #[derive(Clone)]
 pub(super) struct Flights<N: Node> {
-    pub(super) list: FlightIndex,
+    pub(super) index: FlightIndex,
     /// The contents, by `Flight::content_index`. `None` marks a free slot.
     contents: Vec<Option<Content<N>>>,
     /// The free slots, which later packets reuse.
@@ -72,7 +72,7 @@ pub(super) fn digest(content: &impl Hash) -> u64 {
 
 impl<N: Node> Flights<N> {
     pub(super) fn new() -> Self {
-        Flights { list: FlightIndex::default(), contents: Vec::new(), free_indices: Vec::new() }
+        Flights { index: FlightIndex::default(), contents: Vec::new(), free_indices: Vec::new() }
     }
 
     /// Puts a packet in flight, and returns its ticket.
@@ -89,7 +89,7 @@ impl<N: Node> Flights<N> {
             self.contents.push(None);
         }
         self.contents[index as usize] = Some(content);
-        self.list.add(
+        self.index.add(
             link,
             Flight { ticket: 0, kind, digest, packet, is_early: false, disk: 0, content_index: index },
         )
@@ -104,7 +104,7 @@ impl<N: Node> Flights<N> {
         content: Content<N>,
     ) {
         let ticket = self.add(link, kind, digest(&content), Some(packet), content);
-        if let Some(flight) = self.list.get_mut(link, ticket) {
+        if let Some(flight) = self.index.get_mut(link, ticket) {
             flight.is_early = true;
         }
     }
@@ -115,12 +115,12 @@ impl<N: Node> Flights<N> {
 
     /// Returns everything in flight to this node, the newest of each link first.
     pub(super) fn to(&self, node: NodeId) -> impl Iterator<Item = (Address, &Content<N>)> {
-        let flights = self.list.to(node).into_iter();
+        let flights = self.index.to(node).into_iter();
         flights.filter_map(|(address, flight)| Some((address, self.content(&flight)?)))
     }
 
     pub(super) fn take(&mut self, link: Link, ticket: u64) -> Option<(Flight, Content<N>)> {
-        let flight = self.list.take(link, ticket)?;
+        let flight = self.index.take(link, ticket)?;
         self.free_indices.push(flight.content_index);
         Some((flight, self.contents[flight.content_index as usize].take()?))
     }

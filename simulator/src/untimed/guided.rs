@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use super::seeds::Purpose;
-use super::walk::{Sighting, WalkSegment, Walker};
+use super::walk::{FeatureHit, WalkSegment, Walker};
 use crate::Draws;
 
 /// The search walks this share of its plans from boot, to find new ways into the state space.
@@ -132,7 +132,7 @@ impl Guide {
     pub fn learn(&mut self, start: &[WalkSegment], branch: WalkSegment, walker: &Walker) -> bool {
         let states_before = self.states.len();
         let may_keep = start.len() < MAX_SEGMENTS;
-        for &Sighting { moves, feature } in walker.features() {
+        for &FeatureHit { moves, feature } in walker.features() {
             let walk = || start.iter().copied().chain([WalkSegment { moves, ..branch }]).collect();
             match self.state_by_feature.get(&feature) {
                 Some(&index) => {

@@ -14,7 +14,7 @@ use super::{Action, Address, UntimedCluster};
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns all enabled actions, except new client calls and crashes that lose disk writes. Packets are addressed by age, so
     /// the actions can be saved.
-    pub fn possible(&self) -> Vec<Action<N>> {
+    pub fn enabled_actions(&self) -> Vec<Action<N>> {
         let mut deliverable = Vec::new();
         for address in self.in_flight_on(&|_| true) {
             let older = self.age(&address).unwrap_or_default();
@@ -36,7 +36,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Returns the message or request that the address names now. Returns `None` if there is none, or it is a response to a client.
-    pub fn on_its_way(&self, address: &Address) -> Option<&Input<N>> {
+    pub fn input_in_flight(&self, address: &Address) -> Option<&Input<N>> {
         match self.content(address)? {
             Content::Input(input) => Some(input),
             Content::Answer(..) => None,
@@ -67,12 +67,12 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Runs the cluster on its own: delivers packets oldest first, and fires the earliest timer when none is left. Nodes that are cut off
     /// neither send nor receive, and their timers wait. It stops after `max_actions`, or when the network is quiet after a timer, and
     /// returns the actions.
-    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max_actions: usize) -> Vec<Action<N>> {
+    pub fn auto_step(&mut self, cut_off: &BTreeSet<NodeId>, max_actions: usize) -> Vec<Action<N>> {
         let is_connected = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
         let mut executed = Vec::new();
         let mut has_timer_fired = false;
         while executed.len() < max_actions && self.violation().is_none() {
-            let enabled = self.possible();
+            let enabled = self.enabled_actions();
             let delivery = enabled.iter().find(|action| match action {
                 Action::Deliver(Address { from, to, .. }) => is_connected(*from) && is_connected(*to),
                 _ => false,

@@ -6,7 +6,7 @@ use synod_protocol::{Caller, ClientCall, Effects, Never, Node, NodeId};
 use super::Action;
 use super::cluster::have_same_name;
 use super::flights::digest;
-use crate::Repeat;
+use crate::ReuseResponse;
 use crate::repeat::with_each_response;
 
 /// Stands for a node whose timers and requests are numbers: their indices in [`Interner`].
@@ -45,7 +45,7 @@ pub(super) struct Interner<N: Node> {
     /// Equal requests are here once, so that numbers are equal where requests are.
     requests: Vec<InternedRequest<N>>,
     /// Inserts an earlier response into a request, if the algorithm's requests reuse any.
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
 }
 
 struct InternedRequest<N: Node> {
@@ -58,7 +58,7 @@ impl<N: Node> Interner<N> {
     /// Replaces timers and requests by numbers. `reused_response` gives the response that each action's request reuses.
     pub(super) fn intern(
         actions: &[Action<N>],
-        repeats: Option<Repeat<N>>,
+        repeats: Option<ReuseResponse<N>>,
         reused_response: &[Option<usize>],
     ) -> (Self, Vec<InternedAction>) {
         let mut timers = Vec::new();

@@ -6,7 +6,7 @@ use synod_protocol::{
 };
 
 use super::{Action, RandomChoices, UntimedCluster};
-use crate::{DynObserver, Repeat};
+use crate::{DynObserver, ReuseResponse};
 
 /// An algorithm with its properties, as the shrinker needs it.
 pub trait Judge<N: Node> {
@@ -30,7 +30,7 @@ pub trait Judge<N: Node> {
     }
 
     /// Returns how requests reuse earlier responses, if they do. Shrinking changes the responses, and the requests must follow.
-    fn repeats(&self) -> Option<Repeat<N>> {
+    fn repeats(&self) -> Option<ReuseResponse<N>> {
         None
     }
 
@@ -52,7 +52,7 @@ pub trait Judge<N: Node> {
         observer: DynObserver<'a, N>,
         random_choices: RandomChoices,
     ) -> UntimedCluster<N, DynObserver<'a, N>> {
-        UntimedCluster::with_chance(nodes, self.config(nodes), observer, random_choices)
+        UntimedCluster::with_random_choices(nodes, self.config(nodes), observer, random_choices)
     }
 
     /// Returns an observer that checks the invariants from the first step on.

@@ -23,7 +23,7 @@ use synod_protocol::{ClientId, Node, NodeId, Nodes, Observer, Place, majority};
 use super::erased::{ActionRecorder, ErasedCluster};
 use super::seeds::Purpose;
 use super::{Action, Address, UntimedCluster, WalkOptions};
-use crate::{Draws, Repeat, Site};
+use crate::{Draws, ReuseResponse, Site};
 
 pub(super) mod old_disk;
 
@@ -40,7 +40,7 @@ pub fn with_late_replies<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
     let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
@@ -59,16 +59,17 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut draws = Purpose::LateReplies.draws(seed);
     let client = cluster.any_client(&mut draws);
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
-    let mut schedule = Schedule { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
-    schedule.collect_sent();
+    let mut generator =
+        RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
+    generator.collect_sent();
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
-        let _ = (0..4).any(|_| schedule.cluster.has_failed() || schedule.run_episode());
+        let _ = (0..4).any(|_| generator.cluster.has_failed() || generator.run_episode());
     }
 }
 
 /// The generator of one run, with the messages that it may deliver next and the replies that it holds back.
-struct Schedule<'a> {
+struct RunGenerator<'a> {
     cluster: &'a mut dyn ErasedCluster,
     draws: Draws,
     all_nodes: Vec<NodeId>,
@@ -108,7 +109,7 @@ struct Episode {
 }
 
 /// The episode.
-impl Schedule<'_> {
+impl RunGenerator<'_> {
     /// Returns whether the asker sent a request.
     fn run_episode(&mut self) -> bool {
         let all_nodes = self.all_nodes.clone();
@@ -177,7 +178,7 @@ impl Schedule<'_> {
         let Episode { asker, stimulus, .. } = *episode;
         self.sent.clear();
         self.allow_redelivery();
-        self.cluster.ask(self.client, asker, &mut episode.call.clone());
+        self.cluster.start_call(self.client, asker, &mut episode.call.clone());
         self.collect_sent();
         if stimulus == Stimulus::Call {
             return;
@@ -306,7 +307,7 @@ impl Schedule<'_> {
 }
 
 /// What a group of nodes does on its own.
-impl Schedule<'_> {
+impl RunGenerator<'_> {
     /// Fires the next `timers` timers of the group, and delivers what they cause.
     fn fire_timers(&mut self, group: &[NodeId], timers: u32) {
         for _ in 0..timers {
@@ -352,7 +353,7 @@ impl Schedule<'_> {
             let via = self.pick_node(at, 0.8);
             let client =
                 if self.draws.chance(0.8) { self.client } else { self.cluster.any_client(&mut self.draws) };
-            self.cluster.ask(client, via, &mut self.draws);
+            self.cluster.start_call(client, via, &mut self.draws);
             self.collect_sent();
             self.deliver_within(group);
         }
@@ -385,7 +386,7 @@ impl Schedule<'_> {
 }
 
 /// The network.
-impl Schedule<'_> {
+impl RunGenerator<'_> {
     /// Delivers messages within the group, including those that they cause, for `MAX_HOPS` hops.
     fn deliver_within(&mut self, group: &[NodeId]) {
         (0..MAX_HOPS).for_each(|_| self.deliver_one_hop(group));

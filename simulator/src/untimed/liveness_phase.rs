@@ -153,7 +153,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                     if self.awaits_every_call && !self.has_new_call.contains(&true) {
                         // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
                         // answered first, and the new ones then get a deadline of their own.
-                        let is_open = |client: &ClientId| self.cluster.asked_last(*client).is_some();
+                        let is_open = |client: &ClientId| self.cluster.node_of_open_call(*client).is_some();
                         if retrying_clients.iter().any(is_open) {
                             retrying_clients.retain(is_open);
                         } else {
@@ -179,9 +179,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
     /// Returns the clients that have no answer yet, or have not made a new call.
     fn waiting_clients(&self) -> Vec<ClientId> {
-        // `asked_last` is the node at which the client has an open call, if it has one.
-        let waits =
-            |id: &ClientId| self.cluster.asked_last(*id).is_some() || !self.has_new_call[id.0 as usize];
+        let waits = |id: &ClientId| {
+            self.cluster.node_of_open_call(*id).is_some() || !self.has_new_call[id.0 as usize]
+        };
         (1..=self.check.clients).map(ClientId).filter(waits).collect()
     }
 
@@ -215,7 +215,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             .redirected_by
             .get_mut(client.0 as usize)
             .filter(|redirectors| !redirectors.contains(&caller.via))?;
-        redirectors.push(self.cluster.asked_last(client).filter(|via| *via == caller.via)?);
+        redirectors.push(self.cluster.node_of_open_call(client).filter(|via| *via == caller.via)?);
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
         Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
     }
@@ -229,7 +229,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         // to the same silent node.
         let first_redirector = self.redirected_by[client.0 as usize].drain(..).next();
         let max_tries = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES };
-        if let Some(via) = self.cluster.asked_last(client).map(|last| first_redirector.unwrap_or(last))
+        if let Some(via) = self.cluster.node_of_open_call(client).map(|last| first_redirector.unwrap_or(last))
             && (self.awaits_every_call || *tries <= max_tries)
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });

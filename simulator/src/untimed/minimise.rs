@@ -141,7 +141,7 @@ fn run_passes(
     simplify::merge_all_request_deliveries(shrinker, nodes, &mut actions);
     // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk list does not.
     simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
-    // This pass removes all actions of one node, client or timer at once.
+    // This pass removes whole groups of actions, such as all those of one node or one timer.
     shrinker.remove_groups(nodes, &mut actions);
     loop {
         let before = (nodes, actions.len());

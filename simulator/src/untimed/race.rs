@@ -12,14 +12,14 @@ use synod_protocol::{Node, NodeId, Observer, Place, majority};
 use super::erased::{ActionRecorder, ErasedCluster};
 use super::seeds::Purpose;
 use super::{Action, Address, UntimedCluster, WalkOptions};
-use crate::{Draws, Repeat};
+use crate::{Draws, ReuseResponse};
 
 /// Draws a race, up to its first violation, and returns the actions that happened. No node loses its disk.
 pub fn with_race<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
 ) -> Vec<Action<N>> {
     let mut recorder = ActionRecorder::new(cluster, options, repeats, None);
     run(&mut recorder, seed);
@@ -95,7 +95,7 @@ impl Race<'_> {
             Some(timer) if self.draws.chance(0.9) => self.cluster.fire(rival, &|it| it == *timer),
             _ => {
                 let client = self.cluster.idle_client(&mut self.draws);
-                self.cluster.ask(client, rival, &mut self.draws);
+                self.cluster.start_call(client, rival, &mut self.draws);
             }
         }
         self.collect_sent();

@@ -213,7 +213,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         self.resolve_actions(nodes, actions).iter().for_each(|action| {
             cluster.act(action);
         });
-        let possible = cluster.possible().into_iter().filter_map(|action| match action {
+        let possible = cluster.enabled_actions().into_iter().filter_map(|action| match action {
             Action::Deliver(address) => Some(Action::Deliver(address)),
             Action::Fire { node, timer } => {
                 Some(Action::Fire { node, timer: self.interner.timer_number(&timer)? })

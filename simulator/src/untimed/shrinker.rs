@@ -12,7 +12,7 @@ use super::Action;
 use super::interning::InternedAction;
 use super::removal;
 use super::runner::{Run, Runner};
-use crate::shrinking::{Progress, goes_on};
+use crate::shrinking::{Progress, report_progress};
 
 pub(super) struct Shrinker<'a> {
     /// Replays a list, and checks the invariants.
@@ -125,7 +125,7 @@ impl<'a> Shrinker<'a> {
         let failure = failure.filter(|failure| failure.is_same(&self.target_failure));
         self.length = failure.as_ref().map(|_| executed.len()).or(self.length);
         // The caller's progress monitor may stop the search.
-        if self.length.is_some_and(|length| !goes_on(Progress { tries: self.tries, length })) {
+        if self.length.is_some_and(|length| !report_progress(Progress { tries: self.tries, length })) {
             self.budget = 0;
         }
         Some(Failed { executed, failure: failure? })

@@ -5,7 +5,7 @@
 //! recorded ticks no longer cause the timeout. This pass therefore shrinks with a placeholder, which ticks as often as needed:
 //!
 //! ```text
-//! original   deliver, tick, tick, tick, crash
+//! original   deliver, tick, tick, tick, tick, tick, crash
 //! collapsed  deliver, TIMEOUT, crash
 //! shrunk     TIMEOUT, crash
 //! expanded   tick, flush, tick, flush, crash

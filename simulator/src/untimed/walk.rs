@@ -18,7 +18,7 @@ use synod_protocol::{Node, NodeId, Observer, Place, majority};
 use super::erased::{ActionRecorder, ErasedCluster};
 use super::seeds::Purpose;
 use super::{Action, LostDisks, UntimedCluster, WalkOptions};
-use crate::{Draws, Repeat};
+use crate::{Draws, ReuseResponse};
 
 mod style;
 use style::{Stimulus, Style};
@@ -27,8 +27,8 @@ mod network;
 use network::{HeldMessages, Packet};
 
 mod features;
+pub(super) use features::FeatureHit;
 use features::Features;
-pub(super) use features::Sighting;
 
 /// A part of a walk in one style. A walk is a list of these, which is all that it takes to repeat it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +95,7 @@ impl Walker {
         cluster: &mut UntimedCluster<N, O>,
         segments: &[WalkSegment],
         options: &WalkOptions<'_, N>,
-        repeats: Option<Repeat<N>>,
+        repeats: Option<ReuseResponse<N>>,
         lost_disks: Option<&LostDisks<'_, N>>,
     ) -> Vec<Action<N>> {
         let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
@@ -106,7 +106,7 @@ impl Walker {
     }
 
     /// Returns the coverage hashes that the last segment reached, each with the number of its move.
-    pub(super) fn features(&self) -> &[Sighting] {
+    pub(super) fn features(&self) -> &[FeatureHit] {
         self.features.of_this_segment()
     }
 
@@ -290,7 +290,7 @@ impl Walk<'_> {
     fn call(&mut self, node: NodeId) -> NodeId {
         // A client that still waits would abandon its call, and a call without an answer constrains the history less.
         let client = self.cluster.idle_client(&mut self.draws);
-        self.cluster.ask(client, node, &mut self.draws);
+        self.cluster.start_call(client, node, &mut self.draws);
         self.after_step(node, &"call");
         let answer = self.walker.deliverable.last().filter(|it| it.address.to == Place::Client(client));
         let Some(hint) = answer.and_then(|it| self.cluster.redirect(&it.address)) else { return node };

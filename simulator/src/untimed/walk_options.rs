@@ -7,7 +7,7 @@ use synod_protocol::{ClientId, Node, NodeId, Observer};
 
 use super::seeds::Purpose;
 use super::{Action, UntimedCluster, WalkSegment, Walker};
-use crate::{Draws, Repeat};
+use crate::{Draws, ReuseResponse};
 
 /// What a drawn run needs to know about an algorithm: its clients, its requests and its special nodes.
 pub struct WalkOptions<'a, N: Node> {
@@ -35,7 +35,7 @@ pub fn random_walk_repeating<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
 ) -> Vec<Action<N>> {
     // Each segment is a stretch of the walk with its own probabilities for calls, timers and faults.
     let segments = WalkSegment::blind_walk(&mut Purpose::Walk.draws(seed));

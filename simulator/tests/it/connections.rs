@@ -3,8 +3,9 @@
 //! The nodes run `Counter`, which panics on a message out of order. `CounterMessage::Reconnected` is the notice that a connection was
 //! replaced. `Checker` verifies the contract of `Node`, and with it the order of every message.
 //!
-//! An untimed cluster executes a list of actions, which `Extract` records from a timed run, or `random_walk` and `with_late_replies`
-//! generate. `minimise` returns the shrunk counterexample in its field `tale`, and a violation's `story` is its message.
+//! An untimed cluster executes a list of actions, which `ActionExtractor` records from a timed run, or `random_walk` and
+//! `with_late_replies` generate. `minimise` returns the shrunk counterexample in its field `tale`, and a violation's `story` is its
+//! message.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -18,7 +19,7 @@ use synod_protocol::{
 };
 use synod_simulator::shrinking::Monitoring;
 use synod_simulator::untimed::{
-    Action, Address, Counterexample, Extract, Judge, LivenessCheck, RandomChoices, UntimedCluster,
+    Action, ActionExtractor, Address, Counterexample, Judge, LivenessCheck, RandomChoices, UntimedCluster,
     WalkOptions, minimise, play, random_walk, run_fault_free, with_late_replies,
 };
 use synod_simulator::{Config, Draws, Fault, LivenessGoal, Outcome, Scenario, Simulation, Vocabulary};
@@ -162,15 +163,15 @@ fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
     let mut numbers = 0;
     let mut notices = 0;
     for seed in 0..100 {
-        let mut observers = (Recording::default(), (Extract::default(), Checker::new(CORRECT)));
+        let mut observers = (Recording::default(), (ActionExtractor::default(), Checker::new(CORRECT)));
         let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), CORRECT, &mut observers);
         assert_eq!(violation, None, "seed {seed}");
         let ended = counts.delivered + counts.lost + counts.partitioned + counts.down;
         assert_eq!(counts.sent + counts.duplicated, ended + counts.in_flight, "seed {seed}");
 
         let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
-        let (timed_recording, (extract, _)) = &observers;
-        for action in extract.actions() {
+        let (timed_recording, (extractor, _)) = &observers;
+        for action in extractor.actions() {
             cluster.act(action);
         }
         assert_eq!(cluster.violation(), None, "seed {seed}");
@@ -314,9 +315,11 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
     };
     for seed in 1..10 {
         let observers = || (Recording::default(), Checker::new(settings));
-        let mut cluster = UntimedCluster::with_chance(3, settings, observers(), RandomChoices::seeded(seed));
+        let mut cluster =
+            UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::seeded(seed));
         let actions = with_late_replies(&mut cluster, seed, &options, None, None);
-        let mut again = UntimedCluster::with_chance(3, settings, observers(), RandomChoices::of(&actions));
+        let mut again =
+            UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::of(&actions));
         for action in &actions {
             again.act(action);
         }
@@ -332,9 +335,9 @@ fn panic_judge() -> impl Judge<Counter> {
 }
 
 fn counterexample_of(seed: u64) -> Option<Counterexample<Counter>> {
-    let mut extract = Extract::default();
-    let violation = run(with_frequent_faults(seed), PANICS_ON_RECONNECT, &mut extract).violation?;
-    Some(Counterexample { nodes: 3, actions: extract.into_actions(), violation })
+    let mut extractor = ActionExtractor::default();
+    let violation = run(with_frequent_faults(seed), PANICS_ON_RECONNECT, &mut extractor).violation?;
+    Some(Counterexample { nodes: 3, actions: extractor.into_actions(), violation })
 }
 
 #[test]

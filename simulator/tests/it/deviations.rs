@@ -13,7 +13,7 @@ use synod_protocol::{
 use synod_simulator::deviations::{
     Call, Deviation, Draw, Minimised, TrialResult, minimise, record_deviations,
 };
-use synod_simulator::untimed::{self, Counterexample, Extract};
+use synod_simulator::untimed::{self, ActionExtractor, Counterexample};
 use synod_simulator::{Config, Draws, Fault, Liveness, Outcome, Simulation, Site, Strikes};
 
 use crate::toys::{ObserverJudge, as_dyn_observer};
@@ -263,13 +263,13 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
     for &seed in failing.iter().take(3) {
         let config = config(seed, 3);
         // The list of actions alone does not fail, because the violation needs a wrong clock.
-        let mut extract = Extract::default();
-        let mut observer = (&mut extract, OneHolder::default());
+        let mut extractor = ActionExtractor::default();
+        let mut observer = (&mut extractor, OneHolder::default());
         let outcome = Simulation::new(config.clone(), Some(bug), workload, as_dyn_observer(&mut observer))
             .expect("valid config")
             .run();
         let violation = outcome.violation.expect("it fails");
-        let found = Counterexample { nodes: 3, actions: extract.into_actions(), violation };
+        let found = Counterexample { nodes: 3, actions: extractor.into_actions(), violation };
         let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
         assert_eq!(untimed::minimise(&judge, found, 2_000_000), None, "seed {seed}");
 

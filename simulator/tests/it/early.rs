@@ -10,7 +10,7 @@ use synod_protocol::{
     Caller, ClientId, Effects, Never, Node, NodeId, Nodes, Observer, PacketId, Place, Recording, Stable,
     Step, StepKind, Violation, by_hand::Cluster, contract::Checker,
 };
-use synod_simulator::untimed::{Action, Address, Extract, UntimedCluster};
+use synod_simulator::untimed::{Action, ActionExtractor, Address, UntimedCluster};
 use synod_simulator::{Config, Draws, Fault, LivenessGoal, Simulation};
 
 use crate::toys::Count;
@@ -122,12 +122,12 @@ fn an_early_send_leaves_in_its_step_unless_a_crash_cuts_that_short() {
 fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() {
     let mut found = 0;
     for seed in 0..40 {
-        let mut observers = (Extract::default(), NothingForgotten);
+        let mut observers = (ActionExtractor::default(), NothingForgotten);
         let Some(violation) = run(seed, &[Fault::Crash, Fault::Disk], &mut observers) else { continue };
         let mut cluster = UntimedCluster::new(3, (), (Checker::new(()), NothingForgotten));
-        // `Extract` has recorded the timed run as a list of actions.
-        let (extract, _) = &observers;
-        for action in extract.actions() {
+        // `ActionExtractor` has recorded the timed run as a list of actions.
+        let (extractor, _) = &observers;
+        for action in extractor.actions() {
             cluster.act(action);
         }
         assert_eq!((cluster.violation(), &*violation.property), (Some(&violation), "Nothing forgotten"));

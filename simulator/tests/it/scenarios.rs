@@ -9,7 +9,7 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use synod_protocol::{Message, NodeId, Nodes, Place, Recording, Step, StepKind, Time, contract::Checker};
 use synod_simulator::{Action, Config, Delay, Fault, Moment, Predicates, Scenario, Shape, Vocabulary, Who};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::toys::{
     Ledger, LedgerConfig, MS, announcements, as_dyn_observer, fault_text, handled_messages, run,
@@ -319,7 +319,7 @@ fn a_scenario_is_part_of_the_configuration() {
     let json = serde_json::to_string(&config).expect("JSON");
     assert_eq!(serde_json::from_str::<Config>(&json).expect("a configuration"), config);
     assert!(config.network.loss > 0.0);
-    assert_snapshot!(labelled(&config.to_string(), "scenario.rule.1"), @r#"scenario.rule.1 = Holds { predicate: "x", pause: 1ms..2ms }: crash of the matching node for 1ms..1ms"#);
+    assert_snapshot!(lines_labelled(&config.to_string(), "scenario.rule.1"), @r#"scenario.rule.1 = Holds { predicate: "x", pause: 1ms..2ms }: crash of the matching node for 1ms..1ms"#);
     let loss = Scenario::new("").every(MS(1)..MS(1), [Action::new(Fault::Loss, MS(1)..MS(1))]);
     let refused =
         |scenario: Scenario| Config::new(1).with_scenario(scenario).check().expect_err("it cannot work");

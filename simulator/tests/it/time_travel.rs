@@ -1,11 +1,11 @@
 //! Tests of the deprecated `TimeTravel`, which steps forwards and backwards through a run.
 //!
 //! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first, and drops every other one
-//! when it has more than 64. It wraps a `Simulation`, or a `Replay` of the actions that `Extract` recorded. The nodes run `Ledger`, a toy
+//! when it has more than 64. It wraps a `Simulation`, or a `Replay` of recorded actions. The nodes run `Ledger`, a toy
 //! set that stores each value on a majority.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
-use synod_simulator::untimed::{Extract, UntimedCluster};
+use synod_simulator::untimed::{ActionExtractor, UntimedCluster};
 use synod_simulator::{Config, Fault, Replay, Simulation, Steppable, TimeTravel};
 
 use crate::toys::{Ledger, LedgerConfig, run, short_config, simulation};
@@ -51,11 +51,11 @@ fn going_back_through_a_run_shows_the_same_states() {
 
 #[test]
 fn going_back_through_a_list_shows_the_same_states() {
-    let mut extract = Extract::default();
+    let mut extractor = ActionExtractor::default();
     let config = Config { operations: 1_000, ..short_config(4) }.with_faults(&Fault::DEFAULT);
-    run(config.clone(), &mut extract);
+    run(config.clone(), &mut extractor);
     let cluster = UntimedCluster::<Ledger, ()>::new(5, LedgerConfig::correct(&config), ());
-    let actions: Vec<_> = extract.into_actions().into_iter().cycle().take(6_000).collect();
+    let actions: Vec<_> = extractor.into_actions().into_iter().cycle().take(6_000).collect();
     // These positions lie around the moments at which every other copy is dropped.
     check_positions(
         Replay::new(cluster, actions),

@@ -6,7 +6,7 @@
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
-    Action, Address, Counterexample, Extract, Judge, UntimedCluster, is_same, minimise, play,
+    Action, ActionExtractor, Address, Counterexample, Judge, UntimedCluster, is_same, minimise, play,
 };
 use synod_simulator::{Config, Fault, Simulation};
 
@@ -36,10 +36,10 @@ fn ledger_config(nodes: u32, bug: Option<Bug>) -> LedgerConfig {
 
 /// Returns the actions of a run, and its violation.
 fn extract_actions(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Option<Violation>) {
-    let mut extract = Extract::default();
+    let mut extractor = ActionExtractor::default();
     let node_config = ledger_config(config.nodes, bug);
-    let outcome = run_with(config, node_config, (&mut extract, MajorityHoldsAcked::default()));
-    (extract.into_actions(), outcome.violation)
+    let outcome = run_with(config, node_config, (&mut extractor, MajorityHoldsAcked::default()));
+    (extractor.into_actions(), outcome.violation)
 }
 
 /// Returns the first failing run among `0..seeds`.
@@ -83,10 +83,11 @@ fn a_list_repeats_its_run() {
     for seed in 0..8 {
         let config = short_config(seed).with_faults(UNTIMED_FAULTS);
         let mut timed = Recording::default();
-        let mut extract = Extract::default();
-        let outcome = run_with(config.clone(), ledger_config(config.nodes, None), (&mut timed, &mut extract));
+        let mut extractor = ActionExtractor::default();
+        let outcome =
+            run_with(config.clone(), ledger_config(config.nodes, None), (&mut timed, &mut extractor));
         assert_eq!(outcome.violation, None);
-        let (violation, untimed) = play(&ledger_judge(None), 5, extract.actions(), Recording::default());
+        let (violation, untimed) = play(&ledger_judge(None), 5, extractor.actions(), Recording::default());
         assert_eq!(violation, None);
         let at_nodes = |recording: &Recording<Ledger>| -> Vec<_> {
             let steps = recording.steps().iter();
@@ -143,12 +144,13 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
 #[test]
 fn an_assertion_shrinks_to_one_call() {
     let bug = Bug::PanicsOn13;
-    let mut extract = Extract::default();
+    let mut extractor = ActionExtractor::default();
     let config = short_config(1).with_faults(UNTIMED_FAULTS);
-    let simulation = Simulation::new(config, ledger_config(5, Some(bug)), consecutive_values(), &mut extract)
-        .expect("valid config");
+    let simulation =
+        Simulation::new(config, ledger_config(5, Some(bug)), consecutive_values(), &mut extractor)
+            .expect("valid config");
     let violation = simulation.run().violation.expect("the 13th call");
-    let found = Counterexample { nodes: 5, actions: extract.into_actions(), violation };
+    let found = Counterexample { nodes: 5, actions: extractor.into_actions(), violation };
     let minimised =
         minimise(&ledger_judge(Some(bug)), found, SHRINK_BUDGET).expect("it fails without its times");
     let shrunk = &minimised.tale;

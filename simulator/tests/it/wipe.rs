@@ -14,7 +14,7 @@ use synod_protocol::{
 };
 use synod_protocol::{contract::Checker, macros::Message};
 use synod_simulator::untimed::{
-    self, Extract, LostDisks, UntimedCluster, WalkOptions, WalkSegment, Walker, with_late_replies,
+    self, ActionExtractor, LostDisks, UntimedCluster, WalkOptions, WalkSegment, Walker, with_late_replies,
 };
 use synod_simulator::{Action, Config, Draws, Fault, Outcome, Scenario, Simulation, Site, Who};
 
@@ -355,15 +355,15 @@ fn walks_keep_the_contract_and_lose_several_disks() {
     assert!(runs_with_several_wipes > 5, "{runs_with_several_wipes}");
 }
 
-/// `Extract` turns a timed run into a list of actions. Replaying that list must wipe as many disks as the run did.
+/// `ActionExtractor` turns a timed run into a list of actions. Replaying that list must wipe as many disks as the run did.
 #[test]
 fn the_list_of_actions_of_a_run_has_its_lost_disks() {
     let config = config(0);
-    let mut extract = Extract::default();
+    let mut extractor = ActionExtractor::default();
     let node_config = MirrorConfig { nodes: config.nodes, joins: true };
-    let lost = run(config, REJOINS, Mirror::has_joined, &mut extract).counts.wipes;
+    let lost = run(config, REJOINS, Mirror::has_joined, &mut extractor).counts.wipes;
     let mut cluster = UntimedCluster::new(node_config.nodes, node_config, Checker::new(node_config));
-    let mut actions = extract.into_actions();
+    let mut actions = extractor.into_actions();
     actions.retain(|action| cluster.act(action));
     assert!(lost > 0);
     assert_eq!((wipes(&actions) as u64, cluster.violation()), (lost, None));

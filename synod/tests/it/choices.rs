@@ -14,7 +14,7 @@ use synod::{
     meter::{Meter, Readings},
     protocol::{by_hand::Cluster, contract::Checker, *},
     simulator::{Config, Fault},
-    testing::{Effort, Sweep, explored},
+    testing::{SearchLimits, Sweep, explored},
 };
 
 /// The choices so far.
@@ -177,7 +177,7 @@ fn untimed_runs_choose_by_their_seeds_and_pin_what_they_chose() {
 fn the_model_checker_tries_every_choice_and_refuses_endless_ones() {
     fn check<const DEFECT: u8>() -> Result<Option<String>, String> {
         let test = crate::test("dice");
-        explored::<Dice<DEFECT>>("requests=1,crashes=1", vec![vec![()]], &test, Effort::default())
+        explored::<Dice<DEFECT>>("requests=1,crashes=1", vec![vec![()]], &test, SearchLimits::default())
     }
     assert_eq!(check::<RIGHT>(), Ok(None));
     check_report(&check::<SHOWS>().expect_err("the invariant is violated"));

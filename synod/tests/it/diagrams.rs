@@ -2,11 +2,11 @@
 //!
 //! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter selects a planted bug, or
 //! none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE` never answers. A `Subject` is a table of type-erased
-//! functions for one algorithm. A counterexample's `Schedule` is either a list of actions or a timed configuration, and `rows.telling(n)`
-//! renders a diagram shortened to about n rows, after a header line.
+//! functions for one algorithm. A counterexample's `Schedule` is either a list of actions or a timed configuration, and
+//! `rows.significant_lines(n)` renders a diagram shortened to about n rows, after a header line.
 use synod::{
     Counterexample, Simulated, Subject,
-    counterexample::{MOST_ROWS, Schedule, nothing, replay::Until},
+    counterexample::{MOST_ROWS, Schedule, no_violation, replay::Until},
     draw::{Overrides, draw},
     testing::Sweep,
 };
@@ -84,12 +84,12 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
             seed: Some(seed),
             nodes: config.nodes,
             node: (subject.drawn_node)(&config),
-            violation: nothing("as it is"),
+            violation: no_violation("as it is"),
             course: Schedule::Timed(Box::new(config)),
         };
         let replayed = (subject.replay)(&found, Until::default()).expect("it can be played");
         assert!(replayed.rows.len() > 8);
-        anstream::adapter::strip_str(&replayed.rows.telling(4)[1]).to_string()
+        anstream::adapter::strip_str(&replayed.rows.significant_lines(4)[1]).to_string()
     }
     let mute = first_row::<Toy<MUTE>>(0);
     let served = first_row::<Toy<NONE>>(0);

@@ -7,7 +7,7 @@ use insta::assert_snapshot;
 use synod::{
     Algorithm, Draws, Invariants, Promise, Simulated,
     protocol::*,
-    testing::{Effort, explored},
+    testing::{SearchLimits, explored},
 };
 
 use crate::{
@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Small limits on the states of the first breadth-first search, of the random walks, and of the final search.
-const LITTLE: Effort = Effort { first: 500, walked: 400_000, most: 5_000 };
+const LITTLE: SearchLimits = SearchLimits { first: 500, walked: 400_000, most: 5_000 };
 
 fn read_and_write() -> Vec<Vec<abd::Ask>> {
     vec![vec![abd::Ask::Write(7)], vec![abd::Ask::Read]]
@@ -45,11 +45,19 @@ fn what_needs_many_steps_is_found_by_random_walks() {
 
 #[test]
 fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
-    let silent =
-        explored::<Toy<MUTE>>("requests=1", vec![vec![Ask::Get]], &crate::test("mute"), Effort::default());
+    let silent = explored::<Toy<MUTE>>(
+        "requests=1",
+        vec![vec![Ask::Get]],
+        &crate::test("mute"),
+        SearchLimits::default(),
+    );
     assert_snapshot!(silent.unwrap_err(), @"no client was ever answered, so the consistency check tested nothing. The budget is crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0. If a leader must be elected first, allow timers: timers=2");
-    let idle =
-        explored::<Toy<NONE>>("crashes=1", vec![vec![Ask::Get]], &crate::test("idle"), Effort::default());
+    let idle = explored::<Toy<NONE>>(
+        "crashes=1",
+        vec![vec![Ask::Get]],
+        &crate::test("idle"),
+        SearchLimits::default(),
+    );
     assert_snapshot!(idle.unwrap_err(), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
@@ -90,7 +98,12 @@ impl<const INVARIANT: u8> Simulated for Watched<INVARIANT> {
 }
 
 fn put<const INVARIANT: u8>(name: &str, budget: &str) -> Result<Option<String>, String> {
-    explored::<Watched<INVARIANT>>(budget, vec![vec![Ask::Put(7)]], &crate::test(name), Effort::default())
+    explored::<Watched<INVARIANT>>(
+        budget,
+        vec![vec![Ask::Put(7)]],
+        &crate::test(name),
+        SearchLimits::default(),
+    )
 }
 
 /// Checks that copies arrive in the order of node ids. A `last` of n9, which is no node of the cluster, turns the check off.

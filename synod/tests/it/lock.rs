@@ -1,7 +1,7 @@
 //! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that must not fire early.
 //!
 //! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls. `TRUSTS_TIMERS` keeps a sweep from firing timers at arbitrary
-//! moments. `rows.telling(n)` renders a sequence diagram, shortened to about n rows.
+//! moments. `rows.significant_lines(n)` renders a sequence diagram, shortened to about n rows.
 use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;
@@ -208,7 +208,7 @@ fn who_asks_again_in_vain_is_counted_and_not_drawn() {
         let step = Step { number, at: Time::ZERO, place: Place::Node(NodeId(1)), what };
         diagram.observe(&step, Nodes::new(&[])).expect("a diagram judges nothing");
     }
-    let lines = diagram.rows.telling(10).join("\n");
+    let lines = diagram.rows.significant_lines(10).join("\n");
     assert!(lines.contains("c1 asks: Acquire") && lines.contains("c2 asks: Acquire"), "{lines}");
     assert!(!lines.contains("again"), "{lines}");
     assert_snapshot!(lines.split(['…', '\u{1b}']).find(|text| text.starts_with(" 3 ")).expect("three are counted").trim(), @"3 steps of routine traffic");
@@ -221,7 +221,7 @@ fn faults_have_a_row_of_their_own() {
     let step = Step { number: 0, at: Time::ZERO, place: Place::Network, what };
     diagram.observe(&step, Nodes::new(&[])).expect("a diagram judges nothing");
     let event = step.fault_event(Nodes::new(&[])).expect("it is a fault");
-    let lines = diagram.rows.telling(10);
+    let lines = diagram.rows.significant_lines(10);
     assert_eq!(lines.len(), 2, "{lines:?}");
     assert!(lines[1].contains("·           ·") && lines[1].contains(&event.to_string()), "{lines:?}");
 }

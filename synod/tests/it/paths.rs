@@ -25,7 +25,7 @@ use synod::{
     simulator::{Config, ConfigError, Journal, QueueKind, Scenario, ScenarioError, Site, UnknownFault},
     sweep::plan::Seeds,
     telemetry::{
-        Milestone, Round, Story, Task, Turn, Verdict,
+        LeadershipChange, Milestone, Round, Task, TraceKey, Verdict,
         trace_file::{Header, Reader, TraceFileError},
     },
     testing::Test,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use synod::{
     Draws, Fault, Simulated,
     protocol::*,
-    testing::{Effort, Sweep, explored},
+    testing::{SearchLimits, Sweep, explored},
 };
 
 use crate::assert_says;
@@ -125,6 +125,7 @@ fn the_limit_of_shrinking_is_named_and_keeps_the_verdict() {
 
 #[test]
 fn the_model_checker_refuses_connections() {
-    let found = explored::<Pinger>("requests=1", vec![vec![()]], &crate::test("refused"), Effort::default());
+    let found =
+        explored::<Pinger>("requests=1", vec![vec![()]], &crate::test("refused"), SearchLimits::default());
     assert_snapshot!(found.expect_err("it has no connections"), @"pinger: this algorithm asks for links like TCP (`Node::reconnected`), and the model checker has only links that lose and reorder: test it with a sweep");
 }

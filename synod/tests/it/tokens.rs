@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use synod::{
-    ClientCall, Draws, Promise, Repeat, Simulated, Tolerance, promise::Judged, protocol::*, testing::Sweep,
+    ClientCall, Draws, Promise, ReuseResponse, Simulated, Tolerance, promise::Judged, protocol::*,
+    testing::Sweep,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -117,7 +118,7 @@ impl<const STRICT: bool> Simulated for Tokens<STRICT> {
         if nth == 1 { Ask::Acquire } else { Ask::Write { token: 0 } }
     }
 
-    fn repeats() -> Option<Repeat<Server>> {
+    fn repeats() -> Option<ReuseResponse<Server>> {
         Some(|ask, earlier| match (ask, &earlier.returned) {
             (Ask::Write { .. }, Some((_, Answer::Token(token)))) => Some(Ask::Write { token: *token }),
             _ => None,

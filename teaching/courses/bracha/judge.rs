@@ -9,7 +9,7 @@
 use synod_byzantine::bracha::{self, BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
 use synod_lab::{
     Byzantine, Disagreement, Draws, Invariants, Simulated, Tolerance,
-    film::{Captions, Described, Holds, MOST_CELLS, Row},
+    film::{Captions, Described, MOST_CELLS, Row, StateRenderer},
     protocol::*,
 };
 use synod_teaching_judge::{Done, Trial, Verdict, counted, holds, script};
@@ -240,7 +240,7 @@ impl Simulated for Bracha {
         }))
     }
 
-    fn holds() -> Option<Box<dyn Holds<Server>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Server>>> {
         fn row(title: &'static str, values: &Values<u64>) -> Row {
             let last = values.all().skip(values.count().saturating_sub(MOST_CELLS));
             Row::list(title, last.map(|(name, value)| format!("{name}={value}"))).out_of(values.count())

@@ -356,7 +356,7 @@ impl Simulated for Broadcast {
         }))
     }
 
-    fn holds() -> Option<Box<dyn film::Holds<Server>>> {
+    fn holds() -> Option<Box<dyn film::StateRenderer<Server>>> {
         Some(Box::new(|node: &Server| {
             let messages = &node.log().messages;
             let last = &messages[messages.len().saturating_sub(film::MOST_CELLS)..];

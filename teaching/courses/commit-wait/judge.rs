@@ -19,7 +19,7 @@ use synod_model_check::{Budget, Scope};
 use synod_teaching_judge::{
     Trial, Verdict, counted, explore_up_to_limit, holds,
     library::{
-        film::{Captions, Described, Holds},
+        film::{Captions, Described, StateRenderer},
         *,
     },
     script,
@@ -285,7 +285,7 @@ impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
         }))
     }
 
-    fn holds() -> Option<Box<dyn Holds<Spanner>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Spanner>>> {
         Some(Box::new(state_view::rows))
     }
 

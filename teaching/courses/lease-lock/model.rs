@@ -3,7 +3,7 @@
 //! The judge's module knows the student's as the instance `Yours`, so that their names cannot collide.
 use std::{collections::BTreeSet, fs, io};
 
-use synod_tla::{Engine, Module, Moment, Options, TlaError, Verdict};
+use synod_tla::{Engine, Module, Options, TlaError, TraceState, Verdict};
 use tempfile::TempDir;
 
 use crate::protocol::{Graph, NAMES, Size, State, VARIABLES, list};
@@ -30,7 +30,7 @@ pub struct Model {
 /// A behaviour that violates a formula of the cfg.
 pub struct Counterexample {
     pub formula: String,
-    pub states: Vec<Moment>,
+    pub states: Vec<TraceState>,
     pub repeats_from: Option<usize>,
 }
 
@@ -128,11 +128,11 @@ Becomes(n) == {becomes}
 }
 
 /// Returns the value of a variable in TLA+ syntax.
-pub fn value(state: &Moment, variable: &str) -> String {
+pub fn value(state: &TraceState, variable: &str) -> String {
     state.state.iter().find(|(name, _)| name == variable).expect("the judge declares it").1.clone()
 }
 
 /// Returns the value of one of the judge's own variables.
-pub fn index(state: &Moment, variable: &str) -> usize {
+pub fn index(state: &TraceState, variable: &str) -> usize {
     value(state, variable).parse().expect("the judge assigns only numbers to it")
 }

@@ -14,7 +14,7 @@ use synod_rpc::{
 use synod_teaching_judge::{
     Script, Trial, Verdict, counted, holds,
     library::{
-        film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row},
+        film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer},
         *,
     },
     script,
@@ -240,7 +240,7 @@ impl Simulated for Service {
         }))
     }
 
-    fn holds() -> Option<Box<dyn Holds<Rpc>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Rpc>>> {
         Some(Box::new(|node: &Rpc| {
             let View { is_server, calls, queued, .. } = node.view();
             vec![match is_server {

@@ -324,7 +324,7 @@ impl Simulated for Paxos {
         server.phase() != Phase::Idle
     }
 
-    fn holds() -> Option<Box<dyn film::Holds<PaxosNode>>> {
+    fn holds() -> Option<Box<dyn film::StateRenderer<PaxosNode>>> {
         Some(Box::new(state_view::register))
     }
 

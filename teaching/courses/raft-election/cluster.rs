@@ -6,7 +6,7 @@ use std::{marker::PhantomData, time::Duration};
 use synod_kv::{Command, Output, Store, Value};
 use synod_lab::{
     Draws, Invariants, Promise, Simulated, Tolerance,
-    film::{Captions, Described, Holds},
+    film::{Captions, Described, StateRenderer},
     key_value::{self, short},
     load::{Load, WorkloadParams},
     protocol::*,
@@ -134,7 +134,7 @@ impl<L: Lab> Simulated for Raft<L> {
         node.is_leader()
     }
 
-    fn holds() -> Option<Box<dyn Holds<FullNode>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
         // Shows the server's log, with each command abbreviated by `short::written`.
         Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
     }

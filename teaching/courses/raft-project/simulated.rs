@@ -7,7 +7,7 @@ use synod_lab::{
     Algorithm, ClientId, ConfirmedReads, Disagreement, Draws, Invariants, NodeId, Note, Promise, Quorum,
     Simulated, Tolerance,
     deployment::Deployment,
-    film::{Captions, Cell, Described, Holds, Row, Status},
+    film::{Captions, Cell, Described, Row, StateRenderer, Status},
     key_value::{self, short},
     load::{Load, WorkloadParams},
     note, readable,
@@ -212,7 +212,7 @@ impl Simulated for MyRaft {
     }
 
     /// The judge does not see an entry's command, so a cell shows its term.
-    fn holds() -> Option<Box<dyn Holds<Hosted>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Hosted>>> {
         Some(Box::new(|server: &Hosted| {
             let view = server.view;
             vec![Row::log("log", view.snapshot_index as u64 + 1..=view.last_log_index as u64, &|index| {

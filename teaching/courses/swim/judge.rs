@@ -234,7 +234,7 @@ impl Simulated for Group {
         event.describe()
     }
 
-    fn holds() -> Option<Box<dyn film::Holds<Swim>>> {
+    fn holds() -> Option<Box<dyn film::StateRenderer<Swim>>> {
         Some(Box::new(swim_summary::rows))
     }
 

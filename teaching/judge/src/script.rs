@@ -8,7 +8,7 @@ use std::{cell::RefCell, collections::BTreeMap};
 use synod_lab::{
     Answer, Caller, ClientId, ConfigOf, Counterexample, Effect, Input, Message, Node, NodeId, Nodes,
     Observer, Place, Simulated, Step, StepKind, Violation,
-    counterexample::{Schedule, actions::Line, nothing, replay::Until},
+    counterexample::{Schedule, actions::Line, no_violation, replay::Until},
     protocol::Time,
     simulator::{
         DynObserver,
@@ -42,9 +42,9 @@ pub fn script<A: Simulated>(
     let mut script = Script { world, outputs: &outputs, lines: Vec::new(), is_flooded: false };
     let failure = direct(&mut script).err();
     let expected = failure.map(|why| Violation::new(if script.is_flooded { FLOOD } else { CLAIM }, why));
-    // Replay the actions to check the consistency guarantee. `nothing` is a placeholder for the violation.
+    // Replay the actions to check the consistency guarantee. `no_violation` is a placeholder for the violation.
     let course = Schedule::Actions(script.lines);
-    let played = Counterexample { seed: None, nodes, node, violation: nothing("a script"), course };
+    let played = Counterexample { seed: None, nodes, node, violation: no_violation("a script"), course };
     let replayed = (subject::<A>().replay)(&played, Until::default()).map_err(|error| error.to_string())?;
     match replayed.violation.or(expected) {
         Some(violation) => Err(Story::of(subject::<A>(), Counterexample { violation, ..played })),

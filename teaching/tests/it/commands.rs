@@ -5,7 +5,7 @@
 use std::fs;
 
 use insta::assert_snapshot;
-use synod_tests_child::{labelled, redacted};
+use synod_tests_child::{lines_labelled, redacted};
 
 use crate::{folder, lab};
 
@@ -80,7 +80,7 @@ fn what_makes_no_sense_is_refused_with_a_remedy() {
     ] {
         let (code, _, error) = lab(&dir, line);
         assert_eq!(code, Some(2), "{line}: {error}");
-        errors.push(redacted(&labelled(&error, "error:")));
+        errors.push(redacted(&lines_labelled(&error, "error:")));
     }
     assert_snapshot!(errors.join("\n"), @r#"
     error: there is no lab "pong"; the labs are bracha, chain-replication, clocks, commit-wait, crdt, exactly-once, lease-lock, linearizability, mapreduce, overload, paxos, ping, raft-election, raft-log, raft-project, raft-snapshots, raft-spec, raft-tests, swim, two-phase-commit, open-broadcast, open-raft, open-shards

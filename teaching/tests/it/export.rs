@@ -9,7 +9,7 @@ use std::{
 
 use insta::assert_snapshot;
 use synod_teaching::{Bodies, Checkout, Lab, Project};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{folder, lab};
 
@@ -285,7 +285,7 @@ fn a_refused_export_writes_nothing() {
         assert!(code == Some(2) && fs::read_dir(&dir).unwrap().count() == 0, "{line}: {error}");
         // The lists of all labs and parts change with each new one.
         errors.push(
-            labelled(&error, "error:")
+            lines_labelled(&error, "error:")
                 .split("; the labs are")
                 .next()
                 .unwrap()

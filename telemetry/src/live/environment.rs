@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_and_patience_come_from_the_environment() {
+    fn headers_and_timeouts_come_from_the_environment() {
         let variables = [("HEADERS", "x-key=a%2Cb%3D, X-Team = synod ,"), ("TIMEOUT", "1500")];
         let target = target(Some("here:4317"), &variables).expect("it makes sense");
         let header = |name: &str| target.headers.get(name).map(HeaderValue::as_bytes);

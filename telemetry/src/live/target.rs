@@ -7,7 +7,7 @@ use std::{
 use hyper::{HeaderMap, Uri, header::HeaderValue};
 use thiserror::Error;
 
-use super::{Backoff, ExportError, Patience, failure::with_causes};
+use super::{Backoff, ExportError, Timeouts, failure::with_causes};
 
 /// The transport of OTLP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub struct Target {
     pub(super) limit: Option<Duration>,
     pub(super) warnings: Vec<String>,
     /// The timeouts for connecting and for each attempt.
-    pub patience: Patience,
+    pub patience: Timeouts,
     /// The delays after a failure that OTLP allows to retry.
     pub backoff: Backoff,
 }
@@ -116,7 +116,7 @@ impl Target {
             identity: None,
             limit: None,
             warnings: Vec::new(),
-            patience: Patience::default(),
+            patience: Timeouts::default(),
             backoff: Backoff::default(),
         };
         let implied = match target.uri.port_u16() {

@@ -23,7 +23,7 @@ use super::{
 use crate::{
     attribute::{Attribute, key},
     ids::mix,
-    narrator::{Round, Turn, Verdict},
+    narrator::{LeadershipChange, Round, Verdict},
 };
 
 /// A winner waits this many nanoseconds for late votes before it writes its trace.
@@ -108,13 +108,13 @@ impl Elections {
     /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
     pub(super) fn on_role_change(
         &mut self,
-        role_change: Turn,
+        role_change: LeadershipChange,
         event: &'static str,
         step: Context,
         out: &mut SpanWriter<'_>,
     ) {
         match role_change {
-            Turn::Asks { question: phase, election } => match self.current_campaign() {
+            LeadershipChange::Asks { question: phase, election } => match self.current_campaign() {
                 // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
                 // a new campaign.
                 Some(it) if it.phase != phase && it.requests.iter().all(|request| request.phase != phase) => {
@@ -127,9 +127,11 @@ impl Elections {
                     self.campaigns.extend(step.is_sampled.then_some(campaign));
                 }
             },
-            Turn::Leads { term, .. } => self.record_victory(&term, event, out),
-            Turn::Misses { leader } => self.note_known_leader(leader),
-            Turn::Resigns { why } | Turn::GoesDown { how: why } => self.give_up(out.now, why),
+            LeadershipChange::Leads { term, .. } => self.record_victory(&term, event, out),
+            LeadershipChange::Misses { leader } => self.note_known_leader(leader),
+            LeadershipChange::Resigns { why } | LeadershipChange::GoesDown { how: why } => {
+                self.give_up(out.now, why)
+            }
         }
     }
 
@@ -167,7 +169,7 @@ impl Elections {
     /// Records that this node has a quorum of unsolicited votes, and is about to lead. `epoch` converts the round's times to Unix time.
     pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
         let began = epoch + round.began.0;
-        let phase = round.what;
+        let phase = round.phase;
         let vote = |&(to, at): &(NodeId, Option<Time>)| {
             let status = at.map_or(RequestStatus::Pending, |at| {
                 RequestStatus::Answered(epoch + at.0, Some(Verdict::yes()))

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     Detail,
     attribute::{Attribute, Value, key},
-    narrator::{Narrator, Story as TraceKey, TraceKind, TraceName, title_without_values},
+    narrator::{Narrator, TraceKey, TraceKind, TraceName, title_without_values},
 };
 
 /// Says which spans a [`NodeSpans`] makes, and where they go.
@@ -256,7 +256,7 @@ impl<N: Node> NodeSpans<N> {
         // An announcement belongs to the trace of the victory, which the events have just begun.
         let announcement = announcement.and_then(|round| {
             let (elections, mut writer) = open_spans.elections();
-            Some((round.what, elections.announce(round.what, scope.context, &mut writer)?))
+            Some((round.phase, elections.announce(round.phase, scope.context, &mut writer)?))
         });
         if let Cause::Message { question: Some(what), note: Some(note), .. } = &cause {
             open_spans.announcement_received(note, what, grant_or_refusal.as_ref(), scope.context);

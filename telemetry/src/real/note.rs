@@ -1,7 +1,7 @@
 //! The packet header with which real nodes build one OpenTelemetry trace of an election together.
 //!
 //! Each node exports only its own spans. So it attaches an [`ElectionNote`] to its packets, as text such as `asks 7` or `answers 7 true
-//! granted`, to tell the receiver where the packet belongs in the trace. Times are nanoseconds since 1970.
+//! yes`, to tell the receiver where the packet belongs in the trace. Times are nanoseconds since 1970.
 use std::fmt;
 
 use super::Context as SpanContext;

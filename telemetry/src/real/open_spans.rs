@@ -22,7 +22,7 @@ use crate::{
     Detail,
     attribute::{Attribute, key},
     ids::{hash, mix},
-    narrator::{Milestone, RootOwner, Round, Story as TraceKey, TraceKind, TraceName, title_without_values},
+    narrator::{Milestone, RootOwner, Round, TraceKey, TraceKind, TraceName, title_without_values},
     span_builder::loss_name,
 };
 
@@ -283,7 +283,7 @@ impl OpenSpans {
     /// Records an event on the root span of its trace. A milestone with an outcome also ends the trace.
     pub(super) fn record_milestone(
         &mut self,
-        Milestone { story: trace_key, outcome }: Milestone,
+        Milestone { trace_key, outcome }: Milestone,
         event: &dyn Fn() -> Event,
     ) {
         let id = trace_key.id.clone();

@@ -1,8 +1,8 @@
 //! The summary trace of a client's call, from request to response: the servers that the client tried, and the nodes that they waited for.
 //!
-//! A summary is a tree of [`Row`]s, each of which becomes a span. It is derived from the run's [`MessageTraces`], in which a `Producer`
-//! span is a packet, and from their `summary_input`: the calls and the labels of replies that were collected during the run. A round is a
-//! wait for a quorum of broadcast votes, as in PBFT.
+//! A summary is a tree of [`SummaryRow`]s, each of which becomes a span. It is derived from the run's [`MessageTraces`], in which a
+//! `Producer` span is a packet, and from their `summary_input`: the calls and the labels of replies that were collected during the run. A
+//! round is a wait for a quorum of broadcast votes, as in PBFT.
 //!
 //! ```text
 //! the call
@@ -13,7 +13,7 @@
 use synod_protocol::Time;
 
 use super::{
-    MessageTraces, Row, SpanIndex,
+    MessageTraces, SpanIndex, SummaryRow,
     exchanges::{loss_reason, why_unanswered},
     link_to_summary, tasks, text_attribute,
 };
@@ -26,13 +26,16 @@ use crate::{
 const NO_REQUESTER: Option<&str> = None;
 
 /// Returns the summary of each call, in the order in which they began.
-pub(super) fn summaries(message_traces: &MessageTraces<'_>, leader_changes: &[Row]) -> Vec<Row> {
+pub(super) fn summaries(
+    message_traces: &MessageTraces<'_>,
+    leader_changes: &[SummaryRow],
+) -> Vec<SummaryRow> {
     (0..message_traces.summary_input.calls.len())
         .map(|nth| summary(message_traces, nth, leader_changes))
         .collect()
 }
 
-fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Row]) -> Row {
+fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[SummaryRow]) -> SummaryRow {
     let (call, trace) = &message_traces.summary_input.calls[nth];
     // A `SpanIndex` is a trace and a position in it, and the root comes first.
     let root_index = (*trace, 0);
@@ -44,7 +47,7 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Row
         None | Some("done") => root.name.clone(),
         Some(outcome) => format!("{}: {outcome}", root.name),
     };
-    let mut row = Row::new(message_traces.service(root), name, root.start, end);
+    let mut row = SummaryRow::new(message_traces.service(root), name, root.start, end);
     row.attributes = root.attributes.clone();
     // If the recording omits steps during the call, an attribute says so.
     row.attributes.extend(message_traces.gap_attribute(root.start, end));
@@ -90,7 +93,7 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Row
             .map(|index| message_traces.span(index))
             .filter(|step| step.end > step.start);
         if let Some(step) = step.filter(|_| attempt.children.is_empty()) {
-            attempt.children.push(Row::new(
+            attempt.children.push(SummaryRow::new(
                 message_traces.service(step),
                 "waits for its disk",
                 step.start,
@@ -102,7 +105,7 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Row
 }
 
 /// Removes the requests that a round already shows. A round's own row has no `request_kind`, and keeps its children.
-fn remove_phases(rows: &mut Vec<Row>, phases: &[&str]) {
+fn remove_phases(rows: &mut Vec<SummaryRow>, phases: &[&str]) {
     rows.retain(|row| row.request_kind.as_deref().is_none_or(|request_kind| !phases.contains(&request_kind)));
     rows.iter_mut()
         .filter(|row| row.request_kind.is_some())
@@ -115,7 +118,7 @@ fn indirect_work(
     root_index: SpanIndex,
     call: &str,
     until: Time,
-) -> Vec<Row> {
+) -> Vec<SummaryRow> {
     let mut rows = tasks::of_call(message_traces, call);
     let is_timer = |index: &SpanIndex| {
         message_traces.span(*index).kind == Kind::Internal && message_traces.span(*index).start < until
@@ -147,11 +150,11 @@ fn indirect_work(
 }
 
 /// Returns the row of the action that a node took after a timeout.
-fn timeout_row(message_traces: &MessageTraces<'_>, timer: SpanIndex, until: Time) -> Row {
+fn timeout_row(message_traces: &MessageTraces<'_>, timer: SpanIndex, until: Time) -> SummaryRow {
     let step = message_traces.span(timer);
     let what =
         message_traces.summary_input.reply_labels.get(&step.id).map_or("", |reply_label| &*reply_label.text);
-    let mut row = Row::new(message_traces.service(step), what, step.start, step.end);
+    let mut row = SummaryRow::new(message_traces.service(step), what, step.start, step.end);
     row.links.push(message_traces.link(timer));
     row.children =
         message_traces.rows_of_caused_requests(message_traces.children_of(timer), NO_REQUESTER, until);
@@ -165,12 +168,12 @@ fn attempt_row(
     request_index: SpanIndex,
     events: &[Event],
     until: Time,
-) -> Row {
+) -> SummaryRow {
     let request = message_traces.span(request_index);
     let is_answer = |event: &&Event| ["returned", "redirected"].contains(&&*event.name);
     let answer = events.iter().filter(is_answer).find(|event| event.at > request.start && event.at <= until);
     let to = text_attribute(request, key::TO).unwrap_or_default();
-    let mut row = Row::new(to, "", request.start, answer.map_or(until, |event| event.at));
+    let mut row = SummaryRow::new(to, "", request.start, answer.map_or(until, |event| event.at));
     row.links.push(message_traces.link(request_index));
     let receiving_step = message_traces.receiving_step(request_index);
     let is_its_answer = |span: &&Span| {

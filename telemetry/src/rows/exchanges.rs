@@ -1,7 +1,7 @@
 //! Condenses each request and its reply into one span, for the short summary traces of a simulated run.
 //!
 //! The input, [`MessageTraces`], has a span for every packet and for every step of a node. An [`Exchange`] follows four of them, and
-//! becomes one [`Row`] (a span of the summary) under the receiver's service:
+//! becomes one [`SummaryRow`] (a span of the summary) under the receiver's service:
 //!
 //! ```text
 //! request packet -> receiver's step -> reply packet -> sender's step
@@ -11,7 +11,7 @@
 //! `no: voted for n2`.
 use synod_protocol::{Loss, Time};
 
-use super::{MessageTraces, Row, SpanIndex, text_attribute};
+use super::{MessageTraces, SpanIndex, SummaryRow, text_attribute};
 use crate::{
     attribute::{Attribute, key},
     span::{Kind, Span},
@@ -20,7 +20,7 @@ use crate::{
 
 /// A request and its outcome.
 pub(super) struct Exchange<'a> {
-    pub(super) row: Row,
+    pub(super) row: SummaryRow,
     /// Whether the answer was a yes, if there was one and it arrived.
     pub(super) yes: Option<bool>,
     /// When the answer arrived.
@@ -67,7 +67,8 @@ impl<'a> MessageTraces<'a> {
     fn exchange(&self, index: SpanIndex, request_kind: &str, to: &str) -> Exchange<'a> {
         let message = self.span(index);
         let sender = self.service(message);
-        let mut row = Row::new(to, "arrived", message.start, message.end).with_request_kind(request_kind);
+        let mut row =
+            SummaryRow::new(to, "arrived", message.start, message.end).with_request_kind(request_kind);
         row.links.push(self.link(index));
         let Some(request_step) = self.receiving_step(index) else {
             row.name = self.why_undelivered(message);
@@ -131,12 +132,12 @@ impl<'a> MessageTraces<'a> {
     }
 
     /// Makes a row for each voting round, such as PBFT's prepare, in the trace with this key, with a child row for each vote. Each row
-    /// comes with the kind of its round (`round.what`).
-    pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, Row)> {
+    /// comes with the phase of its round.
+    pub(super) fn round_rows(&self, key: &str) -> impl Iterator<Item = (&'static str, SummaryRow)> {
         self.summary_input.rounds.get(key).into_iter().flatten().map(|(end, node, step, round)| {
-            let row = |node, name: &str, end| Row {
+            let row = |node, name: &str, end| SummaryRow {
                 links: vec![self.link(*step)],
-                ..Row::new(
+                ..SummaryRow::new(
                     self.summary_input.nodes.get(&node).cloned().unwrap_or_default(),
                     name,
                     round.began,
@@ -147,7 +148,7 @@ impl<'a> MessageTraces<'a> {
             round_row.children.extend(
                 round
                     .vote_rows(*end)
-                    .map(|(voter, text, at)| row(voter, text, at).with_request_kind(round.what)),
+                    .map(|(voter, text, at)| row(voter, text, at).with_request_kind(round.phase)),
             );
             // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces.
             if round.votes.is_empty() {
@@ -159,10 +160,10 @@ impl<'a> MessageTraces<'a> {
                 round_row.children.extend(sent.map(|it| {
                     it.row.truncated_at(it.request_step.map_or(self.end, |index| self.span(index).end))
                 }));
-                round_row.children.retain(|row| row.request_kind.as_deref() == Some(round.what));
+                round_row.children.retain(|row| row.request_kind.as_deref() == Some(round.phase));
                 round_row.end = round_row.children.iter().map(|row| row.end).fold(*end, Time::max);
             }
-            (round.what, round_row)
+            (round.phase, round_row)
         })
     }
 
@@ -182,7 +183,7 @@ impl<'a> MessageTraces<'a> {
         messages: impl IntoIterator<Item = SpanIndex>,
         requester: Option<&str>,
         until: Time,
-    ) -> Vec<Row> {
+    ) -> Vec<SummaryRow> {
         let mut rows = Vec::new();
         let mut next = self.exchanges(messages, requester);
         while let Some(Exchange { mut row, sender, reply_step, request_step, .. }) = next.pop() {

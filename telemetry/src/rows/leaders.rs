@@ -1,9 +1,10 @@
 //! Builds the summary trace of each leader change, from the loss of one leader to the election of the next.
 //!
-//! Its spans, the [`Row`]s, are derived from the message traces and from the nodes' changes of role ([`Turn`]). A trace viewer shows:
+//! Its spans, the [`SummaryRow`]s, are derived from the message traces and from the nodes' changes of role ([`LeadershipChange`]). A trace
+//! viewer shows:
 //!
 //! ```text
-//! term 4: n2 leads after n1
+//! term 04: n2 leads after n1
 //!   election: lost, 1 of 3 votes    (n3's campaign, with a child span for each vote request)
 //!   election: won, 2 of 3 votes     (n2's campaign)
 //! ```
@@ -11,10 +12,10 @@ use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
 
-use super::{MessageTraces, Row, SpanIndex, exchanges::Exchange, link_to_summary};
+use super::{MessageTraces, SpanIndex, SummaryRow, exchanges::Exchange, link_to_summary};
 use crate::{
     attribute::{Attribute, key},
-    narrator::Turn,
+    narrator::LeadershipChange,
     span::{Event, LEADS, Link},
 };
 
@@ -52,11 +53,11 @@ struct LeaderHistory {
     lost_contact: BTreeMap<NodeId, (Time, NodeId)>,
     /// The campaigns since the last leader change.
     campaigns: Vec<Campaign>,
-    leader_changes: Vec<Row>,
+    leader_changes: Vec<SummaryRow>,
 }
 
 /// Returns all leader changes, in order.
-pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
+pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
     let mut state = LeaderHistory {
         leader: recorded.summary_input.first_leader.zip(Some(Time::ZERO)),
         ..LeaderHistory::default()
@@ -64,8 +65,8 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Ro
     for role_change in &recorded.summary_input.role_changes {
         let at = role_change.at;
         let node = role_change.node;
-        match &role_change.turn {
-            Turn::Asks { question: request_kind, election } => {
+        match &role_change.change {
+            LeadershipChange::Asks { question: request_kind, election } => {
                 state.record_vote_request(
                     at,
                     node,
@@ -73,7 +74,7 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Ro
                     election.clone(),
                 );
             }
-            Turn::Leads { term, reign: leader_trace } => {
+            LeadershipChange::Leads { term, reign: leader_trace } => {
                 let title = match state.leader {
                     Some((before, _)) if before == node => format!("{term}: {node} leads again"),
                     Some((before, _)) => format!("{term}: {node} leads after {before}"),
@@ -87,15 +88,15 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Ro
                 state.vacancy = None;
                 state.campaigns = Vec::new();
             }
-            Turn::Misses { leader } => {
+            LeadershipChange::Misses { leader } => {
                 state.lost_contact.insert(node, (at, *leader));
             }
-            Turn::Resigns { why } => {
+            LeadershipChange::Resigns { why } => {
                 let went_down = false;
                 state.end_campaign(at, node, why, went_down);
                 state.begin_vacancy_if_leader(at, node, why);
             }
-            Turn::GoesDown { how } => {
+            LeadershipChange::GoesDown { how } => {
                 let went_down = true;
                 state.end_campaign(at, node, how, went_down);
                 state.begin_vacancy_if_leader(at, node, how);
@@ -163,7 +164,7 @@ impl LeaderHistory {
         title: String,
         at: Time,
         winner: Option<NodeId>,
-    ) -> Row {
+    ) -> SummaryRow {
         let reached_election = |campaign: &&Campaign| campaign.election.is_some();
         // An algorithm such as PBFT elects by rounds of broadcast votes, and not by campaigns. The rounds that were reported in the
         // winning step become children of this row.
@@ -176,7 +177,7 @@ impl LeaderHistory {
             .map(|(step_at, ..)| *step_at);
         let rounds =
             recorded.round_rows(super::ELECTIONS).zip(round_times).filter(|(_, step_at)| *step_at == at);
-        let mut rows: Vec<Row> = rounds.map(|((_, row), _)| row).collect();
+        let mut rows: Vec<SummaryRow> = rounds.map(|((_, row), _)| row).collect();
         let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
         let first_campaign_at = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
         let (since, why) = match (&self.vacancy, self.leader) {
@@ -194,7 +195,7 @@ impl LeaderHistory {
             }
         };
         let start = since.min(first_campaign_at);
-        let mut row = Row::new(algorithm, title, start, at).with_attribute(key::WHY, why.clone());
+        let mut row = SummaryRow::new(algorithm, title, start, at).with_attribute(key::WHY, why.clone());
         row.attributes.push(Attribute::new(key::UNTIL, at.to_string()));
         // The row says so if the recording omits steps of this period.
         row.attributes.extend(recorded.gap_attribute(start, at));
@@ -220,7 +221,7 @@ impl LeaderHistory {
     }
 
     /// Returns a row for each server that held pre-votes but no election, with the last replies that it received.
-    fn failed_pre_votes(&self, recorded: &MessageTraces<'_>, start: Time, at: Time) -> Vec<Row> {
+    fn failed_pre_votes(&self, recorded: &MessageTraces<'_>, start: Time, at: Time) -> Vec<SummaryRow> {
         let mut by_node = BTreeMap::<NodeId, Vec<&Campaign>>::new();
         for campaign in
             self.campaigns.iter().filter(|it| it.election.is_none() && it.last_activity(recorded) >= start)
@@ -231,8 +232,12 @@ impl LeaderHistory {
             let last = *campaigns.last()?;
             let began = campaigns[0].began.max(start);
             let name = "no majority would vote for it";
-            let mut row =
-                Row::new(recorded.summary_input.nodes.get(&node)?, name, began, last.last_activity(recorded));
+            let mut row = SummaryRow::new(
+                recorded.summary_input.nodes.get(&node)?,
+                name,
+                began,
+                last.last_activity(recorded),
+            );
             row.attributes.push(Attribute::new(key::TRIES, campaigns.len() as u64));
             row.links = campaigns.iter().flat_map(|it| it.links(recorded)).collect();
             row.children = last.votes(recorded, at).into_iter().map(|(_, exchange)| exchange.row).collect();
@@ -276,7 +281,7 @@ impl Campaign {
     }
 
     /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
-    fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> Row {
+    fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> SummaryRow {
         let votes = self.votes(recorded, until);
         let last_phase = self.phases.last().map_or("", |phase| phase.kind);
         let of_last_phase =
@@ -305,7 +310,7 @@ impl Campaign {
             (false, _) => "lost",
         };
         let service = recorded.summary_input.nodes.get(&self.node).cloned().unwrap_or_default();
-        let mut row = Row::new(service, format!("election: {outcome}, {tally}"), self.began, end);
+        let mut row = SummaryRow::new(service, format!("election: {outcome}, {tally}"), self.began, end);
         row.attributes.extend(self.election.clone().map(|term| Attribute::new(key::ELECTION, term)));
         row.links = self.links(recorded);
         let why = self.ended.map_or("another node won", |(_, why)| why);

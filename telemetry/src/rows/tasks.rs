@@ -1,13 +1,13 @@
 //! Summarizes long-running tasks as spans, such as one attempt at a map task, or a server that joins.
 //!
-//! The input is the run's [`MessageTraces`], which have a `Producer` span for every packet. Each [`RecordedTask`] becomes one [`Row`], a
-//! span of a shorter summary trace. Its children are the requests that were sent during the task.
+//! The input is the run's [`MessageTraces`], which have a `Producer` span for every packet. Each [`RecordedTask`] becomes one
+//! [`SummaryRow`], a span of a shorter summary trace. Its children are the requests that were sent during the task.
 use synod_protocol::{NodeId, Time};
 
-use super::{MessageTraces, Row, SpanIndex};
+use super::{MessageTraces, SpanIndex, SummaryRow};
 use crate::{
     attribute::key,
-    narrator::{Story as TraceKey, title_without_values},
+    narrator::{TraceKey, title_without_values},
     span::Kind,
 };
 
@@ -23,7 +23,7 @@ pub(crate) struct RecordedTask {
 }
 
 /// Returns a summary for each task that belongs to no call, with all its requests.
-pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<Row> {
+pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
     let has_own_trace = |task: &&RecordedTask| !message_traces.call_index.contains_key(&*task.part_of.key());
     let summary = |task: &RecordedTask| {
         let mut row = task.row(message_traces, algorithm);
@@ -36,7 +36,7 @@ pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> 
 }
 
 /// Returns a row for each task of a call, under the service of the node that ran it, with that node's requests as children.
-pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<Row> {
+pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<SummaryRow> {
     let row = |task: &RecordedTask| {
         let service = message_traces.summary_input.nodes.get(&task.node)?;
         let row = task.row(message_traces, service).with_request_kind(title_without_values(&task.title));
@@ -55,10 +55,10 @@ pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<Row
 
 impl RecordedTask {
     /// Returns the task's span without children. The span is named after the outcome.
-    fn row(&self, message_traces: &MessageTraces<'_>, service: &str) -> Row {
+    fn row(&self, message_traces: &MessageTraces<'_>, service: &str) -> SummaryRow {
         let (end, outcome, is_failure) =
             self.ended.unwrap_or((message_traces.end, "under way when the run ended", false));
-        let mut row = Row::new(service, outcome, self.began, end);
+        let mut row = SummaryRow::new(service, outcome, self.began, end);
         row.error = is_failure.then(|| outcome.to_owned());
         row.links.extend(message_traces.link_to_messages(&self.part_of));
         // The trace of a long run omits steps, and this attribute says so if any fall within the task.
@@ -67,7 +67,7 @@ impl RecordedTask {
     }
 
     /// Returns the requests that one service, or any, sent during the task.
-    fn request_rows(&self, message_traces: &MessageTraces<'_>, sender: Option<&str>) -> Vec<Row> {
+    fn request_rows(&self, message_traces: &MessageTraces<'_>, sender: Option<&str>) -> Vec<SummaryRow> {
         let Some(&trace) = message_traces.trace_index.get(&*self.part_of.key()) else { return Vec::new() };
         let until = self.ended.map_or(message_traces.end, |(at, ..)| at);
         let is_task_request = |index: &SpanIndex| {

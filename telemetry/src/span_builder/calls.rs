@@ -4,10 +4,10 @@
 //! trace is built when the run ends.
 use synod_protocol::{Answer, Caller, Node, PacketId};
 
-use super::{SpanBuilder, SpanIndex, TellError};
+use super::{BuildSpansError, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner, Story as TraceKey},
+    narrator::{Narrator, RootOwner, TraceKey},
 };
 
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
@@ -40,7 +40,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         packet: PacketId,
         caller: Caller,
         answer: &Answer<N::Response>,
-    ) -> Result<(), TellError> {
+    ) -> Result<(), BuildSpansError> {
         self.on_arrived(packet, RootOwner::Clients, "answer")?;
         let trace = self.find_or_begin_trace(TraceKey::call(caller.client, caller.number));
         self.record_response(trace, answer);

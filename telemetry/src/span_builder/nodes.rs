@@ -12,7 +12,7 @@ use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, Nod
 use super::{CLIENTS, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Milestone, Narrator, RootOwner, Story as TraceKey, Turn, title_without_values},
+    narrator::{LeadershipChange, Milestone, Narrator, RootOwner, TraceKey, title_without_values},
     span::{Event, Kind, Link, SpanId},
 };
 
@@ -118,7 +118,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let span_event =
             Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
         // A milestone repeats the event on the root span of a trace. With an outcome, such as a won election, it also ends that trace.
-        for Milestone { story: trace_key, outcome } in self.narrator.milestones(node, event) {
+        for Milestone { trace_key, outcome } in self.narrator.milestones(node, event) {
             match outcome {
                 None => {
                     let trace = self.find_or_begin_trace(trace_key);
@@ -228,7 +228,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Ends everything that a node loses when it goes down: its incarnation, its open traces, and steps whose outputs waited for the disk.
     pub(super) fn on_node_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
-        self.summary_input.record_role_change(self.now, node, None, Turn::GoesDown { how });
+        self.summary_input.record_role_change(self.now, node, None, LeadershipChange::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
         if let Some((_, incarnation)) = self.incarnations.get_mut(&node)
             && let Some(trace) = incarnation.take()

@@ -5,7 +5,7 @@
 //! The kind of each request is also kept in `summary_input`, from which the summary traces are built when the run ends.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
-use super::{SpanBuilder, SpanIndex, TellError};
+use super::{BuildSpansError, SpanBuilder, SpanIndex};
 use crate::{
     attribute::{Attribute, key},
     narrator::{Narrator, RootOwner},
@@ -27,9 +27,9 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         packet: PacketId,
         cause: u64,
         effect: u32,
-    ) -> Result<(), TellError> {
+    ) -> Result<(), BuildSpansError> {
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
-        let unknown = TellError::UnknownOutput { step: self.number, cause, effect };
+        let unknown = BuildSpansError::UnknownOutput { step: self.number, cause, effect };
         // A long recording skips steps, so placeholders stand in for the outputs and packets of those.
         let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
         self.traces.extend(output.cause, self.now);
@@ -74,7 +74,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         packet: PacketId,
         owner: RootOwner,
         kind: &str,
-    ) -> Result<SpanIndex, TellError> {
+    ) -> Result<SpanIndex, BuildSpansError> {
         let Packet { producer, duplicate } = self.end_packet_span(packet, "delivered")?;
         let sent = self.traces.id(producer);
         let step = self.add_step(producer.trace, owner, format!("{kind} handle"), sent, Kind::Consumer);
@@ -84,7 +84,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(step)
     }
 
-    pub(super) fn on_dropped(&mut self, packet: PacketId, why: Loss) -> Result<(), TellError> {
+    pub(super) fn on_dropped(&mut self, packet: PacketId, why: Loss) -> Result<(), BuildSpansError> {
         let Packet { producer, .. } = self.end_packet_span(packet, "dropped")?;
         let span = self.traces.span_mut(producer);
         span.error = Some(format!("dropped: {why}"));
@@ -94,7 +94,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Adds the span of a duplicate, which has the same cause as the original, but its own fate.
-    pub(super) fn on_duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), TellError> {
+    pub(super) fn on_duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), BuildSpansError> {
         let known = self.packets.get(&packet).copied();
         let known = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown_packet(packet))?;
         self.packets.insert(packet, known);
@@ -115,7 +115,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     }
 
     /// Ends a packet's span.
-    fn end_packet_span(&mut self, packet: PacketId, fate: &'static str) -> Result<Packet, TellError> {
+    fn end_packet_span(&mut self, packet: PacketId, fate: &'static str) -> Result<Packet, BuildSpansError> {
         let known = self.packets.remove(&packet);
         let ended = known.or_else(|| self.placeholder_packet(packet)).ok_or(self.unknown_packet(packet))?;
         self.traces.extend(ended.producer, self.now);
@@ -123,8 +123,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(ended)
     }
 
-    fn unknown_packet(&self, packet: PacketId) -> TellError {
-        TellError::UnknownPacket { step: self.number, packet: packet.0 }
+    fn unknown_packet(&self, packet: PacketId) -> BuildSpansError {
+        BuildSpansError::UnknownPacket { step: self.number, packet: packet.0 }
     }
 }
 

@@ -9,7 +9,7 @@ use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
 use crate::{
     attribute::{Attribute, key},
-    narrator::{Narrator, RootOwner, Story as TraceKey, Turn},
+    narrator::{LeadershipChange, Narrator, RootOwner, TraceKey},
     span::{Kind, Span},
 };
 
@@ -66,7 +66,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 self.now,
                 node,
                 step_span,
-                Turn::GoesDown { how: "crashed" },
+                LeadershipChange::GoesDown { how: "crashed" },
             );
         }
         let (incarnation, trace) = self.incarnations.entry(node).or_default();

@@ -12,7 +12,7 @@ use synod_protocol::{NodeId, Time};
 use crate::{
     attribute::{Attribute, Value, key},
     ids::Ids,
-    narrator::{RootOwner, Story as TraceKey, TraceKind, title_without_values},
+    narrator::{RootOwner, TraceKey, TraceKind, title_without_values},
     span::{Event, Kind, Link, Span, SpanId, Trace, TraceId},
 };
 

@@ -76,7 +76,7 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let expected =
         normalized::expected_shifted(&spans, Epoch::FILE, JAEGER_UNIT_NS, |trace| match trace.leads_at() {
             Some(_elected_at) => 2,
-            None if trace.is_story() => 1,
+            None if trace.is_summary() => 1,
             None => 0,
         });
     assert_eq!(read_back.len(), spans.count());

@@ -14,7 +14,7 @@ use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use prost::Message;
 use synod_telemetry::{
     Epoch, Spans,
-    live::{Delivery, ExportError, Exporter, Patience, Target},
+    live::{Delivery, ExportError, Exporter, Target, Timeouts},
 };
 use tonic::Code;
 
@@ -324,7 +324,7 @@ fn where_nothing_listens_the_error_says_what_to_look_for() {
 fn something_that_does_not_speak_grpc_is_named_as_such() {
     let silent_listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = silent_listener.local_addr().expect("it is bound");
-    let timeout = Patience { answer: Duration::from_millis(1), ..Patience::default() };
+    let timeout = Timeouts { answer: Duration::from_millis(1), ..Timeouts::default() };
     let spans = sample_spans();
     let exported = Exporter::connect_within(&address.to_string(), timeout)
         .and_then(|mut exporter| exporter.export(&spans, export_time()));

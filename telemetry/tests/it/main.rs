@@ -18,7 +18,7 @@ mod trace_file;
 
 use serde_json::json;
 use synod_protocol::Step;
-use synod_telemetry::{Spans, tell, trace_file::Header};
+use synod_telemetry::{Spans, build_spans, trace_file::Header};
 use toy::ToyNode;
 
 /// Returns the steps of 20 seconds on three toy nodes (`ToyNode`), with losses, duplicates, partitions, crashes, calls and elections.
@@ -32,5 +32,5 @@ pub(crate) fn header(seed: u64) -> Header {
 
 /// Converts the steps to spans.
 pub(crate) fn spans_of(seed: u64, steps: &[Step<'static, ToyNode>]) -> Spans {
-    tell(&header(seed), steps, toy::ToyNarrator::default()).expect("the run is whole")
+    build_spans(&header(seed), steps, toy::ToyNarrator::default()).expect("the run is whole")
 }

@@ -14,7 +14,7 @@ use synod_telemetry::{
 
 use crate::{
     simulate,
-    spans::{has_attribute, is_summary, message_spans, title},
+    spans::{has_attribute, message_spans, title},
     spans_of,
     toy::{self, ToyNode},
 };
@@ -23,7 +23,7 @@ use crate::{
 const SENT_IN_OTHER_TRACE: &str = "sent_elsewhere";
 
 fn traces_titled<'a>(spans: &'a Spans, prefix: &'a str) -> impl Iterator<Item = &'a Trace> {
-    spans.traces.iter().filter(move |trace| !is_summary(trace) && title(trace).starts_with(prefix))
+    spans.traces.iter().filter(move |trace| !trace.is_summary() && title(trace).starts_with(prefix))
 }
 
 fn event_names(span: &Span) -> Vec<&str> {

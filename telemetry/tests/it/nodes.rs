@@ -14,7 +14,7 @@ use opentelemetry_proto::tonic::{
 };
 use synod_protocol::{NodeId, Place};
 use synod_telemetry::{
-    Detail, Narrator, Turn,
+    Detail, LeadershipChange, Narrator,
     real::{Batch, Export, Measured, Measurement, NodeSpans, Resource, Settings},
 };
 
@@ -67,7 +67,7 @@ impl Narrator<ToyNode> for SilentLeaders {
         node.to_string()
     }
 
-    fn turn(&mut self, node: NodeId, event: &node::Event) -> Option<Turn> {
+    fn turn(&mut self, node: NodeId, event: &node::Event) -> Option<LeadershipChange> {
         toy::ToyNarrator::default().turn(node, event)
     }
 

@@ -1,6 +1,6 @@
 //! The spans of a run are its packets and steps: no more, no fewer, and in one tree per trace.
 //!
-//! `simulate(seed)` runs a toy election algorithm under faults. `spans_of` and the crate's `tell` convert steps to spans, as a
+//! `simulate(seed)` runs a toy election algorithm under faults. `spans_of` and the crate's `build_spans` convert steps to spans, as a
 //! `SpanBuilder` does step by step; `toy::ToyNarrator` only supplies the names. A `Producer` span is a packet, and a `Consumer` span is
 //! the step that received it.
 use std::{
@@ -11,10 +11,10 @@ use std::{
 use insta::assert_snapshot;
 use synod_protocol::{Effect, Input, Message as _, Step, StepKind, Time};
 use synod_telemetry::{
-    SpanBuilder, Spans, TellError,
+    BuildSpansError, SpanBuilder, Spans,
     attribute::key,
+    build_spans,
     span::{Kind, Span, SpanId, Trace, TraceId},
-    tell,
 };
 
 use crate::{
@@ -65,12 +65,7 @@ fn counts_of_spans(spans: &Spans) -> Counts {
 fn a_trace_has_the_fields_that_it_always_had() {
     let Trace { id, background, spans } = Trace { id: TraceId(1), background: false, spans: Vec::new() };
     let trace = Trace { id, background, spans };
-    assert!(!trace.is_story() && trace.leads_at().is_none());
-}
-
-/// Returns whether a trace is a summary, whose spans each stand for a request with its reply.
-pub(crate) fn is_summary(trace: &Trace) -> bool {
-    trace.is_story()
+    assert!(!trace.is_summary() && trace.leads_at().is_none());
 }
 
 pub(crate) fn all_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
@@ -79,7 +74,7 @@ pub(crate) fn all_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
 
 /// Returns the spans of the message traces, without the summary traces.
 pub(crate) fn message_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
-    spans.traces.iter().filter(|trace| !is_summary(trace)).flat_map(|trace| &trace.spans)
+    spans.traces.iter().filter(|trace| !trace.is_summary()).flat_map(|trace| &trace.spans)
 }
 
 /// Returns the title of a message trace.
@@ -171,7 +166,7 @@ fn a_run_can_be_exported_in_stretches() {
         assert!(step_spans.iter().any(|span| has_attribute(span, key::STEP, number)), "step {number}");
     }
     let incarnations = |spans: &Spans| {
-        let messages = spans.traces.iter().filter(|trace| !is_summary(trace));
+        let messages = spans.traces.iter().filter(|trace| !trace.is_summary());
         messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
     };
     let some = incarnations(&spans);
@@ -287,7 +282,7 @@ fn the_same_run_has_the_same_spans_and_another_one_other_ids() {
     assert_eq!(spans_of(4, &steps), spans_of(4, &simulate(4)));
     let mut other = header(4);
     other.config = serde_json::json!({ "faults": "none" });
-    let other = tell(&other, &steps, toy::ToyNarrator::default()).expect("the run is whole");
+    let other = build_spans(&other, &steps, toy::ToyNarrator::default()).expect("the run is whole");
     let ours: BTreeSet<SpanId> = all_spans(&spans_of(4, &steps)).map(|span| span.id).collect();
     assert!(all_spans(&other).all(|span| !ours.contains(&span.id)));
 }
@@ -330,9 +325,9 @@ fn a_run_without_its_beginning_is_refused() {
         results.find_map(Result::err).expect("its beginning is missing")
     };
     let error = first_error_from(|what| matches!(what, StepKind::Sent { .. }));
-    assert!(matches!(error, TellError::UnknownOutput { .. }), "{error}");
+    assert!(matches!(error, BuildSpansError::UnknownOutput { .. }), "{error}");
     let error = first_error_from(|what| matches!(what, StepKind::Handled { packet: Some(_), .. }));
-    assert!(matches!(error, TellError::UnknownPacket { .. }), "{error}");
+    assert!(matches!(error, BuildSpansError::UnknownPacket { .. }), "{error}");
     assert_snapshot!(error, @"step 5 refers to packet 1, which is not in flight: give the whole run, from its beginning");
 }
 
@@ -345,11 +340,11 @@ fn a_step_that_cannot_be_is_refused() {
     if let StepKind::Handled { packet, .. } = &mut step.what {
         *packet = None;
     }
-    let result = tell(&header(1), &steps, toy::ToyNarrator::default());
-    assert_eq!(result, Err(TellError::NoPacket { step: number }));
+    let result = build_spans(&header(1), &steps, toy::ToyNarrator::default());
+    assert_eq!(result, Err(BuildSpansError::NoPacket { step: number }));
 
     let step = &mut steps[0];
     step.place = synod_protocol::Place::Network;
-    let result = tell(&header(1), &steps, toy::ToyNarrator::default());
-    assert!(matches!(result, Err(TellError::NotANode { step: 0, .. })), "{result:?}");
+    let result = build_spans(&header(1), &steps, toy::ToyNarrator::default());
+    assert!(matches!(result, Err(BuildSpansError::NotANode { step: 0, .. })), "{result:?}");
 }

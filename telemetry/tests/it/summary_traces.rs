@@ -14,7 +14,7 @@ use synod_telemetry::{
 
 use crate::{
     simulate,
-    spans::{all_spans, attribute_value, has_attribute, is_summary, message_spans, title},
+    spans::{all_spans, attribute_value, has_attribute, message_spans, title},
     spans_of,
     toy::{ToyNode, node::Event},
 };
@@ -28,7 +28,7 @@ fn root_of(trace: &Trace) -> &Span {
 
 fn summaries<'a>(spans: &'a Spans, service: &'a str) -> impl Iterator<Item = &'a Trace> {
     let is_of_service = move |trace: &&Trace| spans.services[root_of(trace).service] == service;
-    spans.traces.iter().filter(|trace| is_summary(trace)).filter(is_of_service)
+    spans.traces.iter().filter(|trace| trace.is_summary()).filter(is_of_service)
 }
 
 fn children_of<'a>(trace: &'a Trace, parent: &Span) -> impl Iterator<Item = &'a Span> {
@@ -228,7 +228,7 @@ fn a_call_lasts_as_long_as_its_client_waited() {
         let link_to_messages = root_of(call).links[0];
         let trace =
             spans.traces.iter().find(|trace| trace.id == link_to_messages.trace).expect("it is there");
-        assert!(!is_summary(trace) && has_attribute(root_of(call), key::STORY, &title(trace)));
+        assert!(!trace.is_summary() && has_attribute(root_of(call), key::STORY, &title(trace)));
     }
     let names: BTreeSet<&str> = calls.iter().map(|call| &*root_of(call).name).collect();
     assert_eq!(names, BTreeSet::from(["add", "add: open", "add: unknown"]));
@@ -243,7 +243,7 @@ fn a_tag_finds_every_message_that_was_lost_and_what_suffered_from_it() {
     let dropped = steps.iter().filter(|step| matches!(step.what, StepKind::Dropped { .. })).count();
     assert_eq!(message_spans(&spans).filter(|span| is_lost(span)).count(), dropped);
     let mut found = BTreeMap::new();
-    for summary in spans.traces.iter().filter(|trace| is_summary(trace)) {
+    for summary in spans.traces.iter().filter(|trace| trace.is_summary()) {
         let (root, rows) = summary.spans.split_first().expect("it has a root");
         assert_eq!(is_lost(root), rows.iter().any(is_lost), "{root:?}");
         for row in rows.iter().filter(|row| is_lost(row)) {
@@ -272,9 +272,9 @@ fn the_longest_wait_is_that_of_a_client() {
 #[test]
 fn messages_are_one_link_away() {
     let spans = spans_of(1, &simulate(1));
-    let rows = spans.traces.iter().filter(|trace| is_summary(trace)).flat_map(|trace| &trace.spans);
+    let rows = spans.traces.iter().filter(|trace| trace.is_summary()).flat_map(|trace| &trace.spans);
     let linked: BTreeSet<u128> = rows.flat_map(|row| &row.links).map(|link: &Link| link.trace.0).collect();
-    for trace in spans.traces.iter().filter(|trace| !is_summary(trace)) {
+    for trace in spans.traces.iter().filter(|trace| !trace.is_summary()) {
         let messages = trace.spans.iter().filter(|span| span.kind == Kind::Producer);
         for message in messages.filter(|message| ["RequestVote", "Vote", "request"].contains(&&*message.name))
         {
@@ -325,7 +325,7 @@ fn each_level_of_detail_keeps_only_its_traces() {
     let all = spans_of(1, &simulate(1));
     let [summaries, messages] =
         [Detail::Stories, Detail::Messages].map(|detail| all.clone().with_detail(detail));
-    assert!(summaries.traces.iter().all(is_summary));
+    assert!(summaries.traces.iter().all(Trace::is_summary));
     assert_eq!(summaries.leaders().count(), all.leaders().count());
     assert!(messages.traces.iter().all(|trace| !trace.background));
     assert!(summaries.count() < messages.count() && messages.count() < all.count());

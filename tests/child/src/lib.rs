@@ -16,7 +16,7 @@ use std::{
 };
 
 mod output;
-pub use output::{labelled, portable, redacted};
+pub use output::{lines_labelled, portable, redacted};
 
 /// Only a child that hangs reaches this limit, even on an overloaded machine.
 const LIMIT: Duration = Duration::from_secs(600);
@@ -263,3 +263,7 @@ fn forward(pipe: Option<impl Read + Send + 'static>, kind: fn(Vec<u8>) -> Line, 
         }
     });
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `lines_labelled`")]
+pub use lines_labelled as labelled;

@@ -5,7 +5,7 @@ use std::{
 };
 
 /// Returns the lines whose first word is `label`, such as `error:` or `✗`, without their indentation.
-pub fn labelled(text: &str, label: &str) -> String {
+pub fn lines_labelled(text: &str, label: &str) -> String {
     let lines = text.lines().filter(|line| line.split_whitespace().next() == Some(label));
     lines.map(str::trim).collect::<Vec<_>>().join("\n")
 }

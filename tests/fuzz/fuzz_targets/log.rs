@@ -1,6 +1,6 @@
 //! Reads the input as a record in the log's codec, and as a segment of frames.
 //!
-//! A segment is one file of the write-ahead log. Its frames start at the offset `FRAMES`, and each has one record with its number and
+//! A segment is one file of the write-ahead log. Its frames start at the offset `HEADER_BYTES`, and each has one record with its number and
 //! checksum. The record number 7 below is arbitrary.
 #![no_main]
 use std::{borrow::Cow, fmt::Debug, io, ops::Range};
@@ -9,7 +9,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use synod_lab::{Algorithm, Node, multi_paxos::MultiPaxos, raft::FullRaft};
 use synod_runtime_log::{
     File, codec, frame,
-    segment::{self, FRAMES, Position},
+    segment::{self, HEADER_BYTES, Position},
 };
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
@@ -55,7 +55,7 @@ fn recover(bytes: &[u8], verified: bool) {
     let Ok(first) = once() else { return };
     let second = once().expect("a recovered segment opens");
     assert_eq!((second.end, second.was_torn), (first.end, false));
-    assert!(first.end.offset <= bytes.len().max(FRAMES));
+    assert!(first.end.offset <= bytes.len().max(HEADER_BYTES));
 }
 
 struct InMemory(Vec<u8>);

@@ -17,7 +17,7 @@ pub(crate) struct ActionSite {
     /// The index of the enclosing site.
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
-    pub(super) is_top: bool,
+    pub(super) is_top_level: bool,
     /// Whether the site can be reported as never fired. A conjunct cannot, nor can a definition like `Next` that only lists named
     /// actions.
     pub(super) is_alternative: bool,
@@ -37,7 +37,7 @@ pub(crate) struct Call {
     /// `None` if an argument has no value that the engine can compute, such as an operator or an infinite set.
     pub(crate) arguments: Option<Vec<Value>>,
     /// Whether only disjunctions, `\E` and definitions enclose the action.
-    pub(crate) is_top: bool,
+    pub(crate) is_top_level: bool,
 }
 
 /// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
@@ -45,7 +45,7 @@ pub(super) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
     let named = machine.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
     let call = |site: &ActionSite| {
         let arguments = site.arguments.as_ref().and_then(|all| run_all(all, machine).ok());
-        Call { action: site.action, arguments, is_top: site.is_top }
+        Call { action: site.action, arguments, is_top_level: site.is_top_level }
     };
     named.map(call).collect()
 }
@@ -53,7 +53,7 @@ pub(super) fn calls(sites: &[ActionSite], machine: &mut Machine) -> Vec<Call> {
 /// Returns the action after which TLC would name a step through these sites.
 pub(super) fn innermost(entered: &[usize], sites: &[ActionSite]) -> Option<usize> {
     let named = || entered.iter().map(|it| &sites[*it]).filter(|it| it.is_named);
-    named().rfind(|it| it.is_top).or_else(|| named().next()).map(|it| it.action)
+    named().rfind(|it| it.is_top_level).or_else(|| named().next()).map(|it| it.action)
 }
 
 /// Returns the names of the alternatives that produced no step at any of their sites.

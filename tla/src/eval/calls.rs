@@ -90,10 +90,10 @@ impl Compiler {
 
     /// Compiles one use of a shared expression, which takes the cached value if that is still valid.
     pub(super) fn shared(&mut self, id: usize, expr: &Expr) -> Code {
-        let Some(mut shared) = self.definitions.shared.remove(&id) else { return self.value(expr) };
+        let Some(mut shared) = self.definitions.shared.remove(&id) else { return self.compile_value(expr) };
         let compiled = shared.code.entry(self.mode);
         let (code, inputs) =
-            compiled.or_insert_with(|| self.with_inputs(|it| Rc::new(it.value(expr)))).clone();
+            compiled.or_insert_with(|| self.with_inputs(|it| Rc::new(it.compile_value(expr)))).clone();
         let slot = shared.slot;
         let version_slot = slot + 1;
         self.definitions.shared.insert(id, shared);
@@ -152,8 +152,10 @@ impl Compiler {
         let (body, inputs) = self.with_inputs(|it| {
             it.in_uncertain_order(|it| match position {
                 Some(position) => Body::Action(it.relation(&operator.body, position)),
-                None if operator.is_function => Body::Function(it.value(&operator.body), RefCell::default()),
-                None => Body::Value(it.value(&operator.body)),
+                None if operator.is_function => {
+                    Body::Function(it.compile_value(&operator.body), RefCell::default())
+                }
+                None => Body::Value(it.compile_value(&operator.body)),
             })
         });
         self.inputs.extend(inputs.into_iter().filter(|it| !local_inputs.contains(it)));
@@ -283,7 +285,7 @@ impl Machine {
 fn defer_error(stop: Stop) -> EvalResult<Stop> {
     match stop {
         Stop::Invalid(_) | Stop::Undefined(_) => Ok(stop),
-        Stop::Failed(ref spec_error) if spec_error.is_mistake => Ok(stop),
-        _ => Err(stop.into_refusal().into()),
+        Stop::Failed(ref spec_error) if spec_error.is_invalid => Ok(stop),
+        _ => Err(stop.into_unsupported().into()),
     }
 }

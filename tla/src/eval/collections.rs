@@ -2,7 +2,7 @@
 //!
 //! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the slot of `x` in turn.
 use super::{
-    compile::{Code, Compiler, Test, run_all},
+    compile::{Code, Compiler, Predicate, run_all},
     machine::{EvalResult, Machine, fail},
     values::{self, elements},
 };
@@ -66,11 +66,16 @@ impl Elements {
     }
 
     /// Returns the elements for which the test is true.
-    pub(super) fn filtered(&self, slot: usize, test: &Test, m: &mut Machine) -> EvalResult<Vec<Value>> {
+    pub(super) fn filtered(
+        &self,
+        slot: usize,
+        predicate: &Predicate,
+        m: &mut Machine,
+    ) -> EvalResult<Vec<Value>> {
         m.with_memory_scope(|m| {
             let mut kept = Vec::new();
             for index in 0..self.len() {
-                if m.with_binding(slot, self.get(index), test)? {
+                if m.with_binding(slot, self.get(index), predicate)? {
                     m.charge_memory(ELEMENT_BYTES)?;
                     kept.push(self.get(index));
                 }
@@ -135,12 +140,12 @@ impl Compiler {
     pub(super) fn elements(&mut self, set: &Expr) -> BindingSet {
         match set {
             Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
-                BindingSet::Range(self.value(low), self.value(high))
+                BindingSet::Range(self.compile_value(low), self.compile_value(high))
             }
             Expr::Domain(function) if !matches!(function.unshared(), Expr::FnDef(..)) => {
-                BindingSet::Domain(self.value(function))
+                BindingSet::Domain(self.compile_value(function))
             }
-            _ => BindingSet::Set(self.value(set)),
+            _ => BindingSet::Set(self.compile_value(set)),
         }
     }
 
@@ -148,13 +153,13 @@ impl Compiler {
     /// selects those messages once, and not again for each node and ballot.
     pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> BindingSet {
         let whole = self.elements(set);
-        let Some(test) =
+        let Some(predicate) =
             leading_tag_test(name, condition).filter(|_| self.is_model_check && matches!(set, Expr::Var(_)))
         else {
             return whole;
         };
-        let subset = Expr::SetFilter(name.clone(), set.clone().into(), test.clone().into());
-        BindingSet::Narrowed(self.value(&subset), whole.into())
+        let subset = Expr::SetFilter(name.clone(), set.clone().into(), predicate.clone().into());
+        BindingSet::Narrowed(self.compile_value(&subset), whole.into())
     }
 
     /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
@@ -166,8 +171,9 @@ impl Compiler {
         body: &Expr,
     ) -> (BindingSet, usize, Code) {
         let set = self.elements(set);
-        let (slot, body) =
-            self.binding(name, |compiler| compiler.in_uncertain_order(|compiler| compiler.value(body)));
+        let (slot, body) = self.with_bound_name(name, |compiler| {
+            compiler.in_uncertain_order(|compiler| compiler.compile_value(body))
+        });
         (set, slot, body)
     }
 
@@ -181,7 +187,7 @@ impl Compiler {
         let mut sorted: Vec<_> = fields.iter().collect();
         sorted.sort_by_key(|(name, _)| name);
         let keys = self.field_names(fields.iter().map(|(name, _)| name));
-        (keys, sorted.into_iter().map(|(_, it)| self.value(it)).collect())
+        (keys, sorted.into_iter().map(|(_, it)| self.compile_value(it)).collect())
     }
 
     /// Compiles a binary operator on sets. The code fails if TLC may be unable to compare the elements of one with those of the other.
@@ -199,14 +205,15 @@ impl Compiler {
                 let items = self.compile_all(items);
                 Code::new(move |m| set_of(run_all(&items, m)?, m))
             }
-            Expr::SetFilter(name, base, test) => {
-                let base = match **test {
-                    Expr::And(..) => self.candidates(name, base, test),
+            Expr::SetFilter(name, base, predicate) => {
+                let base = match **predicate {
+                    Expr::And(..) => self.candidates(name, base, predicate),
                     _ => self.elements(base),
                 };
-                let (slot, test) = self
-                    .binding(name, |compiler| compiler.in_uncertain_order(|compiler| compiler.test(test)));
-                Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &test, m)?)))
+                let (slot, predicate) = self.with_bound_name(name, |compiler| {
+                    compiler.in_uncertain_order(|compiler| compiler.compile_predicate(predicate))
+                });
+                Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &predicate, m)?)))
             }
             Expr::SetMap(name, base, body) => {
                 let (base, slot, body) = self.compile_binder(name, base, body);
@@ -218,7 +225,7 @@ impl Compiler {
                     Code::new(move |m| union_of(&base.run(m)?.mapped(slot, &body, m)?, m))
                 }
                 _ => {
-                    let sets = self.value(sets);
+                    let sets = self.compile_value(sets);
                     Code::new(move |m| union_of(elements(&sets.run(m)?)?, m))
                 }
             },
@@ -247,7 +254,7 @@ impl Compiler {
                 Code::new(move |_| fail(at.unsupported("enumerating a set of infinitely many elements")))
             }
             ImplicitSet::Range(low, high) => {
-                let range = BindingSet::Range(self.value(low), self.value(high));
+                let range = BindingSet::Range(self.compile_value(low), self.compile_value(high));
                 Code::new(move |m| {
                     let range = range.run(m)?;
                     check_allocation(&at, range.len(), ELEMENT_BYTES, m)?;
@@ -255,7 +262,7 @@ impl Compiler {
                 })
             }
             ImplicitSet::Subsets(base) => {
-                let base = self.value(base);
+                let base = self.compile_value(base);
                 Code::new(move |m| {
                     let base = base.run(m)?;
                     let count = elements(&base)?.len();

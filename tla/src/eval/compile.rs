@@ -27,7 +27,7 @@ use crate::{
 pub(super) type Closure<T> = Box<dyn Fn(&mut Machine) -> EvalResult<T>>;
 
 /// A compiled formula.
-pub(crate) type Test = Closure<bool>;
+pub(crate) type Predicate = Closure<bool>;
 
 /// A compiled expression. Most operands are literals or names, and those need no call.
 pub(crate) enum Code {
@@ -185,7 +185,11 @@ impl Compiler {
     }
 
     /// Compiles what is in the scope of a bound name, and returns the slot of the name too.
-    pub(super) fn binding<T>(&mut self, name: &Name, body: impl FnOnce(&mut Self) -> T) -> (usize, T) {
+    pub(super) fn with_bound_name<T>(
+        &mut self,
+        name: &Name,
+        body: impl FnOnce(&mut Self) -> T,
+    ) -> (usize, T) {
         let outer = self.names.get(name).copied();
         let slot = self.declare(name);
         let (code, inputs) = self.with_inputs(body);
@@ -220,8 +224,8 @@ impl Compiler {
         })
     }
 
-    /// Compiles an expression to code that returns a `Value`. Its counterpart `test` compiles to code that returns a `bool`.
-    pub(crate) fn value(&mut self, expr: &Expr) -> Code {
+    /// Compiles an expression to code that returns a `Value`.
+    pub(crate) fn compile_value(&mut self, expr: &Expr) -> Code {
         self.size += 1;
         match expr {
             Expr::Lit(literal) => Code::Constant(self.literal(literal)),
@@ -232,11 +236,13 @@ impl Compiler {
                 Code::Slot(self.next_slot(name), format!("{written}'").into())
             }
             // These wrappers only annotate an expression, and do not change its value.
-            Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => self.value(inner),
+            Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => {
+                self.compile_value(inner)
+            }
             Expr::Shared(number, inner) => self.shared(*number, inner),
             _ => {
                 let (code, inputs) = self.with_inputs(|it| match it.connective(expr) {
-                    Some(test) => Code::new(move |m| Ok(Value::bool(test(m)?))),
+                    Some(predicate) => Code::new(move |m| Ok(Value::bool(predicate(m)?))),
                     None => it.compile_operator(expr),
                 });
                 self.inputs.extend(&inputs);
@@ -246,7 +252,7 @@ impl Compiler {
     }
 
     pub(super) fn compile_all(&mut self, exprs: &[Expr]) -> Vec<Code> {
-        exprs.iter().map(|it| self.value(it)).collect()
+        exprs.iter().map(|it| self.compile_value(it)).collect()
     }
 
     /// Compiles an expression that is not a Boolean connective.
@@ -259,26 +265,28 @@ impl Compiler {
             Expr::Mod(a, b) => self.arithmetic(a, "%", b, i64::checked_rem_euclid),
             Expr::Exp(a, b) => self.arithmetic(a, "^", b, |a, b| a.checked_pow(b.try_into().ok()?)),
             Expr::If(condition, then, otherwise) => {
-                let condition = self.test(condition);
-                let then = self.value(then);
-                let otherwise = self.value(otherwise);
+                let condition = self.compile_predicate(condition);
+                let then = self.compile_value(then);
+                let otherwise = self.compile_value(otherwise);
                 Code::new(move |m| if condition(m)? { &then } else { &otherwise }.run(m))
             }
             Expr::Case(arms) => {
-                let arms: Vec<_> =
-                    arms.iter().map(|(guard, it)| (self.test(guard), self.value(it))).collect();
+                let arms: Vec<_> = arms
+                    .iter()
+                    .map(|(guard, it)| (self.compile_predicate(guard), self.compile_value(it)))
+                    .collect();
                 Code::new(move |m| first_true(&arms, m)?.run(m))
             }
             Expr::Let(name, value, body) => {
-                let value = self.value(value);
-                let (slot, body) = self.binding(name, |it| it.value(body));
+                let value = self.compile_value(value);
+                let (slot, body) = self.with_bound_name(name, |it| it.compile_value(body));
                 Code::new(move |m| {
                     let value = value.run(m)?;
                     m.with_binding(slot, value, |m| body.run(m))
                 })
             }
             Expr::Scope(numbers, body) => {
-                let (slots, body) = self.scope(numbers, |it| it.value(body));
+                let (slots, body) = self.scope(numbers, |it| it.compile_value(body));
                 Code::new(move |m| m.with_empty_slots(slots.clone(), |m| body.run(m)))
             }
             Expr::Recursive(..) | Expr::Call(..) => {
@@ -293,7 +301,7 @@ impl Compiler {
             Expr::Print(shown, result) => {
                 self.inputs.push(Input::Effect);
                 let shown = self.compile_message(shown);
-                let result = self.value(result);
+                let result = self.compile_value(result);
                 Code::new(move |m| {
                     let shown = shown.run(m)?;
                     let result = result.run(m)?;
@@ -321,7 +329,7 @@ impl Compiler {
         a: &Expr,
         operator: impl Fn(&Value) -> EvalResult<Value> + 'static,
     ) -> Code {
-        let a = self.value(a);
+        let a = self.compile_value(a);
         Code::new(move |m| operator(&a.run(m)?))
     }
 
@@ -331,8 +339,8 @@ impl Compiler {
         b: &Expr,
         operator: impl Fn(Value, Value, &mut Machine) -> EvalResult<Value> + 'static,
     ) -> Code {
-        let a = self.value(a);
-        let b = self.value(b);
+        let a = self.compile_value(a);
+        let b = self.compile_value(b);
         Code::new(move |m| operator(a.run(m)?, b.run(m)?, m))
     }
 
@@ -343,8 +351,8 @@ impl Compiler {
         b: &Expr,
         operator: fn(i64, i64) -> Option<i64>,
     ) -> Code {
-        let a = self.value(a);
-        let b = self.value(b);
+        let a = self.compile_value(a);
+        let b = self.compile_value(b);
         let has_32_bits = self.is_model_check;
         Code::new(move |m| {
             let a = a.number(m)?;
@@ -363,7 +371,7 @@ impl Compiler {
 
     fn assertion(&mut self, at: Location, condition: &Expr, message: &Expr) -> Code {
         let message = self.mode.has_tlc_order.then(|| self.compile_message(message));
-        let condition = self.test(condition);
+        let condition = self.compile_predicate(condition);
         Code::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::bool(true)),
             Some(message) => Err(Stop::Assertion(message.run(m)?.to_string()).into()),
@@ -373,7 +381,7 @@ impl Compiler {
 
     /// Compiles the text of a `Print` or an `Assert`, in which `ToString` may take any value.
     fn compile_message(&mut self, expr: &Expr) -> Code {
-        self.in_mode(Mode { is_message: true, ..self.mode }, |it| it.value(expr))
+        self.in_mode(Mode { is_message: true, ..self.mode }, |it| it.compile_value(expr))
     }
 }
 
@@ -386,7 +394,7 @@ pub(super) fn run_all(codes: &[Code], m: &mut Machine) -> EvalResult<Vec<Value>>
 }
 
 /// Returns the first arm of a `CASE` whose guard holds.
-pub(super) fn first_true<'a, T>(arms: &'a [(Test, T)], m: &mut Machine) -> EvalResult<&'a T> {
+pub(super) fn first_true<'a, T>(arms: &'a [(Predicate, T)], m: &mut Machine) -> EvalResult<&'a T> {
     for (guard, arm) in arms {
         if guard(m)? {
             return Ok(arm);

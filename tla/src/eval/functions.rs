@@ -1,7 +1,7 @@
 //! Compiles the TLA+ operators on functions, records and sequences into `Code`, the closures that run on the evaluator's `Machine`.
 //!
-//! Each case first compiles its operands, with `Compiler::value` or, for a condition, `Compiler::test`. The closure that it returns runs
-//! them on the machine `m`, which stores each bound variable in a numbered slot.
+//! Each case first compiles its operands. The closure that it returns runs them on the machine `m`, which stores each bound variable
+//! in a numbered slot.
 //!
 //! Evaluation fails with `invalid` where TLC would reject the spec too. With `undefined`, this engine gives up and leaves the spec to TLC.
 use super::{
@@ -33,16 +33,16 @@ impl Compiler {
             }
             Expr::FnApp(function, key) => self.compile_application(function, key),
             Expr::Domain(function) => match function.unshared() {
-                Expr::FnDef(_, keys, _) => self.value(keys),
+                Expr::FnDef(_, keys, _) => self.compile_value(keys),
                 _ => self.unary(function, values::domain),
             },
             Expr::Except(function, updates) => {
-                let function = self.value(function);
+                let function = self.compile_value(function);
                 let compile_update = |Update { path, old: old_value_name, new: new_value }: &Update| {
                     let path = self.compile_all(path);
                     // The new value may use the old one, as `@`. TLC may evaluate it in another order, or not at all.
-                    let (slot, new_value) = self.binding(old_value_name, |compiler| {
-                        compiler.in_uncertain_order(|compiler| compiler.value(new_value))
+                    let (slot, new_value) = self.with_bound_name(old_value_name, |compiler| {
+                        compiler.in_uncertain_order(|compiler| compiler.compile_value(new_value))
                     });
                     (path, slot, new_value)
                 };
@@ -76,7 +76,7 @@ impl Compiler {
 
     /// Compiles `function[key]`.
     fn compile_application(&mut self, function: &Expr, key: &Expr) -> Code {
-        let key = self.value(key);
+        let key = self.compile_value(key);
         // As in TLC, only the value for this key is computed.
         if let Expr::FnDef(name, keys, body) = function {
             let (keys, slot, body) = self.compile_binder(name, keys, body);
@@ -88,7 +88,7 @@ impl Compiler {
                 }
             });
         }
-        let function = self.value(function);
+        let function = self.compile_value(function);
         // An operand that need not be computed is borrowed by `read`, which saves a clone.
         match (function.is_computed(), key.is_computed()) {
             (false, false) => Code::new(move |m| apply(function.read(m)?, key.read(m)?).cloned()),
@@ -120,18 +120,19 @@ impl Compiler {
                 values::concatenate(&a, &b)
             }),
             Expr::SubSeq(items, first, last) => {
-                let [items, first, last] = [items, first, last].map(|it| self.value(it));
+                let [items, first, last] = [items, first, last].map(|it| self.compile_value(it));
                 Code::new(move |m| {
                     values::subsequence(sequence(&items.run(m)?)?, first.number(m)?, last.number(m)?)
                 })
             }
-            Expr::SelectSeq(name, items, test) => {
-                let items = self.value(items);
-                let (slot, test) = self.binding(name, |compiler| compiler.test(test));
+            Expr::SelectSeq(name, items, predicate) => {
+                let items = self.compile_value(items);
+                let (slot, predicate) =
+                    self.with_bound_name(name, |compiler| compiler.compile_predicate(predicate));
                 Code::new(move |m| {
                     let items = items.run(m)?;
                     sequence(&items)?;
-                    Elements::Explicit(items).filtered(slot, &test, m).map(Value::tuple)
+                    Elements::Explicit(items).filtered(slot, &predicate, m).map(Value::tuple)
                 })
             }
             _ => Code::new(|_| undefined("a temporal formula in the place of a value".into())),

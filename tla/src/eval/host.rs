@@ -26,8 +26,8 @@ impl Compiler {
     /// Returns whether a formula uses a name that is bound outside it.
     pub(crate) fn reads(&mut self, formula: &Expr, name: &Name) -> bool {
         // The name gets a slot for its value. The formula is then compiled as a predicate, only to see whether its code reads that slot.
-        let (slot, inputs) = self.binding(name, |compiler| {
-            let (_code, inputs) = compiler.with_inputs(|compiler| compiler.test(formula));
+        let (slot, inputs) = self.with_bound_name(name, |compiler| {
+            let (_code, inputs) = compiler.with_inputs(|compiler| compiler.compile_predicate(formula));
             inputs
         });
         inputs.contains(&Input::Slot(slot))
@@ -45,7 +45,8 @@ impl Compiler {
     /// Compiles a `CHOOSE` that returns the first element that satisfies its condition, and tells the host if a second one may do so too.
     pub(super) fn reported_choice(&mut self, choice: &Choice, host: Rc<dyn Host>) -> Code {
         let set = self.elements(&choice.set);
-        let (slot, condition) = self.binding(&choice.name, |compiler| compiler.test(&choice.condition));
+        let (slot, condition) =
+            self.with_bound_name(&choice.name, |compiler| compiler.compile_predicate(&choice.condition));
         let (name, at) = (choice.name.clone(), choice.at.clone());
         Code::new(move |machine| {
             let set = set.run(machine)?;

@@ -1,10 +1,10 @@
-//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. Each of those becomes a `Test`, a closure over the `Machine` `m`.
+//! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. The latter become a `Predicate`, a closure over the `Machine` `m`.
 //!
 //! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the deciding one, and comparisons
 //! go through `Machine::order`, which rejects values that TLC cannot compare.
 use super::{
     collections::Elements,
-    compile::{Code, Compiler, Test},
+    compile::{Code, Compiler, Predicate},
     machine::{EvalResult, Machine, Stop, fail, mismatch},
     memo::is_loop,
     values::{self, elements},
@@ -16,17 +16,17 @@ use crate::{
 
 impl Compiler {
     /// Compiles an expression that must have a Boolean value.
-    pub(crate) fn test(&mut self, expr: &Expr) -> Test {
+    pub(crate) fn compile_predicate(&mut self, expr: &Expr) -> Predicate {
         if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
-            return self.test(inner);
+            return self.compile_predicate(inner);
         }
         // A loop is compiled as a value, which gives it a cache.
         if !is_loop(expr)
-            && let Some(test) = self.connective(expr)
+            && let Some(predicate) = self.connective(expr)
         {
-            return test;
+            return predicate;
         }
-        let code = self.value(expr);
+        let code = self.compile_value(expr);
         Box::new(move |m| {
             let value = code.run(m)?;
             if let View::Bool(truth) = value.view() { Ok(truth) } else { mismatch("a Boolean", &value) }
@@ -34,15 +34,15 @@ impl Compiler {
     }
 
     /// Compiles an operator whose value is a Boolean. `None`: the expression is of another form.
-    pub(super) fn connective(&mut self, expr: &Expr) -> Option<Test> {
+    pub(super) fn connective(&mut self, expr: &Expr) -> Option<Predicate> {
         Some(match expr {
             Expr::Lt(a, b) => self.comparison(a, b, i64::lt),
             Expr::Le(a, b) => self.comparison(a, b, i64::le),
             Expr::Gt(a, b) => self.comparison(a, b, i64::gt),
             Expr::Ge(a, b) => self.comparison(a, b, i64::ge),
             Expr::And(a, b) | Expr::Or(a, b) | Expr::Implies(a, b) | Expr::Equiv(a, b) => {
-                let a = self.test(a);
-                let b = self.test(b);
+                let a = self.compile_predicate(a);
+                let b = self.compile_predicate(b);
                 match expr {
                     Expr::And(..) => Box::new(move |m| Ok(a(m)? && b(m)?)),
                     Expr::Or(..) => Box::new(move |m| Ok(a(m)? || b(m)?)),
@@ -52,7 +52,7 @@ impl Compiler {
             }
             // TLC stops at a true disjunct only once every variable has its next value.
             Expr::StrictOr(parts) => {
-                let parts: Vec<_> = parts.iter().map(|it| self.test(it)).collect();
+                let parts: Vec<_> = parts.iter().map(|it| self.compile_predicate(it)).collect();
                 Box::new(move |m| {
                     parts
                         .iter()
@@ -60,7 +60,7 @@ impl Compiler {
                 })
             }
             Expr::Not(a) => {
-                let a = self.test(a);
+                let a = self.compile_predicate(a);
                 Box::new(move |m| Ok(!a(m)?))
             }
             // This expression is true unless the evaluation of a part fails.
@@ -71,11 +71,11 @@ impl Compiler {
             Expr::Eq(a, b) | Expr::Neq(a, b) => self.equality(a, b, matches!(expr, Expr::Eq(..))),
             Expr::In(element, set) => self.membership(element, set),
             // The third part of `x' \in S` is its plain test of membership.
-            Expr::AssignFromSet(parts) => self.test(&parts[2]),
+            Expr::AssignFromSet(parts) => self.compile_predicate(&parts[2]),
             Expr::HasShape(value, shape) => self.shape(value, shape),
             Expr::Subset(part, whole) => {
-                let part = self.value(part);
-                let whole = self.value(whole);
+                let part = self.compile_value(part);
+                let whole = self.compile_value(whole);
                 Box::new(move |m| {
                     let part = part.run(m)?;
                     let whole = whole.run(m)?;
@@ -94,25 +94,25 @@ impl Compiler {
         })
     }
 
-    fn comparison(&mut self, a: &Expr, b: &Expr, holds: impl Fn(&i64, &i64) -> bool + 'static) -> Test {
-        let a = self.value(a);
-        let b = self.value(b);
+    fn comparison(&mut self, a: &Expr, b: &Expr, holds: impl Fn(&i64, &i64) -> bool + 'static) -> Predicate {
+        let a = self.compile_value(a);
+        let b = self.compile_value(b);
         Box::new(move |m| Ok(holds(&a.number(m)?, &b.number(m)?)))
     }
 
-    fn equality(&mut self, a: &Expr, b: &Expr, is_equal: bool) -> Test {
+    fn equality(&mut self, a: &Expr, b: &Expr, is_equal: bool) -> Predicate {
         let is_atom = |it: &Expr| matches!(it, Expr::Lit(_) | Expr::Var(_) | Expr::Prime(_));
         // Most guards have the form `pc[self] = "label"` or `m.type = "1a"`, which needs no copy of any value.
         if let Expr::FnApp(function, key) = a
             && [function, key, b].into_iter().all(is_atom)
         {
-            let [function, key, b] = [function, key, b].map(|it| self.value(it));
+            let [function, key, b] = [function, key, b].map(|it| self.compile_value(it));
             return Box::new(move |m| {
                 Ok(m.order.equal(values::apply(function.read(m)?, key.read(m)?)?, b.read(m)?)? == is_equal)
             });
         }
-        let a = self.value(a);
-        let b = self.value(b);
+        let a = self.compile_value(a);
+        let b = self.compile_value(b);
         Box::new(move |m| {
             let a = a.run(m)?;
             let b = b.run(m)?;
@@ -120,19 +120,19 @@ impl Compiler {
         })
     }
 
-    fn membership(&mut self, element: &Expr, set: &Expr) -> Test {
-        let element = self.value(element);
+    fn membership(&mut self, element: &Expr, set: &Expr) -> Predicate {
+        let element = self.compile_value(element);
         if let Expr::Domain(function) = set
             && !matches!(function.unshared(), Expr::FnDef(..))
         {
-            let function = self.value(function);
+            let function = self.compile_value(function);
             return Box::new(move |m| match (element.run(m)?, function.run(m)?) {
                 (key, function) if function.get(&key).is_some() => Ok(true),
-                (_, function) if function.is_function() && !m.order.mixes_kinds => Ok(false),
+                (_, function) if function.is_function() && !m.order.mixes_types => Ok(false),
                 (key, function) => m.order.contains(&values::domain(&function)?, &key),
             });
         }
-        let set = self.value(set);
+        let set = self.compile_value(set);
         Box::new(move |m| {
             let element = element.run(m)?;
             let set = set.run(m)?;
@@ -141,17 +141,17 @@ impl Compiler {
     }
 
     /// Compiles a test of the outermost form of a value, such as whether it is a natural number or a record with certain fields.
-    fn shape(&mut self, value: &Expr, shape: &Shape) -> Test {
-        let value = self.value(value);
+    fn shape(&mut self, value: &Expr, shape: &Shape) -> Predicate {
+        let value = self.compile_value(value);
         let keys = match shape {
-            Shape::Function(keys) => self.value(keys),
+            Shape::Function(keys) => self.compile_value(keys),
             Shape::Record(names) => Code::Constant(self.field_names(names.iter())),
             _ => Code::Constant(self.literal(&Literal::Set([].into()))),
         };
         let shape = shape.clone();
         Box::new(move |m| {
             let value = value.run(m)?;
-            let expected_kind = match (&shape, value.view()) {
+            let expected_type = match (&shape, value.view()) {
                 (Shape::Nat, View::Int(number)) => return Ok(number >= 0),
                 (Shape::Int, View::Int(_)) | (Shape::String, View::Str(_)) => return Ok(true),
                 (Shape::Nat | Shape::Int | Shape::String, _) => "the elements of a set of numbers or strings",
@@ -170,15 +170,15 @@ impl Compiler {
                 (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
                 (Shape::Record(_), _) => return Ok(false),
             };
-            m.order.check_comparable_with_kind(&value, expected_kind).map(|()| false)
+            m.order.check_comparable_with_type(&value, expected_type).map(|()| false)
         })
     }
 
     /// Compiles `[A]_v` if the step may stutter, and otherwise `<<A>>_v`.
-    fn subscripted(&mut self, [action, before, after]: &[Expr; 3], may_stutter: bool) -> Test {
-        let action = self.test(action);
-        let before = self.value(before);
-        let after = self.value(after);
+    fn subscripted(&mut self, [action, before, after]: &[Expr; 3], may_stutter: bool) -> Predicate {
+        let action = self.compile_predicate(action);
+        let before = self.compile_value(before);
+        let after = self.compile_value(after);
         Box::new(move |m| {
             let before = before.run(m)?;
             let after = after.run(m)?;
@@ -195,7 +195,7 @@ impl Compiler {
     }
 
     /// Compiles `\E` or `\A`. A strict quantifier has `visits`, which says at which elements TLC evaluates the body.
-    fn quantifier(&mut self, expr: &Expr, visits: Option<Visits>) -> Test {
+    fn quantifier(&mut self, expr: &Expr, visits: Option<Visits>) -> Predicate {
         let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
             unreachable!("only a quantifier is thorough")
         };
@@ -209,7 +209,7 @@ impl Compiler {
             Some(condition) => self.candidates(name, set, condition),
             None => self.elements(set),
         };
-        let (slot, body) = self.binding(name, |it| match visits {
+        let (slot, body) = self.with_bound_name(name, |it| match visits {
             Some(_) => it.in_uncertain_order(|it| it.quantifier_body(body)),
             None => it.quantifier_body(body),
         });
@@ -218,7 +218,7 @@ impl Compiler {
             let set = set.run(m)?;
             let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
                 search.any_from(0, &set, m)?
-            } else if visits.is_some() || m.order.mixes_kinds {
+            } else if visits.is_some() || m.order.mixes_types {
                 search.any_as_in_tlc(&set, m)?
             } else {
                 search.first(&set, m)?.is_some()
@@ -230,8 +230,9 @@ impl Compiler {
     /// Compiles `CHOOSE`. TLC takes the first candidate in its order, and does not look at the later ones.
     pub(super) fn choice(&mut self, choice: &Choice) -> Code {
         let set = self.elements(&choice.set);
-        let (slot, body) =
-            self.binding(&choice.name, |it| it.in_uncertain_order(|it| it.test(&choice.condition)));
+        let (slot, body) = self.with_bound_name(&choice.name, |it| {
+            it.in_uncertain_order(|it| it.compile_predicate(&choice.condition))
+        });
         let search = ElementSearch { slot, body, deciding_value: true };
         let at = choice.at.clone();
         let may_take_any = choice.is_free;
@@ -241,12 +242,14 @@ impl Compiler {
                 Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
                 // TLC's order of the set is unknown, so all elements are tested. An error counts as unsupported, since TLC may not reach
                 // it.
-                None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_refusal())?[..] {
-                    [] => None,
-                    all => {
-                        Some(m.order.least(all).map_or_else(|| fail(at.unsupported(UNCERTAIN_CHOICE)), Ok)?)
+                None => {
+                    match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_unsupported())?[..] {
+                        [] => None,
+                        all => Some(
+                            m.order.least(all).map_or_else(|| fail(at.unsupported(UNCERTAIN_CHOICE)), Ok)?,
+                        ),
                     }
-                },
+                }
             };
             chosen.map_or_else(|| fail(at.invalid(NO_CHOICE)), Ok)
         })
@@ -261,7 +264,7 @@ const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` 
 struct ElementSearch {
     /// The machine's slot for the bound name.
     slot: usize,
-    body: Test,
+    body: Predicate,
     deciding_value: bool,
 }
 
@@ -294,7 +297,7 @@ impl ElementSearch {
             Err(stop) if !matches!(*stop, Stop::Limit(_)) && !m.order.is_sorted(set) => {
                 // Within a recursion, a second try at each level would take exponential time.
                 let sorted =
-                    m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.into_refusal())?;
+                    m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.into_unsupported())?;
                 Ok(self.first(&sorted, m)?.is_some())
             }
             other => other,

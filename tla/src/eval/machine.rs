@@ -31,10 +31,10 @@ pub(crate) enum Stop {
 impl Stop {
     /// Turns an error that blames the spec into `Undefined`, with which this engine gives no verdict and leaves the spec to TLC. Callers
     /// use this where TLC may not evaluate the expression at all.
-    pub(super) fn into_refusal(self) -> Stop {
+    pub(super) fn into_unsupported(self) -> Stop {
         match self {
             Stop::Invalid(why) => Stop::Undefined(why),
-            Stop::Failed(spec_error) if spec_error.is_mistake => Stop::Undefined(spec_error.what),
+            Stop::Failed(spec_error) if spec_error.is_invalid => Stop::Undefined(spec_error.what),
             Stop::Unassigned(variable) => Stop::Undefined(format!("{variable} has no value yet")),
             Stop::Assertion(_) => Stop::Undefined(UNCERTAIN_ASSERT.into()),
             other => other,
@@ -173,7 +173,7 @@ impl Machine {
     }
 
     /// Copies the generated state, and counts its memory until the generation ends.
-    pub(super) fn kept_state(&mut self) -> EvalResult<State> {
+    pub(super) fn copy_generated_state(&mut self) -> EvalResult<State> {
         self.charge_memory(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
         Ok(self.generated().cloned().collect())
     }

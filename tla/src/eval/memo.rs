@@ -5,7 +5,7 @@
 use std::cell::{Cell, OnceCell, RefCell};
 
 use super::{
-    compile::{Code, Compiler, Input, Test},
+    compile::{Code, Compiler, Input, Predicate},
     machine::{EvalResult, Machine},
 };
 use crate::{
@@ -73,33 +73,33 @@ impl Compiler {
     }
 
     /// Compiles a formula that is evaluated again only when a variable that it reads has changed.
-    pub(crate) fn cached_test(&mut self, formula: &Expr) -> Test {
-        let (test, inputs) = self.with_inputs(|it| it.test(formula));
-        self.memo_of_test(formula, test, &inputs)
+    pub(crate) fn cached_predicate(&mut self, formula: &Expr) -> Predicate {
+        let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
+        self.memo_of_predicate(formula, predicate, &inputs)
     }
 
     /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
     /// element, since sets that differ still share most of their elements.
-    pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Test {
+    pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Predicate {
         let before = self.size;
-        let (test, inputs) = self.with_inputs(|it| it.test(formula));
+        let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
         self.inputs.extend(&inputs);
         let size = self.size - before;
         // The first slots hold the variables and their next values. Bound names follow.
         let reads_variable = inputs.iter().any(|it| *it < Input::Slot(2 * self.variables.len()));
         if !self.is_model_check || reads_variable || size < LARGE_BODY || is_loop(formula) {
-            return test;
+            return predicate;
         }
         // The body is charged work in proportion to its size, so that the cache is credited for each hit.
-        self.memo_of_test(
+        self.memo_of_predicate(
             formula,
-            Box::new(move |machine| machine.meter.spend(size / 4).and_then(|()| test(machine))),
+            Box::new(move |machine| machine.meter.spend(size / 4).and_then(|()| predicate(machine))),
             &inputs,
         )
     }
 
-    fn memo_of_test(&self, formula: &Expr, test: Test, inputs: &[Input]) -> Test {
-        let code = self.memo(formula, Code::new(move |machine| test(machine).map(Value::bool)), inputs);
+    fn memo_of_predicate(&self, formula: &Expr, predicate: Predicate, inputs: &[Input]) -> Predicate {
+        let code = self.memo(formula, Code::new(move |machine| predicate(machine).map(Value::bool)), inputs);
         Box::new(move |machine| Ok(code.run(machine)? == Value::bool(true)))
     }
 
@@ -220,7 +220,8 @@ impl Memo {
         let index = row.hash as usize & (table.rows.len() - 1);
         let keys = || self.slots.iter().filter_map(|slot| machine.slots[*slot].as_ref());
         if self.max_rows > 1 {
-            let nested_values = keys().map(Value::parts).fold(row.value.parts(), u32::saturating_add);
+            let nested_values =
+                keys().map(Value::nested_count).fold(row.value.nested_count(), u32::saturating_add);
             row.bytes = nested_values.saturating_mul(size_of::<Value>() as u32);
         }
         let freed = table.rows[index].as_ref().map_or(0, |old| old.bytes as usize);

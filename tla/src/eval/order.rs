@@ -1,10 +1,10 @@
 //! Compares values as TLC does, to find the value of a `CHOOSE`, and the comparisons at which TLC stops with an error.
 //!
 //! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails if that is a difference in
-//! kind, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
+//! type, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
 //!
-//! A kind is a type, such as number or set. TLC orders strings and model values by when it first read them. `Ranks` has that position, or
-//! `None` if it is uncertain. If `mixes_kinds` is false, the model needs no checks of kinds.
+//! TLC orders strings and model values by when it first read them. `Ranks` has that position, or
+//! `None` if it is uncertain. If `mixes_types` is false, the model needs no checks of types.
 use std::{
     cell::{Cell, RefCell},
     iter,
@@ -42,7 +42,7 @@ enum Disagreement {
     /// TLC may sort the two the other way round.
     UncertainOrder,
     /// TLC may stop with an error, because it compares values of different types.
-    DifferentKinds,
+    DifferentTypes,
 }
 
 impl<'a> SortKey<'a> {
@@ -78,7 +78,7 @@ fn rank(value: &Value, ranks: &Ranks) -> Option<u32> {
     value.rank(|text| ranks.get(text).map(|rank| rank as u32))
 }
 
-/// Returns why TLC may not order two keys as we do: their order is uncertain, or their kinds differ. `None` means that it agrees.
+/// Returns why TLC may not order two keys as we do: their order is uncertain, or their types differ. `None` means that it agrees.
 fn disagreement(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Disagreement> {
     use SortKey::{Bool, Empty, Function, Int, Model, Record, Set, Str};
     match (one, other) {
@@ -109,7 +109,7 @@ fn disagreement(one: &SortKey<'_>, other: &SortKey<'_>) -> Option<Disagreement> 
                 .max(by_keys)
                 .max(versions_differ.then_some(Disagreement::UncertainOrder))
         }
-        _ => Some(Disagreement::DifferentKinds),
+        _ => Some(Disagreement::DifferentTypes),
     }
 }
 
@@ -145,8 +145,8 @@ type SortedSet = (Value, Option<Elements>);
 /// Sorts and compares the values of one model as TLC would, and caches the results.
 pub(super) struct Order {
     ranks: Ranks,
-    /// Whether values of different kinds may meet, so that each comparison has to be checked.
-    pub(super) mixes_kinds: bool,
+    /// Whether values of different types may meet, so that each comparison has to be checked.
+    pub(super) mixes_types: bool,
     /// The hashes of pairs that TLC can compare.
     compared: Vec<Cell<u64>>,
     sorted: RefCell<Vec<Option<SortedSet>>>,
@@ -156,8 +156,8 @@ impl Order {
     pub(super) fn new(model: &TranslatedModel) -> Order {
         Order {
             ranks: model.ranks.clone(),
-            mixes_kinds: model.mixes_kinds,
-            compared: vec![Cell::new(0); if model.mixes_kinds { COMPARED_PAIRS } else { 0 }],
+            mixes_types: model.mixes_types,
+            compared: vec![Cell::new(0); if model.mixes_types { COMPARED_PAIRS } else { 0 }],
             sorted: vec![None; SORTED_SETS].into(),
         }
     }
@@ -194,7 +194,7 @@ impl Order {
         let keys = self.sorted_keys(set.items());
         let sorted = has_certain_order(keys.iter().map(|(key, _)| key))
             .then(|| Elements::Explicit(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
-        *cached = (set.parts() < 10_000).then(|| (set.clone(), sorted.clone()));
+        *cached = (set.nested_count() < 10_000).then(|| (set.clone(), sorted.clone()));
         sorted
     }
 
@@ -214,35 +214,35 @@ impl Order {
     /// Fails if TLC may be unable to compare one of `some` with one of `others`.
     #[inline]
     pub(super) fn comparable_across(&self, some: &[Value], others: &[Value]) -> EvalResult<()> {
-        if !self.mixes_kinds {
+        if !self.mixes_types {
             return Ok(());
         }
         if some.len().min(others.len()) > 1 && some.len().saturating_mul(others.len()) > MAX_PAIRS {
-            return self.check_kinds_of_all(&mut some.iter().chain(others));
+            return self.check_types_of_all(&mut some.iter().chain(others));
         }
-        some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.check_kinds(one, other)))
+        some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.check_types(one, other)))
     }
 
     /// Fails if TLC may be unable to compare the two values. A pair that passes is cached by its hash.
-    fn check_kinds(&self, one: &Value, other: &Value) -> EvalResult<()> {
+    fn check_types(&self, one: &Value, other: &Value) -> EvalResult<()> {
         if one.as_int().is_some() && other.as_int().is_some() {
             return Ok(());
         }
         let hash = mix(mix(0, one.digest()), other.digest());
         let cached = &self.compared[hash as usize % COMPARED_PAIRS];
-        if cached.get() != hash && !has_same_kinds(one, other) {
-            self.check_kinds_of_all(&mut [one, other].into_iter())?;
+        if cached.get() != hash && !has_same_types(one, other) {
+            self.check_types_of_all(&mut [one, other].into_iter())?;
         }
         cached.set(hash);
         Ok(())
     }
 
-    /// The order is lexicographic, so if any two values differ in kind, two neighbours do.
-    fn check_kinds_of_all(&self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
+    /// The order is lexicographic, so if any two values differ in type, two neighbours do.
+    fn check_types_of_all(&self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
         match self
             .sorted_keys(values)
             .windows(2)
-            .find(|pair| disagreement(&pair[0].0, &pair[1].0) == Some(Disagreement::DifferentKinds))
+            .find(|pair| disagreement(&pair[0].0, &pair[1].0) == Some(Disagreement::DifferentTypes))
         {
             Some(pair) => incomparable(pair[0].1, &pair[1].1.to_string()),
             None => Ok(()),
@@ -252,8 +252,8 @@ impl Order {
     #[inline(always)]
     pub(super) fn equal(&self, one: &Value, other: &Value) -> EvalResult<bool> {
         let is_equal = one == other;
-        if self.mixes_kinds && !is_equal {
-            self.check_kinds(one, other)?;
+        if self.mixes_types && !is_equal {
+            self.check_types(one, other)?;
         }
         Ok(is_equal)
     }
@@ -268,9 +268,9 @@ impl Order {
         self.comparable_across(std::slice::from_ref(element), elements).map(|()| false)
     }
 
-    /// Fails unless TLC can tell that a value is none of these `others`, which are of another kind.
-    pub(super) fn check_comparable_with_kind(&self, value: &Value, others: &str) -> EvalResult<()> {
-        if self.mixes_kinds && !matches!(value.view(), View::Model(_)) {
+    /// Fails unless TLC can tell that a value is none of these `others`, which are of another type.
+    pub(super) fn check_comparable_with_type(&self, value: &Value, others: &str) -> EvalResult<()> {
+        if self.mixes_types && !matches!(value.view(), View::Model(_)) {
             incomparable(value, others)
         } else {
             Ok(())
@@ -286,8 +286,8 @@ impl Machine {
 }
 
 /// Returns true for most pairs that TLC can compare in any order of their parts, without building their keys.
-fn has_same_kinds(one: &Value, other: &Value) -> bool {
-    let all = |a: &[Value], b: &[Value]| iter::zip(a, b).all(|(a, b)| has_same_kinds(a, b));
+fn has_same_types(one: &Value, other: &Value) -> bool {
+    let all = |a: &[Value], b: &[Value]| iter::zip(a, b).all(|(a, b)| has_same_types(a, b));
     match (one.view(), other.view()) {
         (View::Model(_), _) | (_, View::Model(_)) => true,
         (View::Bool(_), View::Bool(_)) | (View::Int(_), View::Int(_)) | (View::Str(_), View::Str(_)) => true,

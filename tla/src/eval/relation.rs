@@ -7,15 +7,15 @@
 //! 2} /\ y' = x'`, it assigns 1 to `x'` and `y'`, calls the continuation, undoes both, and does the same with 2.
 //!
 //! The evaluator's state is the `Machine`, `m`. Its `slots` hold the values of variables, primed variables and bound names, `assigned` is
-//! the trail of slots to undo, and `entered` is the stack of enclosing actions. `Code` is a compiled expression, and `Test` a Boolean
-//! one.
+//! the trail of slots to undo, and `entered` lists the actions that the step has passed through. `Code` is a compiled expression, and
+//! `Predicate` a Boolean one.
 use std::{collections::BTreeSet, ops::Range, slice};
 
 use super::{
     actions::ActionSite,
     calls::RecursiveCall,
     collections::{BindingSet, Elements},
-    compile::{Code, Compiler, Input, Test, first_true},
+    compile::{Code, Compiler, Input, Predicate, first_true},
     machine::{EvalResult, Machine, Stop, undefined},
 };
 use crate::{
@@ -28,18 +28,18 @@ use crate::{
 const MAX_OPEN_ELEMENTS: usize = 10_000;
 
 pub(crate) enum Relation {
-    Test(Test),
+    Predicate(Predicate),
     /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches are true.
     Guard(Box<Relation>),
     /// `x' = e`, with the slot of `x'`. If that has a value already, this is a test.
     Assign(usize, Code),
     /// `x' \in S`, with the test for the case that `x'` has a value already.
-    AssignFromSet(usize, BindingSet, Test),
+    AssignFromSet(usize, BindingSet, Predicate),
     And(Vec<Relation>),
     Or(Vec<Relation>),
     Exists(usize, BindingSet, Box<Relation>),
     Forall(usize, BindingSet, Box<Relation>),
-    Case(Vec<(Test, Relation)>),
+    Case(Vec<(Predicate, Relation)>),
     /// A formula with the slots of its arguments and `LET` definitions.
     Scope(Range<usize>, Box<Relation>),
     Call(RecursiveCall),
@@ -102,13 +102,13 @@ impl Compiler {
             Expr::Exists(name, set, body) => {
                 // Elements that fail a leading test of the body, such as `msg.type = "1a"`, may be filtered out in advance.
                 let set = self.candidates(name, set, body);
-                let (slot, body) = self.binding(name, |it| it.relation(body, position));
+                let (slot, body) = self.with_bound_name(name, |it| it.relation(body, position));
                 Relation::Exists(slot, set, body.into())
             }
             Expr::Forall(name, set, body) => {
                 let set = self.elements(set);
                 let (slot, body) =
-                    self.binding(name, |it| it.in_uncertain_order(|it| it.relation(body, position)));
+                    self.with_bound_name(name, |it| it.in_uncertain_order(|it| it.relation(body, position)));
                 Relation::Forall(slot, set, body.into())
             }
             Expr::Scope(numbers, body) => {
@@ -119,7 +119,7 @@ impl Compiler {
                 return Relation::Call(self.call(expr, Some(position.becomes(Position::Conjunct))));
             }
             Expr::If(condition, then, otherwise) => {
-                let first = (self.test(condition), self.relation(then, position));
+                let first = (self.compile_predicate(condition), self.relation(then, position));
                 return Relation::Case(vec![
                     first,
                     (Box::new(|_| Ok(true)), self.relation(otherwise, position)),
@@ -127,7 +127,9 @@ impl Compiler {
             }
             Expr::Case(arms) => {
                 return Relation::Case(
-                    arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, position))).collect(),
+                    arms.iter()
+                        .map(|(guard, it)| (self.compile_predicate(guard), self.relation(it, position)))
+                        .collect(),
                 );
             }
             Expr::Action(label, body) if position != Position::Enabled => {
@@ -135,12 +137,16 @@ impl Compiler {
             }
             Expr::Action(_, body) | Expr::Quoted(_, body) => return self.relation(body, position),
             Expr::Eq(left, right) if let Some(slot) = self.assignable(left, position) => {
-                return Relation::Assign(slot, self.value(right));
+                return Relation::Assign(slot, self.compile_value(right));
             }
             Expr::AssignFromSet(parts) if let Some(slot) = self.assignable(&parts[0], position) => {
-                return Relation::AssignFromSet(slot, self.elements(&parts[1]), self.test(&parts[2]));
+                return Relation::AssignFromSet(
+                    slot,
+                    self.elements(&parts[1]),
+                    self.compile_predicate(&parts[2]),
+                );
             }
-            _ => return Relation::Test(self.test(expr)),
+            _ => return Relation::Predicate(self.compile_predicate(expr)),
         };
         if relation.assigns() { relation } else { Relation::Guard(relation.into()) }
     }
@@ -164,7 +170,7 @@ impl Compiler {
         self.sites.push(ActionSite {
             action: label.action,
             parent,
-            is_top: position == Position::Top,
+            is_top_level: position == Position::Top,
             is_alternative: position != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
             is_named: label.is_named,
@@ -178,7 +184,7 @@ impl Compiler {
     }
 
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
-    pub(super) fn enabled(&mut self, action: &Expr) -> Test {
+    pub(super) fn enabled(&mut self, action: &Expr) -> Predicate {
         self.definitions.enabled_formulas += 1;
         // The compiler tracks the inputs that each expression reads, for caching. The result of `ENABLED` depends only on the unprimed
         // ones.
@@ -219,7 +225,7 @@ impl Relation {
 
     fn has_leaf(&self, is_sought: fn(&Relation) -> bool) -> bool {
         match self {
-            Relation::Test(_)
+            Relation::Predicate(_)
             | Relation::Guard(_)
             | Relation::Assign(..)
             | Relation::AssignFromSet(..)
@@ -305,9 +311,9 @@ fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) 
         let [first, rest @ ..] = parts else { break then(m)? };
         parts = rest;
         let holds = match first {
-            Relation::Test(test) => test(m)?,
+            Relation::Predicate(predicate) => predicate(m)?,
             Relation::Guard(guard) => guard.holds(m)?,
-            Relation::AssignFromSet(slot, _, test) if m.slots[*slot].is_some() => test(m)?,
+            Relation::AssignFromSet(slot, _, predicate) if m.slots[*slot].is_some() => predicate(m)?,
             Relation::Assign(slot, value) => assign(*slot, value.run(m)?, m)?,
             Relation::Action(site, body) if rest.is_empty() => {
                 m.entered.push(*site);
@@ -369,7 +375,7 @@ fn branch_once_assigned(
                 m.entered.truncate(depth);
                 m.printed.truncate(printed);
             }
-            Err(stop) if !is_ordered => return Err(stop.into_refusal().into()),
+            Err(stop) if !is_ordered => return Err(stop.into_unsupported().into()),
             other => other?,
         }
     }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     Engine, Options, TlaError,
-    eval::{Budget, Evaluator, Limits, Position, Relation, State, Stop, Test},
+    eval::{Budget, Evaluator, Limits, Position, Predicate, Relation, State, Stop},
     explain::failing_conjunct,
     expr::{Expr, Name},
     translate::TranslatedModel,
@@ -30,7 +30,7 @@ pub(super) struct Stepper<'a> {
     next_by_action: BTreeMap<String, Relation>,
     /// The trace spec's optional action `Tidy`, which drops the data that no later event depends on.
     tidy: Option<Relation>,
-    invariants: Vec<(Name, Test)>,
+    invariants: Vec<(Name, Predicate)>,
     trace: Value,
     trace_slot: usize,
     /// The index of the variable `msgs`, the spec's set of sent messages, if old messages may be forgotten.
@@ -84,7 +84,7 @@ impl<'a> Stepper<'a> {
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
         // By defining `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
-        let may_forget = model.wanted.contains_key(ONLY_RECEIVED);
+        let may_forget = model.extra_definitions.contains_key(ONLY_RECEIVED);
         let msgs_variable = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
         // An event's field `m` is the message that it handles.
         let handled = trace
@@ -96,9 +96,12 @@ impl<'a> Stepper<'a> {
             spec,
             next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
             next_by_action: BTreeMap::new(),
-            tidy: model.wanted.get(TIDY).map(|tidy| evaluator.compile(|it| it.relation(tidy, Position::Top))),
+            tidy: model
+                .extra_definitions
+                .get(TIDY)
+                .map(|tidy| evaluator.compile(|it| it.relation(tidy, Position::Top))),
             invariants: invariants
-                .map(|(name, body)| (name.clone(), evaluator.compile(|it| it.cached_test(body))))
+                .map(|(name, body)| (name.clone(), evaluator.compile(|it| it.cached_predicate(body))))
                 .collect(),
             last_handled: handled.filter(|_| msgs_variable.is_some()).collect(),
             evaluator,
@@ -268,7 +271,7 @@ impl<'a> Stepper<'a> {
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
         let location = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
         match stop.into_spec_error(name, location) {
-            Ok(it) if it.is_mistake => {
+            Ok(it) if it.is_invalid => {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))
             }
             Ok(it) => {

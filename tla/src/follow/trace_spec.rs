@@ -41,8 +41,11 @@ impl<'a> TraceSpec<'a> {
         let supplied_constants: Vec<&str> =
             self.constants.iter().map(|(name, _)| *name).chain([TRACE]).collect();
         let optional_definitions = [ONLY_RECEIVED, TIDY];
-        let purpose =
-            Purpose::Trace { given: &supplied_constants, wanted: &optional_definitions, keeps_source_text };
+        let purpose = Purpose::Trace {
+            supplied_constants: &supplied_constants,
+            extra_definitions: &optional_definitions,
+            keeps_source_text,
+        };
         let model = translate(&self.tla, &self.cfg, purpose).map_err(to_tla_error)?;
         if !model.constraints.is_empty()
             || !model.action_constraints.is_empty()
@@ -63,7 +66,7 @@ impl<'a> TraceSpec<'a> {
 /// Converts an error of the translation. An unsupported construct is reported as a mistake in the trace spec.
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
     let what = format!("trace validation does not support {}", spec_error.what);
-    let mistake = if spec_error.is_mistake { spec_error } else { spec_error.at.invalid(what) };
+    let mistake = if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) };
     let why_tlc_is_unavailable = None;
     mistake.error(why_tlc_is_unavailable)
 }

@@ -19,7 +19,7 @@ use super::key_text;
 use crate::value::{Value, View, mix};
 
 /// Returns whether this JSON is a way to write the value.
-pub(crate) fn stands_for(json: &Json, value: &Value) -> bool {
+pub(crate) fn json_matches(json: &Json, value: &Value) -> bool {
     match (Form::of(json), value.view()) {
         (Form::Bool(one), View::Bool(other)) => one == other,
         (Form::Int(one), View::Int(other)) => one == other,
@@ -147,7 +147,7 @@ pub(super) fn is_null(name: &str) -> bool {
 }
 
 fn in_order<'a>(json_items: impl ExactSizeIterator<Item = &'a Json>, items: &[Value]) -> bool {
-    json_items.len() == items.len() && iter::zip(json_items, items).all(|(json, it)| stands_for(json, it))
+    json_items.len() == items.len() && iter::zip(json_items, items).all(|(json, it)| json_matches(json, it))
 }
 
 /// Pairs JSON and values one to one, and returns the index of the JSON for each value.
@@ -194,7 +194,7 @@ impl Matching<'_> {
     /// Gives the JSON at this index a free candidate, or one whose partner can move to another.
     fn augment(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
         let Matching { json_items, values, .. } = *self;
-        let fits = |it: usize| stands_for(json_items[index], &values[it]);
+        let fits = |it: usize| json_matches(json_items[index], &values[it]);
         let free = candidates.iter().copied().find(|it| self.partners[*it].is_none() && fits(*it));
         let found = free.or_else(|| {
             candidates.iter().copied().find(|&it| {

@@ -4,7 +4,7 @@
 //! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
 //!
 //! For example, if the log has `Withdraw(5)` at a balance of 3, and the spec has
-//! `Withdraw(n) == balance >= n /\ balance' = balance - n`, then the report (`Misfit`) says:
+//! `Withdraw(n) == balance >= n /\ balance' = balance - n`, then the report (`RejectedLine`) says:
 //!
 //! ```text
 //! false in Withdraw: balance >= n, which is 3 >= 5
@@ -17,7 +17,7 @@ use std::{cmp::Reverse, iter};
 use serde_json::Value as Json;
 
 use super::{
-    Misfit, abbreviated,
+    RejectedLine, abbreviated,
     line::LogLine,
     narrow::{FALSE, assigned_variable, narrowed_formula, subactions},
     queries::LogQueries,
@@ -28,8 +28,8 @@ use crate::{
     explain::comparison_parts,
     expr::{Expr, Name, Quote, Shape},
     json::{
+        json_matches,
         read::{Form, entries, match_elements},
-        stands_for,
     },
     translate::TranslatedModel,
     value::{Value, View},
@@ -44,12 +44,12 @@ pub(super) fn explain_line(
     quoted: &TranslatedModel,
     line: &LogLine,
     before: &[PossibleState],
-) -> Misfit {
+) -> RejectedLine {
     let formula = stepper
         .evaluator
         .compile(|it| narrowed_formula(line.action.as_deref(), quoted, &stepper.queries, it));
     let mut search = Search::new(stepper, quoted, line);
-    // A line without an action describes the initial state. No state precedes it, so the search starts from an empty one.
+    // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty one.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
         search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
         search.evaluator.machine.load(state);
@@ -70,7 +70,7 @@ pub(super) fn explain_line(
             before.len()
         ));
     }
-    Misfit { line: line.number, why, details, state: state_text(quoted, &state) }
+    RejectedLine { line: line.number, why, details, state: state_text(quoted, &state) }
 }
 
 /// Explains the violation of a property. Each of the states has violated one.
@@ -79,7 +79,7 @@ pub(super) fn explain_violation(
     quoted: &TranslatedModel,
     line: &LogLine,
     states: &[PossibleState],
-) -> Misfit {
+) -> RejectedLine {
     let formulas = properties(&quoted.spec);
     // A property may have several conjuncts, and the states need not violate the same one.
     let property_name = |index: usize| formulas[index].0;
@@ -103,7 +103,7 @@ pub(super) fn explain_violation(
             violation.line
         )
     };
-    Misfit { line: line.number, why, details, state: state_text(quoted, &violation.state) }
+    RejectedLine { line: line.number, why, details, state: state_text(quoted, &violation.state) }
 }
 
 /// A path is better if it reached the end with fewer wrong variables, or else reached the action with the logged arguments, or
@@ -393,7 +393,7 @@ impl<'a, 'm> Search<'a, 'm> {
 
 /// Describes the first part in which a logged value differs from the spec's.
 fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
-    if stands_for(json, value) {
+    if json_matches(json, value) {
         return None;
     }
     let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();

@@ -16,8 +16,8 @@ use crate::{
     eval::{Code, EvalResult, Machine, undefined},
     expr::{Expr, ImplicitSet, Shape},
     json::{
+        json_matches,
         read::{Form, entries},
-        stands_for,
     },
     value::{Value, View},
 };
@@ -148,7 +148,7 @@ fn matching_elements(json: &Json, elements: &[Value]) -> Vec<Value> {
     let atoms = match Form::of(json) {
         Form::Int(number) => vec![Value::int(number)],
         Form::Text(text) => vec![Value::string(text), Value::model(text)],
-        _ => return elements.iter().filter(|it| stands_for(json, it)).cloned().collect(),
+        _ => return elements.iter().filter(|it| json_matches(json, it)).cloned().collect(),
     };
     atoms.iter().filter_map(|it| Some(elements[it.position_in(elements)?].clone())).collect()
 }

@@ -11,7 +11,7 @@ use super::{folds::order_only_choices, line::LogLine, member_type::MemberType};
 use crate::{
     eval::{Code, EvalResult, Host, Machine},
     expr::{Expr, Name},
-    json::{read::entries, stands_for},
+    json::{json_matches, read::entries},
     translate::{Location, Spec},
     value::Value,
 };
@@ -97,7 +97,7 @@ impl Host for LogQueries {
                 let Some(logged) = &line.arguments else { return Ok(Value::bool(true)) };
                 for (json, operand) in iter::zip(logged, operands) {
                     match operand.run(machine) {
-                        Ok(value) if !stands_for(json, &value) => return Ok(Value::bool(false)),
+                        Ok(value) if !json_matches(json, &value) => return Ok(Value::bool(false)),
                         Err(stop) if *is_after_action => return Err(stop),
                         _ => {}
                     }

@@ -12,10 +12,10 @@ use std::{
 use super::{LogError, line::LogLine, narrow::narrowed_formula, queries::LogQueries};
 use crate::{
     Options,
-    eval::{Budget, Evaluator, Limit, Limits, Position, Relation, State, Stop, Test, never_fired},
+    eval::{Budget, Evaluator, Limit, Limits, Position, Predicate, Relation, State, Stop, never_fired},
     explain::shortened,
     expr::{Expr, Name},
-    json::stands_for,
+    json::json_matches,
     translate::{Location, Spec, TranslatedModel},
     value::Value,
 };
@@ -79,11 +79,11 @@ pub(super) struct Stepper<'a> {
     pub(super) queries: Rc<LogQueries>,
     /// The next-state relation, narrowed to each action. The key `None` has the initial predicate.
     relations: BTreeMap<Option<String>, Relation>,
-    properties: Vec<(&'a Name, Test, PropertyKind)>,
+    properties: Vec<(&'a Name, Predicate, PropertyKind)>,
     /// The limit on the states that are possible at once.
     max_states: usize,
     /// The highest number of possible states so far.
-    pub(super) most_states: usize,
+    pub(super) peak_states: usize,
     /// For each action of the translation, whether a step that fits a line went through it.
     is_taken: Vec<bool>,
     /// The line and text of the latest evaluation error in an action. Possible states may be missing after one.
@@ -116,7 +116,7 @@ impl<'a> Stepper<'a> {
             }
         }
         let compile = |(name, formula, property_kind)| {
-            (name, evaluator.compile(|it| it.cached_test(formula)), property_kind)
+            (name, evaluator.compile(|it| it.cached_predicate(formula)), property_kind)
         };
         Ok(Stepper {
             properties: properties(&model.spec).into_iter().map(compile).collect(),
@@ -124,7 +124,7 @@ impl<'a> Stepper<'a> {
             queries,
             relations: BTreeMap::new(),
             max_states,
-            most_states: 0,
+            peak_states: 0,
             is_taken: vec![false; model.actions.len()],
             evaluation_error: None,
             open_choice: None,
@@ -193,7 +193,7 @@ impl<'a> Stepper<'a> {
         for state in self.successors(line, from.map(|it| &it.state))? {
             found.add(self.check_properties(state, from, line.number));
         }
-        self.most_states = self.most_states.max(found.all.len());
+        self.peak_states = self.peak_states.max(found.all.len());
         if found.all.len() > self.max_states || self.evaluator.machine.meter.budget.fits(found.bytes).is_err()
         {
             return Err(self.too_many_states_error(line, &found.all));
@@ -220,7 +220,7 @@ impl<'a> Stepper<'a> {
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();
             // Each variable that the line logs must have the logged value.
-            if line.state.iter().all(|(index, json)| stands_for(json, &state[*index])) {
+            if line.state.iter().all(|(index, json)| json_matches(json, &state[*index])) {
                 // `entered` lists the uses of actions that this step went through.
                 m.entered.iter().for_each(|site| self.is_taken[compiler.sites[*site].action] = true);
                 all.insert(state);
@@ -245,8 +245,8 @@ impl<'a> Stepper<'a> {
             Err(stop) => {
                 // More detail in the log can help with a construct that the engine cannot evaluate, but not with a mistake in the spec.
                 let remedy = match &stop {
-                    Stop::Failed(spec_error) if !spec_error.is_mistake && from.is_none() => LOG_INIT_REMEDY,
-                    Stop::Failed(spec_error) if !spec_error.is_mistake => {
+                    Stop::Failed(spec_error) if !spec_error.is_invalid && from.is_none() => LOG_INIT_REMEDY,
+                    Stop::Failed(spec_error) if !spec_error.is_invalid => {
                         ". If the step chooses a value, log it in `args` or `state`"
                     }
                     _ => "",
@@ -265,7 +265,7 @@ impl<'a> Stepper<'a> {
     fn check_properties(&mut self, state: State, from: Option<&PossibleState>, line: u64) -> PossibleState {
         let Evaluator { model, machine, .. } = &mut self.evaluator;
         let mut violations = from.map(|it| it.violations.clone()).unwrap_or_default();
-        for (index, (name, test, property_kind)) in self.properties.iter().enumerate() {
+        for (index, (name, predicate, property_kind)) in self.properties.iter().enumerate() {
             let before = match (property_kind, from) {
                 (PropertyKind::Steps, Some(from)) => Some(&from.state),
                 (PropertyKind::States, _) | (PropertyKind::InitialStates, None) => None,
@@ -273,7 +273,7 @@ impl<'a> Stepper<'a> {
             };
             machine.load(before.unwrap_or(&state));
             machine.load_next(before.and(Some(&state)));
-            match test(machine) {
+            match predicate(machine) {
                 Ok(true) => {}
                 Ok(false) => {
                     let violation =

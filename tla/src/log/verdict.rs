@@ -1,11 +1,11 @@
 //! The main loop of log validation: it feeds each line of a program's log to the `Stepper`, and builds the `LogReport`.
 //!
-//! The stepper tracks the states of the spec that fit the lines so far. A `Misfit` describes the first line that the spec or a property
+//! The stepper tracks the states of the spec that fit the lines so far. A `RejectedLine` is the first line that the spec or a property
 //! rejects. It counts as a violation only if no possible state can have been missed.
 use std::{mem, rc::Rc};
 
 use super::{
-    LogError, LogOptions, LogReport, Misfit, blame,
+    LogError, LogOptions, LogReport, RejectedLine, blame,
     input::{EXAMPLE, Objects},
     line::{LogLine, Vocabulary},
     stepper::{PossibleState, Stepper, properties},
@@ -78,7 +78,7 @@ struct Validation<'a> {
 }
 
 impl Validation<'_> {
-    fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<Misfit>, LogError> {
+    fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<RejectedLine>, LogError> {
         let number = line.number;
         self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
         // A line whose `action` is `None` stands for `Init`. A log that begins without one gets an empty one.
@@ -116,7 +116,7 @@ impl Validation<'_> {
     }
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
-    fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<Misfit, LogError> {
+    fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<RejectedLine, LogError> {
         let model_with_source_text =
             translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
         Ok(match self.stepper.evaluation_error.clone() {
@@ -131,7 +131,7 @@ impl Validation<'_> {
         })
     }
 
-    fn report(&self, misfit: Option<Misfit>) -> LogReport {
+    fn report(&self, misfit: Option<RejectedLine>) -> LogReport {
         let status = match &misfit {
             Some(_) => self.why_inconclusive().map_or(Status::Violated, Status::NotChecked),
             None if self.steps == 0 => {
@@ -173,7 +173,7 @@ impl Validation<'_> {
             status,
             misfit,
             steps: self.steps,
-            most_states: self.stepper.most_states,
+            most_states: self.stepper.peak_states,
             verdicts,
             never_taken,
             notes,
@@ -195,7 +195,7 @@ impl Validation<'_> {
     }
 
     /// Returns the verdict on one property. A property counts as violated only if every behaviour that fits the log violates it.
-    fn status_of(&self, property: &Name, log_status: &Status, misfit: Option<&Misfit>) -> Status {
+    fn status_of(&self, property: &Name, log_status: &Status, misfit: Option<&RejectedLine>) -> Status {
         let names: Vec<&Name> = properties(&self.model.spec).into_iter().map(|(name, ..)| name).collect();
         let line_of_violation = |state: &PossibleState| {
             let (_, violation) = state.violations.iter().find(|(index, _)| names[**index] == property)?;

@@ -25,14 +25,14 @@ type Job<'a> = Box<dyn FnOnce(&mut Worker<'a>) + Send + 'a>;
 
 pub(super) struct Pool<'s, 'a> {
     /// The worker of the calling thread.
-    pub(super) own: Worker<'a>,
+    pub(super) local_worker: Worker<'a>,
     scope: &'s Scope<'s, 'a>,
     others: Option<Vec<Sender<Job<'a>>>>,
 }
 
 impl<'s, 'a> Pool<'s, 'a> {
     pub(super) fn new(scope: &'s Scope<'s, 'a>, shared: &'a SharedSearch<'a>) -> Self {
-        Pool { own: Worker::new(shared), scope, others: None }
+        Pool { local_worker: Worker::new(shared), scope, others: None }
     }
 
     /// Runs `work` on each chunk of the range. The results end with the first for which `is_last` holds.
@@ -44,10 +44,13 @@ impl<'s, 'a> Pool<'s, 'a> {
     ) -> Vec<T> {
         let size = range.len().div_ceil(CHUNKS).max(MIN_CHUNK);
         let chunks = range.len().div_ceil(size);
-        if chunks > 1 && self.others.is_none() && self.own.evaluator.machine.meter.work > WORK_BEFORE_THREADS
+        if chunks > 1
+            && self.others.is_none()
+            && self.local_worker.evaluator.machine.meter.work > WORK_BEFORE_THREADS
         {
-            self.others =
-                Some((1..self.own.shared.budget.limits.threads).map_while(|_| self.spawn()).collect());
+            self.others = Some(
+                (1..self.local_worker.shared.budget.limits.threads).map_while(|_| self.spawn()).collect(),
+            );
         }
         let next = Arc::new(AtomicUsize::new(range.start));
         let (results, collected) = channel();
@@ -65,7 +68,7 @@ impl<'s, 'a> Pool<'s, 'a> {
         let others = self.others.as_deref().unwrap_or_default();
         let others = &others[..others.len().min(chunks.saturating_sub(1))];
         others.iter().for_each(|other| drop(other.send(Box::new(job.clone()))));
-        job(&mut self.own);
+        job(&mut self.local_worker);
         drop(job);
         let of_thread = |_| collected.recv().expect("no thread of the search panics");
         let mut all: Vec<_> = (0..=others.len()).flat_map(of_thread).collect();
@@ -77,7 +80,7 @@ impl<'s, 'a> Pool<'s, 'a> {
     /// Starts a thread, which ends when the pool is dropped. If the system refuses one, the search goes on with fewer.
     fn spawn(&self) -> Option<Sender<Job<'a>>> {
         let (sender, jobs) = channel::<Job<'a>>();
-        let shared = self.own.shared;
+        let shared = self.local_worker.shared;
         let serve = move || {
             let mut worker = Worker::new(shared);
             jobs.into_iter().for_each(|job| job(&mut worker));

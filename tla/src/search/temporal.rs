@@ -17,7 +17,7 @@ use super::{
     worker::{Cause, Worker},
 };
 use crate::{
-    eval::{EvalResult, Machine, State, Stop, Test, undefined},
+    eval::{EvalResult, Machine, Predicate, State, Stop, undefined},
     expr::{Expr, Name},
     liveness::{self, Fairness, Formula, Graph, Lasso},
     translate::is_temporal,
@@ -43,7 +43,7 @@ enum AtomKind {
 
 /// The code of a worker for each atom, by the address of its expression, with the slots of its bound names.
 #[derive(Default)]
-pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Test)>);
+pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Predicate)>);
 
 /// Turns temporal formulas into formulas over the numbers of tables.
 struct Expansion<'w, 'a> {
@@ -78,7 +78,7 @@ impl<'a> Search<'_, 'a> {
             let failed = |stop| Cause::InCheck(name.clone(), stop);
             let (formula, _) =
                 self.tabulate(std::slice::from_ref(property), &graph, &mut tables).map_err(failed)?;
-            let machine = &mut self.pool.own.evaluator.machine;
+            let machine = &mut self.pool.local_worker.evaluator.machine;
             let lasso =
                 liveness::counterexample(&graph, &tables, &fairness, &formula, machine).map_err(failed)?;
             violated.extend(lasso.map(|it| (name.clone(), it)));
@@ -98,7 +98,7 @@ impl<'a> Search<'_, 'a> {
         tables: &mut Vec<Vec<bool>>,
     ) -> EvalResult<(Formula, Vec<Fairness>)> {
         let first_table = tables.len();
-        let worker = &mut self.pool.own;
+        let worker = &mut self.pool.local_worker;
         let mut expansion =
             Expansion { worker, bindings: Vec::new(), atoms: Vec::new(), first_table, fairness: Vec::new() };
         let conjuncts = formulas.iter().map(|it| expansion.expand(it)).collect::<EvalResult<_>>()?;
@@ -206,10 +206,10 @@ impl Worker<'_> {
             chunk.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
         let mut tables: Vec<Vec<bool>> = Vec::new();
         for Atom { expr, bindings, kind } in atoms {
-            let (slots, test) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
+            let (slots, predicate) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
                     bindings.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
-                (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.test(expr))))
+                (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.compile_predicate(expr))))
             });
             let machine = &mut evaluator.machine;
             for (slot, (_, value)) in slots.iter().zip(bindings) {
@@ -221,14 +221,14 @@ impl Worker<'_> {
                 // For an `EnabledStep`, the previous table is that of its `ENABLED`.
                 let is_enabled = || tables[tables.len() - 1][index];
                 match kind {
-                    AtomKind::State => table.push(test(machine)?),
+                    AtomKind::State => table.push(predicate(machine)?),
                     AtomKind::EnabledStep if !is_enabled() => {
                         table.resize(table.len() + targets.len(), false)
                     }
                     _ => {
                         for target in targets {
                             machine.load_next(Some(target));
-                            table.push(test(machine)?);
+                            table.push(predicate(machine)?);
                         }
                     }
                 }

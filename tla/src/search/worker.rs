@@ -10,7 +10,7 @@ use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 use super::{SharedSearch, temporal::Atoms};
 use crate::{
     Violation,
-    eval::{EvalResult, Evaluator, Machine, Position, Relation, Stop, Test},
+    eval::{EvalResult, Evaluator, Machine, Position, Predicate, Relation, Stop},
     expr::{Expr, Literal, Name},
     store::{Codec, Rows, hash_of, row_bytes},
     translate::NamedFormulas,
@@ -20,7 +20,7 @@ use crate::{
 /// The work for each variable of a successor.
 const VARIABLE_WORK: usize = 2;
 
-type Checks = Vec<(Name, Test)>;
+type Checks = Vec<(Name, Predicate)>;
 
 /// The compiled formulas of a model.
 pub(super) struct Formulas {
@@ -100,7 +100,7 @@ impl<'a> Worker<'a> {
             let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
             let next = compiler.relation(model.spec.next.as_ref().unwrap_or(&never), Position::Top);
             let mut checks = |all: &NamedFormulas| {
-                all.iter().map(|(name, it)| (name.clone(), compiler.test(it))).collect()
+                all.iter().map(|(name, it)| (name.clone(), compiler.compile_predicate(it))).collect()
             };
             Formulas {
                 init,
@@ -265,7 +265,7 @@ impl<'a> Worker<'a> {
             Target::Known(number) => states.get(number as usize),
             Target::New(number) => chunk.new.get(number as usize),
         };
-        for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_kinds) {
+        for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_types) {
             let values = targets.iter().map(|it| self.codec.decode(row(it)[variable])).filter(|it| it != own);
             self.evaluator.machine.comparable(&values.chain([own.clone()]).collect::<Vec<_>>())?;
         }

@@ -117,7 +117,7 @@ impl Walk<'_, '_> {
                 (walk.graph.edges[edge].is_taken, walk.random(action), walk.random(edge as u64))
             };
             let Some(planned_edge) =
-                self.candidate_edges(self.at)?.into_iter().min_by_key(|it| rank(self, *it))
+                self.candidate_edges(self.current_node)?.into_iter().min_by_key(|it| rank(self, *it))
             else {
                 break;
             };
@@ -187,15 +187,15 @@ impl Cover {
         let route: Vec<_> =
             iter::successors(self.nodes[node].parent, |&(parent, _)| self.nodes[parent].parent).collect();
         self.follow(walk, &route)?;
-        let has_arrived = walk.at == node;
+        let has_arrived = walk.current_node == node;
         for _ in 0..self.depth {
-            if self.untried(walk, walk.at)?.is_empty() {
-                self.follow(walk, &self.detour(walk.at, route.len() / STEPS_PER_DETOUR_NODE))?;
+            if self.untried(walk, walk.current_node)?.is_empty() {
+                self.follow(walk, &self.detour(walk.current_node, route.len() / STEPS_PER_DETOUR_NODE))?;
             }
             if walk.coverage.steps >= self.max_steps {
                 break;
             }
-            let from = walk.at;
+            let from = walk.current_node;
             let Some(planned_edge) = self.untried(walk, from)?.pop() else { break };
             let matching = self.take(walk, planned_edge)?;
             // A driver that reads the planned target state can steer towards it, so misses count only for one that does not.
@@ -208,7 +208,7 @@ impl Cover {
 
     fn follow(&mut self, walk: &mut Walk<'_, '_>, route: &Route) -> Result<(), Halt> {
         for &(from, planned_edge) in route.iter().rev() {
-            if walk.at != from || walk.coverage.steps >= self.max_steps {
+            if walk.current_node != from || walk.coverage.steps >= self.max_steps {
                 break;
             }
             self.take(walk, planned_edge)?;
@@ -237,10 +237,10 @@ impl Cover {
     }
 
     fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: usize) -> Result<MatchingEdges, Halt> {
-        let from = walk.at;
+        let from = walk.current_node;
         let matching = walk.take(planned_edge)?;
-        self.nodes.resize_with(self.nodes.len().max(walk.at + 1), Node::default);
-        self.note_exit(from, planned_edge, walk.at);
+        self.nodes.resize_with(self.nodes.len().max(walk.current_node + 1), Node::default);
+        self.note_exit(from, planned_edge, walk.current_node);
         self.report_progress(walk);
         Ok(matching)
     }

@@ -1,6 +1,6 @@
 //! The `Driver` trait, which connects the user's code to a model-based test.
 //!
-//! `DriverSubject` applies the action of a planned edge of the model's state graph through the driver, and finds the edges whose target
+//! `DrivenSystem` applies the action of a planned edge of the model's state graph through the driver, and finds the edges whose target
 //! matches the state that the code then shows.
 use std::{
     cell::Cell,
@@ -16,7 +16,7 @@ use super::{
     step::variable,
     walk::{AllowedEdges, Deviation, Halt, MatchingEdges, SystemUnderTest},
 };
-use crate::{expr::Name, json::stands_for};
+use crate::{expr::Name, json::json_matches};
 
 /// Any error of a driver or of the code under test.
 pub type DriverError = Box<dyn std::error::Error>;
@@ -36,7 +36,7 @@ pub trait Driver {
     fn state(&mut self) -> Result<Json, DriverError>;
 }
 
-pub(super) struct DriverSubject<'a, D, F> {
+pub(super) struct DrivenSystem<'a, D, F> {
     /// Creates the driver from the initial state of a path.
     new_driver: F,
     /// The driver of the current path, or `None` before its first step.
@@ -47,9 +47,9 @@ pub(super) struct DriverSubject<'a, D, F> {
     times_observed: Vec<usize>,
 }
 
-impl<'a, D, F> DriverSubject<'a, D, F> {
+impl<'a, D, F> DrivenSystem<'a, D, F> {
     pub(super) fn new(new_driver: F, vars: &'a [Name]) -> Self {
-        DriverSubject { new_driver, driver: None, vars, states_shown: 0, times_observed: vec![0; vars.len()] }
+        DrivenSystem { new_driver, driver: None, vars, states_shown: 0, times_observed: vec![0; vars.len()] }
     }
 
     /// Adds the variables that were not always compared.
@@ -84,7 +84,7 @@ impl<'a, D, F> DriverSubject<'a, D, F> {
     }
 }
 
-impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for DriverSubject<'_, D, F> {
+impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for DrivenSystem<'_, D, F> {
     /// Applies the action of the planned edge, or creates the driver in the first step of a path. Returns the allowed edges whose target
     /// matches the state of the code. If none does, the error has the differences from the closest one.
     fn take(
@@ -103,7 +103,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
             self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
         // `was_read` says which variables of the planned target state the driver has looked at.
         let has_read_target = step.was_read.iter().any(Cell::get);
-        let fits_plan = observed.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
+        let fits_plan = observed.iter().all(|(var, json)| json_matches(json, &step.state[*var]));
         // A new driver is assumed to have the initial values that it read when it was created, even if `state` omits those variables.
         let is_from_initial_state = |var: usize| is_first && fits_plan && step.was_read[var].get();
         let is_known =
@@ -116,7 +116,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         let fits = |edge: &usize| {
             (0..self.vars.len())
                 .all(|var| !is_from_initial_state(var) || graph.value(*edge, var) == step.state[var])
-                && observed.iter().all(|(var, json)| stands_for(json, &graph.value(*edge, *var)))
+                && observed.iter().all(|(var, json)| json_matches(json, &graph.value(*edge, *var)))
         };
         let edges: Vec<_> = allowed_edges().filter(fits).collect();
         if !edges.is_empty() {
@@ -141,7 +141,7 @@ fn differences(graph: &mut Graph<'_>, edge: usize, observed: &[(usize, Json)]) -
     let difference = |(var, json): &(usize, Json)| {
         let value = graph.value(edge, *var);
         let variable = graph.model.spec.vars[*var].to_string();
-        (!stands_for(json, &value)).then(|| Difference {
+        (!json_matches(json, &value)).then(|| Difference {
             variable,
             spec: value.to_string(),
             code: json.clone(),

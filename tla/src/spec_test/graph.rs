@@ -13,7 +13,7 @@ use std::{
 use super::{SpecTest, Step, TestError, naming::Naming};
 use crate::{
     Engine, Module, TlaError,
-    eval::{Budget, EvalResult, Evaluator, Limits, Position, Relation, Stop, Test},
+    eval::{Budget, EvalResult, Evaluator, Limits, Position, Predicate, Relation, Stop},
     expr::Name,
     log::LogQueries,
     store::{Codec, Rows, Store, hash_of, row_bytes},
@@ -52,8 +52,8 @@ pub(super) struct Graph<'a> {
     init: Relation,
     next: Relation,
     /// The compiled formulas of the cfg's `CONSTRAINT` and `ACTION_CONSTRAINT`.
-    constraints: Vec<Test>,
-    action_constraints: Vec<Test>,
+    constraints: Vec<Predicate>,
+    action_constraints: Vec<Predicate>,
     /// Counts memory against its limit, and reports progress.
     budget: Arc<Budget>,
     /// The cfg's file name, for messages.
@@ -77,8 +77,9 @@ impl<'a> Graph<'a> {
         let progress = test.options.progress.map(|(after, on_progress)| (after, on_progress, cfg.clone()));
         let budget = Budget::new(Limits { progress, ..Limits::of_memory(test.options.memory) });
         let mut evaluator = Evaluator::new(model, budget.clone());
-        let mut compile_all =
-            |all: &NamedFormulas| all.iter().map(|(_, test)| evaluator.compile(|it| it.test(test))).collect();
+        let mut compile_all = |all: &NamedFormulas| {
+            all.iter().map(|(_, formula)| evaluator.compile(|it| it.compile_predicate(formula))).collect()
+        };
         let mut graph = Graph {
             model,
             edges: Vec::new(),

@@ -84,7 +84,7 @@ impl Naming {
     /// Returns the call that names this step. An action that the user has listed comes first.
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
         let tlc_choice =
-            step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.dispatchers.contains(&it.action));
+            step.calls.iter().rfind(|it| it.is_top_level).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
         let outermost_alternative = step.calls.iter().find(|it| self.alternatives.contains(&it.action));
         innermost(&self.requested)

@@ -2,7 +2,7 @@
 //!
 //! The test (`Walk`) drives the user's code along edges of a TLA+ model's state graph. An action may have several outcomes, so each
 //! `Move` records both the edge that was planned and the one that the code has `taken`. The test cannot always tell the outcomes apart,
-//! so its position (`at`) is a node: the set of states that the code may be in.
+//! so its position is a node: the set of states that the code may be in.
 //!
 //! The code may have state that the spec lacks, so another route to the same state of the model need not fail. Therefore each candidate
 //! runs on a fresh object. There are three phases, each with a limit of steps:
@@ -149,8 +149,8 @@ impl Walk<'_, '_> {
                         *best = shorter;
                         return Ok(true);
                     }
-                    if routes == Routes::All || seen.insert(self.at) {
-                        level.push((self.at, path));
+                    if routes == Routes::All || seen.insert(self.current_node) {
+                        level.push((self.current_node, path));
                     }
                 }
             }

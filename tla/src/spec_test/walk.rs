@@ -83,7 +83,7 @@ pub(super) struct Walk<'w, 'a> {
     /// The sorted states of each node, by the node's number.
     state_sets: Rows,
     /// The current node.
-    pub(super) at: usize,
+    pub(super) current_node: usize,
     /// The current path, or the last one after its end.
     pub(super) path: Vec<Move>,
     pub(super) coverage: Coverage,
@@ -93,7 +93,15 @@ impl<'w, 'a> Walk<'w, 'a> {
     pub(super) fn new(graph: Graph<'a>, system: &'w mut dyn SystemUnderTest, test: &'w SpecTest) -> Self {
         let mut state_sets = Rows::default();
         state_sets.add(&[START], hash_of(&[START]));
-        Walk { graph, test, system, state_sets, at: ROOT, path: Vec::new(), coverage: Coverage::default() }
+        Walk {
+            graph,
+            test,
+            system,
+            state_sets,
+            current_node: ROOT,
+            path: Vec::new(),
+            coverage: Coverage::default(),
+        }
     }
 
     /// Replays the test's counterexample if it has one, and otherwise runs paths that cover the model's transitions.
@@ -109,7 +117,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         &mut self,
         steps: impl FnOnce(&mut Self) -> Result<T, Halt>,
     ) -> Result<T, Halt> {
-        self.at = ROOT;
+        self.current_node = ROOT;
         self.path.clear();
         self.coverage.paths += 1;
         let result = steps(self);
@@ -141,7 +149,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         edge: usize,
     ) -> Result<Option<Vec<Range<usize>>>, TestError> {
         let mut all = Vec::new();
-        for state in self.state_sets.get(self.at) {
+        for state in self.state_sets.get(self.current_node) {
             self.graph.edges_of(*state)?;
             all.push(self.graph.edges_with_label(*state, self.graph.edges[edge].label));
         }
@@ -170,7 +178,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             states.clear();
         }
         let hash = hash_of(&states);
-        self.at = match self.state_sets.find(&states, hash) {
+        self.current_node = match self.state_sets.find(&states, hash) {
             Some(node) => node,
             None => self
                 .graph

@@ -6,7 +6,7 @@ use super::parse_state;
 use crate::{
     Module, Options, Report, Verdict,
     eval::{Budget, Evaluator, Limits, Position},
-    report::Called,
+    report::ActionCall,
     translate::{Purpose, SpecError, translate, with_a_deep_stack},
 };
 
@@ -31,11 +31,11 @@ pub(super) fn with_calls(module: &Module, mut report: Report) -> Report {
             let [from, to] = [index.checked_sub(1)?, index]
                 .map(|position| parse_state(&model.spec.vars, &trace[position]));
             let steps = evaluator.steps(next_state_relation.as_ref()?, &from?).ok()?;
-            let has_tlc_name = |call: &&Called| Some(&call.name) == trace[index].action.as_ref();
+            let has_tlc_name = |call: &&ActionCall| Some(&call.name) == trace[index].action.as_ref();
             let steps_to_target = steps.iter().filter(|step| Some(&step.state) == to.as_ref());
             // Several steps may lead to the same state, so one through the action that TLC names is preferred.
             let calls = steps_to_target
-                .map(|step| Called::all(&model, step))
+                .map(|step| ActionCall::all(&model, step))
                 .min_by_key(|calls| !calls.iter().any(|call| has_tlc_name(&call)))?;
             if let Some(call) = calls.iter().find(has_tlc_name).filter(|call| call.arguments.is_some()) {
                 report.arguments[index].clone_from(&call.arguments);

@@ -5,12 +5,12 @@
 //! /\ x = 1
 //! /\ y = {}
 //! ```
-use crate::Moment;
+use crate::TraceState;
 
 /// Returns the state, and the arguments of its action if TLC printed them.
 ///
 /// An action without a list may still have arguments: TLC 2.15 prints none, and later versions omit them if one depends on the state.
-pub(super) fn read(text: &str) -> (Moment, Option<Vec<String>>) {
+pub(super) fn read(text: &str) -> (TraceState, Option<Vec<String>>) {
     // A line of the label ends with `>` inside an argument only if it closes a tuple.
     let ends_label = |line: &str| line.trim_end().ends_with('>') && !line.trim_end().ends_with(">>");
     let lines: Vec<_> = text.lines().collect();
@@ -21,7 +21,8 @@ pub(super) fn read(text: &str) -> (Moment, Option<Vec<String>>) {
     // The label of the first state may name the initial predicate, which is not an action.
     let label = head.split_once(": <").filter(|(number, _)| *number != "1").map(|(_, label)| label);
     let (action, rest) = label.and_then(|it| Some(it.split_at(it.find(['(', ' ', '>'])?))).unzip();
-    let trace_state = Moment { action: action.map(str::to_owned), state: variables(&conjuncts.join("\n")) };
+    let trace_state =
+        TraceState { action: action.map(str::to_owned), state: variables(&conjuncts.join("\n")) };
     (trace_state, rest.and_then(arguments))
 }
 
@@ -95,7 +96,7 @@ mod tests {
             let (trace_state, arguments) = read(&format!("2: <Send{list} {PLACE}>\nx = 1\n"));
             assert_eq!(
                 trace_state,
-                Moment { action: Some("Send".into()), state: vec![("x".into(), "1".into())] }
+                TraceState { action: Some("Send".into()), state: vec![("x".into(), "1".into())] }
             );
             assert_eq!(arguments, expected.map(|all| all.iter().map(|it| it.to_string()).collect()));
         };

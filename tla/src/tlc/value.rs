@@ -1,5 +1,5 @@
-//! Parses a TLA+ value, or a state of a counterexample (`Moment`), as TLC or the built-in engine prints it.
-use crate::{Moment, eval::State, expr::Name, value::Value};
+//! Parses a TLA+ value, or a state of a counterexample (`TraceState`), as TLC or the built-in engine prints it.
+use crate::{TraceState, eval::State, expr::Name, value::Value};
 
 /// These limits keep the stack and the memory small, whatever the text.
 const MAX_DEPTH: usize = 200;
@@ -12,7 +12,7 @@ pub(crate) fn parse_value(text: &str) -> Option<Value> {
 }
 
 /// Returns the values of these variables, which TLC prints in an order of its own.
-pub(crate) fn parse_state(vars: &[Name], trace_state: &Moment) -> Option<State> {
+pub(crate) fn parse_state(vars: &[Name], trace_state: &TraceState) -> Option<State> {
     vars.iter().map(|name| parse_value(&trace_state.state.iter().find(|it| *it.0 == **name)?.1)).collect()
 }
 

@@ -1,30 +1,30 @@
 //! Lowers the syntax that binds names to the evaluator's expressions: quantifiers, `CHOOSE`, set and function constructors, and `EXCEPT`.
 //! Records are lowered here too.
 //!
-//! Most methods return `Lowered`: an expression with its inferred type (`Kind`). `kinds.unknown()` makes a type variable, which `unify`
+//! Most methods return `Lowered`: an expression with its inferred type. `types.unknown()` makes a type variable, which `unify`
 //! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
 use std::sync::Arc;
 
 use super::{
     SpecError,
     build::{binary_op, guarded, int, unary_op},
-    kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     membership::is_symbolic,
     scope::{Meaning, Scope},
     syntax::{Binder, Node},
+    types::Type,
 };
 use crate::expr::{Choice, Expr, ImplicitSet, Literal, Name, Update, Visits};
 
-/// A bound name, its set, and the kind of its values.
-type BoundName = (Arc<str>, Expr, Kind);
+/// A bound name, its set, and the type of its values.
+type BoundName = (Arc<str>, Expr, Type);
 
 impl<'a> Lowering<'a> {
-    /// Translates a node that is a set, and returns the kind of its elements.
+    /// Translates a node that is a set, and returns the type of its elements.
     pub(super) fn lower_set(&mut self, node: &'a Node, cx: Context) -> Lowered {
-        let element = self.kinds.unknown();
-        let kind = self.kinds.set(element);
-        Ok((self.lower_value(node, kind, cx)?, element))
+        let element = self.types.unknown();
+        let ty = self.types.set(element);
+        Ok((self.lower_value(node, ty, cx)?, element))
     }
 
     /// Builds a set whose members can be tested without enumerating it, such as `[a : S]`.
@@ -40,36 +40,36 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Lowered {
         let mut values = Vec::new();
-        let mut kinds = Vec::new();
+        let mut types = Vec::new();
         for (name, node) in fields {
-            let (value, kind) = if is_set { self.lower_set(node, cx)? } else { self.lower_any(node, cx)? };
+            let (value, ty) = if is_set { self.lower_set(node, cx)? } else { self.lower_any(node, cx)? };
             values.push((Name::from(&**name), value));
-            kinds.push((Literal::Str(Name::from(&**name)), kind));
+            types.push((Literal::Str(Name::from(&**name)), ty));
         }
-        let kind = self.kinds.fields(Kind::TEXT, kinds);
+        let ty = self.types.fields(Type::TEXT, types);
         Ok(if is_set {
-            (self.implicit(ImplicitSet::Records(values)), self.kinds.set(kind))
+            (self.implicit(ImplicitSet::Records(values)), self.types.set(ty))
         } else {
-            (Expr::RecordLit(values), kind)
+            (Expr::RecordLit(values), ty)
         })
     }
 
-    /// Translates a value without requiring a certain kind.
+    /// Translates a value without requiring a certain type.
     pub(super) fn lower_any(&mut self, node: &'a Node, cx: Context) -> Lowered {
-        self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.kind))
+        self.lower(node, cx.with(Role::Value)).map(|term| (term.expr, term.ty))
     }
 
     /// Translates the `k` of `f[k]`, given the type of `f`. Returns it with the type of `f[k]`.
-    pub(super) fn lower_key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
-        let (key, kind) = self.lower_any(node, cx)?;
-        let value = self.kinds.unknown();
-        let expected_kind = match &key {
+    pub(super) fn lower_key(&mut self, function: Type, node: &'a Node, cx: Context) -> Lowered {
+        let (key, ty) = self.lower_any(node, cx)?;
+        let value = self.types.unknown();
+        let expected_type = match &key {
             Expr::Lit(literal @ (Literal::Int(_) | Literal::Str(_))) => {
-                self.kinds.fields(kind, [(literal.clone(), value)])
+                self.types.fields(ty, [(literal.clone(), value)])
             }
-            _ => self.kinds.function(kind, value),
+            _ => self.types.function(ty, value),
         };
-        self.unify(function, expected_kind);
+        self.unify(function, expected_type);
         Ok((key, value))
     }
 
@@ -79,23 +79,23 @@ impl<'a> Lowering<'a> {
         updates: &'a [(Vec<Node>, Node)],
         cx: Context,
     ) -> Lowered {
-        let (function, function_kind) = self.lower_any(function, cx)?;
+        let (function, function_type) = self.lower_any(function, cx)?;
         let mut all = Vec::new();
         for (path, value) in updates {
             let mut keys = Vec::new();
-            let mut kind = function_kind;
+            let mut ty = function_type;
             for node in path {
-                let (key, inner) = self.lower_key(kind, node, cx)?;
+                let (key, inner) = self.lower_key(ty, node, cx)?;
                 keys.push(key);
-                kind = inner;
+                ty = inner;
             }
             // `@` gets a name of its own, because it may be passed to a definition that has another EXCEPT.
             let old = self.fresh("@");
-            let term = Term { expr: Expr::Var(old.clone()), kind, level: Level::Constant };
+            let term = Term { expr: Expr::Var(old.clone()), ty, level: Level::Constant };
             let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
-            all.push(Update { path: keys, old, new: self.lower_value(value, kind, cx.within(scope))? });
+            all.push(Update { path: keys, old, new: self.lower_value(value, ty, cx.within(scope))? });
         }
-        Ok((Expr::Except(function.into(), all), function_kind))
+        Ok((Expr::Except(function.into(), all), function_type))
     }
 
     /// Translates a form that binds names. `form` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
@@ -109,18 +109,18 @@ impl<'a> Lowering<'a> {
         if form == "function" {
             let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
             let (body, value) = self.lower_any(body, cx.within(scope))?;
-            return Ok((Expr::FnDef(name, domain.into(), body.into()), self.kinds.function(key, value)));
+            return Ok((Expr::FnDef(name, domain.into(), body.into()), self.types.function(key, value)));
         }
         let (mut bound, scope) = self.bind(binders, cx)?;
         let cx = cx.within(scope);
         if form == "map" {
-            let (body, kind) = self.lower_any(body, cx)?;
+            let (body, ty) = self.lower_any(body, cx)?;
             // `{e : x \in S, y \in T}` becomes `UNION {{e : y \in T} : x \in S}`.
             let map = |body: Expr, (name, set, _): BoundName| Expr::SetMap(name, set.into(), body.into());
             let innermost = bound.pop().into_iter().fold(body, map);
             let all =
                 bound.into_iter().rfold(innermost, |inner, it| unary_op(Expr::BigUnion, map(inner, it)));
-            return Ok((all, self.kinds.set(kind)));
+            return Ok((all, self.types.set(ty)));
         }
         if form == r"\A" || form == r"\E" {
             // `self.level` is the highest TLA+ level among the parts that are translated so far.
@@ -138,7 +138,7 @@ impl<'a> Lowering<'a> {
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
             // deciding one. A bundled line is from a spec of this crate, which TLC is known to evaluate without an error.
             let order_may_differ = (is_enabling_condition || is_value)
-                && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
+                && !bound.iter().all(|(.., ty)| self.types.is(*ty, Type::NUMBER))
                 && !self.is_bundled_line();
             // A strict quantifier may go on after its result is known, to find the errors that TLC would meet.
             let quantify = |body: Expr, (name, set, _): BoundName| {
@@ -152,39 +152,39 @@ impl<'a> Lowering<'a> {
                     quantifier
                 }
             };
-            return Ok((bound.into_iter().rfold(body, quantify), Kind::BOOLEAN));
+            return Ok((bound.into_iter().rfold(body, quantify), Type::BOOLEAN));
         }
-        let Some((name, set, kind)) = bound.pop().filter(|_| bound.is_empty()) else {
+        let Some((name, set, ty)) = bound.pop().filter(|_| bound.is_empty()) else {
             return Err(self.at.unsupported("several bound names where one is needed"));
         };
-        let condition = self.lower_value(body, Kind::BOOLEAN, cx)?;
+        let condition = self.lower_value(body, Type::BOOLEAN, cx)?;
         if form == "filter" {
-            return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.kinds.set(kind)));
+            return Ok((Expr::SetFilter(name, set.into(), condition.into()), self.types.set(ty)));
         }
         // `CHOOSE` must normally pick the same candidate as TLC. Synod's own specs for trace validation are free to pick any: they do not
         // depend on the choice, and TLC's order of a trace's strings is unknown.
         let is_free = !self.purpose.is_model_check() && self.is_bundled_line();
-        Ok((Expr::Choose(Choice { at: self.at.clone(), name, set, condition, is_free }.into()), kind))
+        Ok((Expr::Choose(Choice { at: self.at.clone(), name, set, condition, is_free }.into()), ty))
     }
 
-    /// Turns the binders of a function into one, which ranges over tuples if there are several. Returns its name, its set, the kind of
+    /// Turns the binders of a function into one, which ranges over tuples if there are several. Returns its name, its set, the type of
     /// its values, and the scope of the body.
     pub(super) fn as_one_binder(
         &mut self,
         binders: &'a [Binder],
         cx: Context,
-    ) -> Result<(Arc<str>, Expr, Kind, Scope), SpecError> {
+    ) -> Result<(Arc<str>, Expr, Type, Scope), SpecError> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
         let key_tuple = self.fresh("key");
         let part = |index: usize| binary_op(Expr::FnApp, Expr::Var(key_tuple.clone()), int(index as i64 + 1));
         let (mut bound, scope) =
             self.bind_to(binders, cx, &|index, name| if count == 1 { name } else { part(index) })?;
         if count == 1 {
-            let (name, set, kind) = bound.remove(0);
-            return Ok((name, set, kind, scope));
+            let (name, set, ty) = bound.remove(0);
+            return Ok((name, set, ty, scope));
         }
-        let (sets, kinds): (Vec<_>, Vec<_>) = bound.into_iter().map(|(_, set, kind)| (set, kind)).unzip();
-        Ok((key_tuple.clone(), self.implicit(ImplicitSet::Tuples(sets)), self.kinds.tuple(&kinds), scope))
+        let (sets, types): (Vec<_>, Vec<_>) = bound.into_iter().map(|(_, set, ty)| (set, ty)).unzip();
+        Ok((key_tuple.clone(), self.implicit(ImplicitSet::Tuples(sets)), self.types.tuple(&types), scope))
     }
 
     fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<BoundName>, Scope), SpecError> {
@@ -206,9 +206,9 @@ impl<'a> Lowering<'a> {
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
-                let (mut set, kind) = self.bounding_set(&name, set, cx)?;
+                let (mut set, ty) = self.bounding_set(&name, set, cx)?;
                 let member = value(bound.len(), Expr::Var(name.clone()));
-                let mut parts = vec![(member.clone(), kind)];
+                let mut parts = vec![(member.clone(), ty)];
                 if *is_tuple {
                     let has_right_length =
                         |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
@@ -222,21 +222,21 @@ impl<'a> Lowering<'a> {
                     }
                     let tuple = guarded(has_right_length(member.clone()), member, &length_error);
                     let part = |index: usize| {
-                        (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
+                        (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.types.unknown())
                     };
                     parts = (1..=group.len()).map(part).collect();
-                    let expected_kind =
-                        self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());
-                    self.unify(kind, expected_kind);
+                    let expected_type =
+                        self.types.tuple(&parts.iter().map(|(_, ty)| *ty).collect::<Vec<_>>());
+                    self.unify(ty, expected_type);
                 }
-                for (name, (expr, kind)) in group.iter().zip(parts) {
+                for (name, (expr, ty)) in group.iter().zip(parts) {
                     scope = self.names.bind(
                         scope,
                         name,
-                        Meaning::Bound(Term { expr, kind, level: Level::Constant }, None),
+                        Meaning::Bound(Term { expr, ty, level: Level::Constant }, None),
                     );
                 }
-                bound.push((name, set, kind));
+                bound.push((name, set, ty));
             }
         }
         Ok((bound, scope))

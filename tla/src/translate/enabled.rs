@@ -98,9 +98,9 @@ impl<'a> Lowering<'a> {
             return Err(self.passed_action_error());
         }
         // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
-        let (_, kind) = self.call(substitute, &[], Context { is_primed: false, ..cx })?;
+        let (_, ty) = self.call(substitute, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
-        Ok((Expr::Prime(Name::from(format!("{name}${symbol}"))), kind))
+        Ok((Expr::Prime(Name::from(format!("{name}${symbol}"))), ty))
     }
 
     /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there

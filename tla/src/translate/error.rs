@@ -26,29 +26,29 @@ pub(crate) struct SpecError {
     pub(crate) at: Location,
     /// A sentence for a mistake, and otherwise the name of a construct.
     pub(crate) what: String,
-    pub(crate) is_mistake: bool,
+    pub(crate) is_invalid: bool,
 }
 
 impl Location {
     pub(crate) fn unsupported(&self, construct: impl Into<String>) -> SpecError {
-        SpecError { at: self.clone(), what: construct.into(), is_mistake: false }
+        SpecError { at: self.clone(), what: construct.into(), is_invalid: false }
     }
 
     /// Reports what TLC rejects too.
     pub(crate) fn invalid(&self, sentence: impl Into<String>) -> SpecError {
-        SpecError { at: self.clone(), what: sentence.into(), is_mistake: true }
+        SpecError { at: self.clone(), what: sentence.into(), is_invalid: true }
     }
 }
 
 impl SpecError {
     pub(crate) fn refusal(&self) -> Refusal {
-        let construct = if self.is_mistake { format!("this: {}", self.what) } else { self.what.clone() };
+        let construct = if self.is_invalid { format!("this: {}", self.what) } else { self.what.clone() };
         Refusal { file: self.at.file.to_string(), line: self.at.line, construct }
     }
 
     /// `no_tlc` says why TLC could not take over, if it was tried.
     pub(crate) fn error(self, no_tlc: Option<String>) -> TlaError {
-        match self.is_mistake {
+        match self.is_invalid {
             true => TlaError::BadModule {
                 path: format!("{}:{}", self.at.file, self.at.line).into(),
                 why: self.what,

@@ -9,7 +9,7 @@
 //! ```
 //!
 //! A name resolves to a symbol: an index into `names.symbols`, whose `Meaning` says what to put in its place. An argument gets a symbol
-//! too, and is lowered where it is used. Types (`Kind`) are inferred by unification.
+//! too, and is lowered where it is used. Types are inferred by unification.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -21,11 +21,11 @@ use super::{
     build::{and, binary_op, int, non_assigning},
     config::Replacement,
     enabled::EnabledScope,
-    kinds::{Kind, Kinds},
     recursion::Recursion,
     scope::{Meaning, Scope, SymbolTable},
     sharing::Usage,
     syntax::{Definition, Form, Node, Parameter, Unit},
+    types::{Type, TypeTable},
 };
 use crate::{
     expr::{Expr, Literal, Name},
@@ -74,11 +74,11 @@ impl Context {
 #[derive(Clone)]
 pub(super) struct Term {
     pub(super) expr: Expr,
-    pub(super) kind: Kind,
+    pub(super) ty: Type,
     pub(super) level: Level,
 }
 
-pub(super) type Lowered = Result<(Expr, Kind), SpecError>;
+pub(super) type Lowered = Result<(Expr, Type), SpecError>;
 
 /// The limits of inlining: the number of nodes, and the depth.
 const MAX_NODES: usize = 400_000;
@@ -87,9 +87,9 @@ const MAX_DEPTH: usize = 1_000;
 /// The state of lowering one model. This file handles names and calls, and its siblings add the methods for the other syntax.
 pub(super) struct Lowering<'a> {
     pub(super) names: SymbolTable<'a>,
-    pub(super) kinds: Kinds,
-    /// Whether values of different kinds may meet, so that each comparison must be checked at run time.
-    pub(super) mixes_kinds: bool,
+    pub(super) types: TypeTable,
+    /// Whether values of different types may meet, so that each comparison must be checked at run time.
+    pub(super) mixes_types: bool,
     /// The order in which TLC sorts strings and model values.
     pub(super) ranks: Ranks,
     /// Says what the translation is for, such as a model check or the validation of a log.
@@ -105,14 +105,14 @@ pub(super) struct Lowering<'a> {
     pub(super) used_by_actions: BTreeSet<&'a str>,
     is_in_action: bool,
     /// The bodies of the definitions with primes that have been used so far.
-    pub(super) primed_bodies: BTreeSet<*const Node>,
+    pub(super) used_action_bodies: BTreeSet<*const Node>,
     /// The number of symbols that the modules have. Later ones are arguments, bound names and `LET` definitions.
     pub(super) module_symbols: usize,
     /// The scope of the root module, in which the names of the cfg are resolved.
     root: Scope,
     /// The symbols that the cfg gives a value (`=`) or another definition (`<-`).
     replacements: Vec<(usize, &'a Replacement)>,
-    variable_kinds: BTreeMap<&'a str, Kind>,
+    variable_types: BTreeMap<&'a str, Type>,
     /// The recursive definitions whose bodies are being lowered.
     pub(super) recursions: Vec<Recursion>,
     /// Caches the lowered form of each argument and `LET` definition in scope, by symbol. A primed and an unprimed `Usage` differ.
@@ -135,8 +135,8 @@ impl<'a> Lowering<'a> {
         Lowering {
             module_symbols: names.symbols.len(),
             names,
-            kinds: Kinds::new(),
-            mixes_kinds: false,
+            types: TypeTable::new(),
+            mixes_types: false,
             ranks: Ranks::default(),
             purpose,
             at,
@@ -144,11 +144,11 @@ impl<'a> Lowering<'a> {
             actions: Vec::new(),
             bounds: BTreeMap::new(),
             used_by_actions: BTreeSet::new(),
-            primed_bodies: BTreeSet::new(),
+            used_action_bodies: BTreeSet::new(),
             is_in_action: false,
             root,
             replacements,
-            variable_kinds: BTreeMap::new(),
+            variable_types: BTreeMap::new(),
             recursions: Vec::new(),
             shared: BTreeMap::new(),
             bundled_lines: BTreeMap::new(),
@@ -167,9 +167,9 @@ impl<'a> Lowering<'a> {
         let outer_at = mem::replace(&mut self.at, &node.at);
         let was_in_action = self.is_in_action;
         self.is_in_action |= cx.role == Role::Next;
-        let (expr, kind) = match &node.form {
-            Form::Number(number) => (int(*number), Kind::NUMBER),
-            Form::Text(text) => (Expr::Lit(Literal::Str(Name::from(&**text))), Kind::TEXT),
+        let (expr, ty) = match &node.form {
+            Form::Number(number) => (int(*number), Type::NUMBER),
+            Form::Text(text) => (Expr::Lit(Literal::Str(Name::from(&**text))), Type::TEXT),
             Form::Call(path, arguments) => {
                 let symbol = self.names.resolve(&node.at, cx.scope, path)?;
                 let first_new_symbol = self.names.symbols.len();
@@ -196,19 +196,19 @@ impl<'a> Lowering<'a> {
             Form::Lambda(..) => return Err(self.at.unsupported("a LAMBDA where a value is needed")),
         };
         // For some purposes, a condition keeps its source text, so that an error can quote it.
-        let expr = self.quoted(node, expr, kind, cx);
+        let expr = self.quoted(node, expr, ty, cx);
         let level = self.level;
         self.is_in_action = was_in_action;
         self.level = level.max(outer_level);
         self.at = outer_at;
         self.depth -= 1;
-        Ok(Term { expr, kind, level })
+        Ok(Term { expr, ty, level })
     }
 
-    /// Translates a node that is evaluated to a value of this kind.
-    pub(super) fn lower_value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, SpecError> {
+    /// Translates a node that is evaluated to a value of this type.
+    pub(super) fn lower_value(&mut self, node: &'a Node, ty: Type, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
-        self.unify(term.kind, kind);
+        self.unify(term.ty, ty);
         Ok(term.expr)
     }
 
@@ -216,7 +216,7 @@ impl<'a> Lowering<'a> {
     pub(super) fn call(&mut self, symbol: usize, arguments: &[usize], cx: Context) -> Lowered {
         if let Some(replacement) = self.cfg_override(symbol)? {
             return match replacement {
-                Replacement::Value(value) => Ok((Expr::Lit(value.clone()), self.kind_of(value)?)),
+                Replacement::Value(value) => Ok((Expr::Lit(value.clone()), self.type_of(value)?)),
                 Replacement::Definition(name) => {
                     self.call(self.names.find(self.at, self.root, name)?, arguments, cx)
                 }
@@ -225,7 +225,7 @@ impl<'a> Lowering<'a> {
         if let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning {
             self.used_by_actions.extend(self.is_in_action.then_some(&*definition.name));
             if self.names.symbols[symbol].level_info.level == Level::Action {
-                self.primed_bodies.insert(&definition.body);
+                self.used_action_bodies.insert(&definition.body);
             }
         }
         let cx = self.context_for_symbol(symbol, cx);
@@ -234,15 +234,15 @@ impl<'a> Lowering<'a> {
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
                 self.check_primed_root_variable(cx)?;
-                let kind = *self.variable_kinds.entry(name).or_insert_with(|| self.kinds.unknown());
+                let ty = *self.variable_types.entry(name).or_insert_with(|| self.types.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
                 Ok((
                     if cx.is_primed { Expr::Prime(Name::from(name)) } else { Expr::Var(Name::from(name)) },
-                    kind,
+                    ty,
                 ))
             }
             // A constant without a value in the cfg gets one at run time, when a recorded trace is validated.
-            Meaning::Constant(name) => Ok((Expr::Var(Name::from(name)), self.kinds.unknown())),
+            Meaning::Constant(name) => Ok((Expr::Var(Name::from(name)), self.types.unknown())),
             Meaning::Standard(name) => self.lower_standard(name, arguments, cx),
             // This name holds a value that was computed in one state, so a prime cannot be pushed into it.
             Meaning::Bound(_, Some(is_primed)) if is_primed != cx.is_primed => {
@@ -250,7 +250,7 @@ impl<'a> Lowering<'a> {
             }
             Meaning::Bound(term, _) => {
                 self.level = self.level.max(term.level);
-                Ok((term.expr, term.kind))
+                Ok((term.expr, term.ty))
             }
             Meaning::Argument(node, scope) => match &node.form {
                 Form::Lambda(parameters, body) => self.inline(parameters, arguments, body, cx.within(scope)),
@@ -260,14 +260,14 @@ impl<'a> Lowering<'a> {
                 _ => self.lower_shared(symbol, node, cx.within(scope)),
             },
             Meaning::Defined { definition, scope, is_recursive } => {
-                let (expr, kind) = match &definition.body.form {
+                let (expr, ty) = match &definition.body.form {
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
-                        let (name, domain, key_kind, _) = self.as_one_binder(binders, cx.within(scope))?;
-                        let (body, value_kind) =
-                            self.apply_recursive_function(symbol, (Expr::Var(name.clone()), key_kind), cx)?;
+                        let (name, domain, key_type, _) = self.as_one_binder(binders, cx.within(scope))?;
+                        let (body, value_type) =
+                            self.apply_recursive_function(symbol, (Expr::Var(name.clone()), key_type), cx)?;
                         (
                             Expr::FnDef(name, domain.into(), body.into()),
-                            self.kinds.function(key_kind, value_kind),
+                            self.types.function(key_type, value_type),
                         )
                     }
                     _ if is_recursive => self.call_recursive_operator(symbol, definition, arguments, cx)?,
@@ -284,16 +284,13 @@ impl<'a> Lowering<'a> {
                     // TLC computes a constant definition before the search, so it does not branch within one.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
-                        .map(|(expr, kind)| (non_assigning(expr), kind)),
+                        .map(|(expr, ty)| (non_assigning(expr), ty)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
                     Role::Next if self.level == Level::Action || self.purpose.is_log() => {
                         let arguments = self.lower_label_arguments(definition, arguments, cx);
-                        Ok((
-                            self.label(Some(&definition.name), arguments, &definition.body, scope, expr),
-                            kind,
-                        ))
+                        Ok((self.label(Some(&definition.name), arguments, &definition.body, scope, expr), ty))
                     }
-                    _ => Ok((expr, kind)),
+                    _ => Ok((expr, ty)),
                 }
             }
             Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
@@ -314,7 +311,7 @@ impl<'a> Lowering<'a> {
             self.names.link(scope, &parameter.name, *argument)
         };
         let scope = iter::zip(parameters, arguments).fold(cx.scope, bind);
-        self.lower(body, cx.within(scope)).map(|term| (term.expr, term.kind))
+        self.lower(body, cx.within(scope)).map(|term| (term.expr, term.ty))
     }
 
     /// Returns the cfg's replacement for this symbol.
@@ -374,8 +371,8 @@ impl<'a> Lowering<'a> {
                 _ => non_assigning(binary_op(Expr::Eq, after.clone(), before.clone())),
             }
         }
-        let (after, kind) = self.primed(node, cx)?;
-        let before = self.lower_value(node, kind, cx)?;
+        let (after, ty) = self.primed(node, cx)?;
+        let before = self.lower_value(node, ty, cx)?;
         // As a value, a tuple is compared whole, which fails if one of its variables has no next value yet.
         let is_whole = cx.role == Role::Value && self.purpose.is_model_check();
         Ok(if is_whole { non_assigning(binary_op(Expr::Eq, after, before)) } else { equal(&after, &before) })
@@ -385,8 +382,8 @@ impl<'a> Lowering<'a> {
         if cx.is_primed {
             return Err(self.at.unsupported("a prime on a primed expression"));
         }
-        let kind = self.kinds.unknown();
-        Ok((self.lower_value(node, kind, Context { is_primed: true, ..cx })?, kind))
+        let ty = self.types.unknown();
+        Ok((self.lower_value(node, ty, Context { is_primed: true, ..cx })?, ty))
     }
 
     /// Returns whether the current line is from a spec that ships with Synod, or is unchanged in a copy of one. TLC is known to evaluate

@@ -1,7 +1,7 @@
 //! Rewrites `x \in S` by the structure of `S`, so that the evaluator need not build the set: `x \in SUBSET T` becomes `x \subseteq T`.
 //!
 //! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That matters most with
-//! `mixes_kinds`, which says that the model may compare values of different types.
+//! `mixes_types`, which says that the model may compare values of different types.
 use super::{
     build::{after_evaluating, and, binary_op, guarded, int, truth, unary_op},
     lower::Lowering,
@@ -28,7 +28,7 @@ impl Lowering<'_> {
     pub(super) fn eager_parts_of(&self, set: &Expr) -> Vec<Expr> {
         let mut operands = Vec::new();
         if self.purpose.is_model_check() && is_tested_by_parts(set) {
-            collect_eager_parts(set, self.mixes_kinds, &mut operands);
+            collect_eager_parts(set, self.mixes_types, &mut operands);
         }
         operands
     }
@@ -61,11 +61,11 @@ impl Lowering<'_> {
             }
             // TLC looks up each element of an enumerated set in the other set.
             Expr::Intersect(enumerated, other) | Expr::Intersect(other, enumerated)
-                if self.mixes_kinds && is_enumerated_eagerly(&enumerated) =>
+                if self.mixes_types && is_enumerated_eagerly(&enumerated) =>
             {
                 is_in(self.filtered(*enumerated, *other, true))
             }
-            Expr::SetMinus(enumerated, other) if self.mixes_kinds && is_enumerated_eagerly(&enumerated) => {
+            Expr::SetMinus(enumerated, other) if self.mixes_types && is_enumerated_eagerly(&enumerated) => {
                 is_in(self.filtered(*enumerated, *other, false))
             }
             Expr::Intersect(one, other) => and([self.member(element, *one), self.member(element, *other)]),
@@ -118,7 +118,7 @@ impl Lowering<'_> {
                 let shape = has_shape(Shape::Record(fields.iter().map(|(name, _)| name.clone()).collect()));
                 let is_comparable = binary_op(Expr::Or, has_shape(Shape::AnyRecord), has_shape(Shape::Model));
                 let shape = self.shape_test(shape, is_comparable, "a set of records");
-                if self.mixes_kinds {
+                if self.mixes_types {
                     // The ranks are TLC's order of strings, in which it tests the fields.
                     fields.sort_by_key(|(name, _)| self.ranks.get(name));
                     return after_evaluating(vec![shape], self.test_fields_in_tlc_order(element, fields));
@@ -219,13 +219,13 @@ fn is_enumerated_eagerly(base: &Expr) -> bool {
 }
 
 /// Appends to `all` the subexpressions of `set` that TLC evaluates before any test of membership.
-fn collect_eager_parts(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
+fn collect_eager_parts(set: &Expr, mixes_types: bool, all: &mut Vec<Expr>) {
     let parts: Vec<&Expr> = match set {
         Expr::Lit(_) | Expr::Var(_) => return,
         Expr::Shared(..) | Expr::Scope(..) if is_symbolic(set) => vec![set.unshared()],
         // TLC combines two enumerated sets at once, and so compares their elements.
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other)
-            if !(mixes_kinds && is_enumerated_eagerly(set)) =>
+            if !(mixes_types && is_enumerated_eagerly(set)) =>
         {
             vec![one, other]
         }
@@ -243,5 +243,5 @@ fn collect_eager_parts(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
         },
         _ => return all.push(set.clone()),
     };
-    parts.into_iter().for_each(|part| collect_eager_parts(part, mixes_kinds, all));
+    parts.into_iter().for_each(|part| collect_eager_parts(part, mixes_types, all));
 }

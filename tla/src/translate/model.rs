@@ -1,5 +1,5 @@
 //! Builds the `TranslatedModel` from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check. `Lowering`
-//! turns the syntax of each formula into an expression, and infers its type, or kind.
+//! turns the syntax of each formula into an expression, and infers its type.
 //!
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
 use std::{mem, sync::Arc};
@@ -30,7 +30,7 @@ pub(super) fn translate(
     let model = translate_once(modules, root, config, purpose, Comparisons::Unchecked)?;
     // This engine ignores `SYMMETRY` and `VIEW`, so it cannot check the comparisons that TLC makes for them.
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
-        _ if !model.mixes_kinds => Ok(model),
+        _ if !model.mixes_types => Ok(model),
         Some((section, node)) => Err(node
             .at
             .unsupported(format!("a {section} with values of mixed kinds, which TLC may fail to compare"))),
@@ -39,7 +39,7 @@ pub(super) fn translate(
     }
 }
 
-/// Translates the model in one pass. The result has `mixes_kinds` set if values of different types may be compared.
+/// Translates the model in one pass. The result has `mixes_types` set if values of different types may be compared.
 fn translate_once(
     modules: &Modules,
     root: &Module,
@@ -50,7 +50,7 @@ fn translate_once(
     let (names, scope) = SymbolTable::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
-    lowering.mixes_kinds = matches!(comparisons, Comparisons::Checked);
+    lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
     // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
     let cx = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
@@ -83,9 +83,10 @@ fn translate_once(
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
     // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
     // together.
-    let spec_actions = mem::take(&mut lowering.primed_bodies);
+    let spec_actions = mem::take(&mut lowering.used_action_bodies);
     let name_if_it_shares_an_action = |lowering: &mut Lowering<'_>, node| {
-        (!mem::take(&mut lowering.primed_bodies).is_disjoint(&spec_actions)).then(|| name_of(node).into())
+        (!mem::take(&mut lowering.used_action_bodies).is_disjoint(&spec_actions))
+            .then(|| name_of(node).into())
     };
     for node in &config.invariants {
         let name = name_of(node);
@@ -116,7 +117,7 @@ fn translate_once(
         });
     }
     for node in &config.properties {
-        lowering.primed_bodies.clear();
+        lowering.used_action_bodies.clear();
         let formula = lowering.formula(node, cx)?;
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         if !is_supported_property(&formula) {
@@ -131,11 +132,11 @@ fn translate_once(
         add_property(&mut model.spec, name_of(node).into(), formula);
     }
     // Trace validation asks for further definitions by name.
-    if let Purpose::Trace { wanted, .. } = purpose {
-        for name in wanted {
+    if let Purpose::Trace { extra_definitions, .. } = purpose {
+        for name in extra_definitions {
             let Some(symbol) = lowering.names.lookup(scope, name) else { continue };
             let (body, _) = lowering.call(symbol, &[], cx.with(Role::Next))?;
-            model.wanted.insert((*name).into(), body);
+            model.extra_definitions.insert((*name).into(), body);
         }
     }
     let skipped = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
@@ -168,7 +169,7 @@ fn translate_once(
             }
         }
     }
-    Ok(TranslatedModel { mixes_kinds: lowering.mixes_kinds, ranks: lowering.ranks, ..model })
+    Ok(TranslatedModel { mixes_types: lowering.mixes_types, ranks: lowering.ranks, ..model })
 }
 
 const UNSUPPORTED_SPECIFICATION: &str =
@@ -197,8 +198,11 @@ fn replacements<'a>(
     purpose: Purpose<'_>,
 ) -> Result<Vec<(usize, &'a Replacement)>, SpecError> {
     // Trace validation supplies these constants itself.
-    let given = if let Purpose::Trace { given, .. } = purpose { given } else { &[] };
-    let is_set = |name: &str| given.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name);
+    let supplied_constants =
+        if let Purpose::Trace { supplied_constants, .. } = purpose { supplied_constants } else { &[] };
+    let is_set = |name: &str| {
+        supplied_constants.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name)
+    };
     if let Some((at, name)) = names.constants.iter().find(|(_, name)| !is_set(name)) {
         let undeclared = config.constants.iter().filter(|(_, it, _)| names.lookup(scope, it).is_none());
         let misspelled = undeclared
@@ -212,7 +216,9 @@ fn replacements<'a>(
         });
     }
     let mut all = Vec::new();
-    for (at, name, replacement) in config.constants.iter().filter(|(_, name, _)| !given.contains(&&**name)) {
+    for (at, name, replacement) in
+        config.constants.iter().filter(|(_, name, _)| !supplied_constants.contains(&&**name))
+    {
         let arities = match replacement {
             Replacement::Value(_) if names.lookup(scope, name).is_none() => continue,
             Replacement::Value(_) => &[][..],

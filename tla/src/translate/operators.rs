@@ -1,4 +1,4 @@
-//! Lowers the operators of TLA+ and of its standard modules from syntax nodes to `Expr`s, and infers their types (`Kind`) by unification.
+//! Lowers the operators of TLA+ and of its standard modules from syntax nodes to `Expr`s, and infers their types by unification.
 //! An operator that the engine does not support is refused.
 //!
 //! The result depends on the formula's `Role`. In `Next`, `x' = 1` assigns to `x'`. In a `Value`, such as the condition of an `IF`, the
@@ -12,10 +12,10 @@ use super::{
     build::{
         after_evaluating, and, applied, binary_op, guarded, if_else, int, non_assigning, truth, unary_op,
     },
-    kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
     syntax::Node,
+    types::Type,
 };
 use crate::expr::{Expr, ImplicitSet, Literal, Shape};
 
@@ -25,7 +25,7 @@ impl<'a> Lowering<'a> {
     /// Translates a formula that keeps the role of the formula around it.
     pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx)?;
-        self.unify(term.kind, Kind::BOOLEAN);
+        self.unify(term.ty, Type::BOOLEAN);
         Ok(term.expr)
     }
 
@@ -38,68 +38,68 @@ impl<'a> Lowering<'a> {
     /// Translates a construct of the language itself. `operator` is its keyword, symbol or opening bracket.
     pub(super) fn lower_builtin(&mut self, operator: &str, operands: &'a [Node], cx: Context) -> Lowered {
         match (operator, operands) {
-            ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.kind)),
+            ("(", [inner]) => self.lower(inner, cx).map(|term| (term.expr, term.ty)),
             // A label, as in `Name:: formula`, does not change the value.
             ("::", [inner]) => match self.lower(inner, cx)? {
-                Term { expr, kind, level: Level::Constant | Level::State } => Ok((expr, kind)),
+                Term { expr, ty, level: Level::Constant | Level::State } => Ok((expr, ty)),
                 _ => Err(self.at.unsupported("a label on an action or a temporal formula")),
             },
             ("'", [inner]) => self.primed(inner, cx),
             ("IF", [condition, then, otherwise]) => {
-                let condition = self.lower_value(condition, Kind::BOOLEAN, cx)?;
+                let condition = self.lower_value(condition, Type::BOOLEAN, cx)?;
                 let then = self.lower(then, cx)?;
                 let otherwise = self.lower(otherwise, cx)?;
-                self.unify(then.kind, otherwise.kind);
+                self.unify(then.ty, otherwise.ty);
                 // The liveness checker has no `IF`, so this becomes `(c /\ then) \/ (~c /\ otherwise)`.
                 if cx.role == Role::Value && self.level == Level::Temporal {
                     let negation = unary_op(Expr::Not, condition.clone());
                     return Ok((
                         binary_op(Expr::Or, and([condition, then.expr]), and([negation, otherwise.expr])),
-                        then.kind,
+                        then.ty,
                     ));
                 }
-                Ok((if_else(condition, then.expr, otherwise.expr), then.kind))
+                Ok((if_else(condition, then.expr, otherwise.expr), then.ty))
             }
             ("CASE", _) => {
-                let kind = self.kinds.unknown();
+                let ty = self.types.unknown();
                 let mut arms = Vec::new();
                 for arm in operands.chunks(2) {
                     let guard = if let [guard, _] = arm {
-                        self.lower_value(guard, Kind::BOOLEAN, cx)?
+                        self.lower_value(guard, Type::BOOLEAN, cx)?
                     } else {
                         truth(true)
                     };
                     let term = self.lower(&arm[arm.len() - 1], cx)?;
-                    self.unify(term.kind, kind);
+                    self.unify(term.ty, ty);
                     arms.push((guard, term.expr));
                 }
                 let no_arm = self.at.invalid("this CASE has no true arm; add one, or `OTHER -> …`");
                 arms.push((truth(true), Expr::Fail(no_arm.into())));
-                Ok((Expr::Case(arms), kind))
+                Ok((Expr::Case(arms), ty))
             }
             ("{", _) => {
-                let kind = self.kinds.unknown();
+                let ty = self.types.unknown();
                 let items =
-                    operands.iter().map(|it| self.lower_value(it, kind, cx)).collect::<Result<_, _>>()?;
-                Ok((Expr::SetEnum(items), self.kinds.set(kind)))
+                    operands.iter().map(|it| self.lower_value(it, ty, cx)).collect::<Result<_, _>>()?;
+                Ok((Expr::SetEnum(items), self.types.set(ty)))
             }
             ("<<", _) => {
-                let (items, kinds): (_, Vec<_>) =
+                let (items, types): (_, Vec<_>) =
                     operands.iter().map(|it| self.lower_any(it, cx)).collect::<Result<_, _>>()?;
-                Ok((Expr::TupleLit(items), self.kinds.tuple(&kinds)))
+                Ok((Expr::TupleLit(items), self.types.tuple(&types)))
             }
             (r"\X", _) => {
-                let (sets, kinds): (_, Vec<_>) =
+                let (sets, types): (_, Vec<_>) =
                     operands.iter().map(|it| self.lower_set(it, cx)).collect::<Result<_, _>>()?;
-                let tuple = self.kinds.tuple(&kinds);
-                Ok((self.implicit(ImplicitSet::Tuples(sets)), self.kinds.set(tuple)))
+                let tuple = self.types.tuple(&types);
+                Ok((self.implicit(ImplicitSet::Tuples(sets)), self.types.set(tuple)))
             }
             // This is the set of functions `[S -> T]`.
             ("->", [keys, values]) => {
                 let (keys, key) = self.lower_set(keys, cx)?;
                 let (values, value) = self.lower_set(values, cx)?;
-                let function = self.kinds.function(key, value);
-                Ok((self.implicit(ImplicitSet::Functions(keys, values)), self.kinds.set(function)))
+                let function = self.types.function(key, value);
+                Ok((self.implicit(ImplicitSet::Functions(keys, values)), self.types.set(function)))
             }
             (r"\cup" | r"\cap" | r"\", [one, other]) => {
                 let constructor: Binary = match operator {
@@ -108,31 +108,31 @@ impl<'a> Lowering<'a> {
                     _ => Expr::SetMinus,
                 };
                 let (one, element) = self.lower_set(one, cx)?;
-                let kind = self.kinds.set(element);
-                Ok((binary_op(constructor, one, self.lower_value(other, kind, cx)?), kind))
+                let ty = self.types.set(element);
+                Ok((binary_op(constructor, one, self.lower_value(other, ty, cx)?), ty))
             }
             ("SUBSET", [base]) => {
                 let (base, element) = self.lower_set(base, cx)?;
-                let subset = self.kinds.set(element);
-                Ok((self.implicit(ImplicitSet::Subsets(base)), self.kinds.set(subset)))
+                let subset = self.types.set(element);
+                Ok((self.implicit(ImplicitSet::Subsets(base)), self.types.set(subset)))
             }
             ("UNION", [sets]) => {
                 let (sets, set) = self.lower_set(sets, cx)?;
-                let element = self.kinds.unknown();
-                let kind = self.kinds.set(element);
-                self.unify(set, kind);
-                Ok((unary_op(Expr::BigUnion, sets), kind))
+                let element = self.types.unknown();
+                let ty = self.types.set(element);
+                self.unify(set, ty);
+                Ok((unary_op(Expr::BigUnion, sets), ty))
             }
             ("DOMAIN", [function]) => {
-                let key = self.kinds.unknown();
+                let key = self.types.unknown();
                 // Any function, record or tuple fits this type, because it says nothing about the values.
-                let kind = self.kinds.fields(key, []);
+                let ty = self.types.fields(key, []);
                 // TLC computes the values of a function that is not recursive, also if only its domain is needed.
                 let is_computed =
                     self.purpose.is_model_check() && self.recursive_function(function, cx.scope).is_none();
-                let function = self.lower_value(function, kind, cx)?;
+                let function = self.lower_value(function, ty, cx)?;
                 let function = if is_computed { non_assigning(function) } else { function };
-                Ok((unary_op(Expr::Domain, function), self.kinds.set(key)))
+                Ok((unary_op(Expr::Domain, function), self.types.set(key)))
             }
             // These are `f[key]` and `record.field`.
             ("apply" | ".", [function, key]) => {
@@ -140,11 +140,11 @@ impl<'a> Lowering<'a> {
                     let key = self.lower_any(key, cx)?;
                     return self.apply_recursive_function(symbol, key, cx);
                 }
-                let (function, kind) = self.lower_any(function, cx)?;
-                let (key, kind) = self.lower_key(kind, key, cx)?;
-                Ok((applied(function, key), kind))
+                let (function, ty) = self.lower_any(function, cx)?;
+                let (key, ty) = self.lower_key(ty, key, cx)?;
+                Ok((applied(function, key), ty))
             }
-            _ => Ok((self.lower_boolean(operator, operands, cx)?, Kind::BOOLEAN)),
+            _ => Ok((self.lower_boolean(operator, operands, cx)?, Type::BOOLEAN)),
         }
     }
 
@@ -163,8 +163,8 @@ impl<'a> Lowering<'a> {
                     && (self.purpose.is_model_check() || self.purpose.is_log());
                 let mut items = Vec::new();
                 for node in operands {
-                    let Term { expr, kind, level } = self.lower(node, cx)?;
-                    self.unify(kind, Kind::BOOLEAN);
+                    let Term { expr, ty, level } = self.lower(node, cx)?;
+                    self.unify(ty, Type::BOOLEAN);
                     let is_unnamed = has_labels
                         && level == Level::Action
                         && !has_only_named_alternatives(&expr)
@@ -185,9 +185,9 @@ impl<'a> Lowering<'a> {
                         .unwrap_or(truth(false)),
                 }
             }
-            ("~", [inner]) => unary_op(Expr::Not, self.lower_value(inner, Kind::BOOLEAN, cx)?),
+            ("~", [inner]) => unary_op(Expr::Not, self.lower_value(inner, Type::BOOLEAN, cx)?),
             ("=>", [when, then]) => {
-                let when = self.lower_value(when, Kind::BOOLEAN, cx)?;
+                let when = self.lower_value(when, Type::BOOLEAN, cx)?;
                 let then = self.formula(then, cx)?;
                 if cx.role == Role::Value {
                     binary_op(Expr::Implies, when, then)
@@ -197,13 +197,13 @@ impl<'a> Lowering<'a> {
             }
             ("<=>", [one, other]) => binary_op(
                 Expr::Equiv,
-                self.lower_value(one, Kind::BOOLEAN, cx)?,
-                self.lower_value(other, Kind::BOOLEAN, cx)?,
+                self.lower_value(one, Type::BOOLEAN, cx)?,
+                self.lower_value(other, Type::BOOLEAN, cx)?,
             ),
             ("=" | "#" | r"\in" | r"\notin", [left, right]) => {
-                let (left, kind) = self.lower_any(left, cx)?;
-                let kind = if operator.starts_with('\\') { self.kinds.set(kind) } else { kind };
-                let right = self.lower_value(right, kind, cx)?;
+                let (left, ty) = self.lower_any(left, cx)?;
+                let ty = if operator.starts_with('\\') { self.types.set(ty) } else { ty };
+                let right = self.lower_value(right, ty, cx)?;
                 let assigns = match &left {
                     Expr::Prime(_) => cx.role == Role::Next,
                     Expr::Var(name) => cx.role == Role::Init && self.names.variables.contains(&&**name),
@@ -229,8 +229,8 @@ impl<'a> Lowering<'a> {
             }
             (r"\subseteq", [part, whole]) => {
                 let (part, element) = self.lower_set(part, cx)?;
-                let kind = self.kinds.set(element);
-                let whole = self.lower_value(whole, kind, cx)?;
+                let ty = self.types.set(element);
+                let whole = self.lower_value(whole, ty, cx)?;
                 // TLC evaluates these parts of the set first, so an error in one must show even if the subset test skips it.
                 let eager_parts = self.eager_parts_of(&whole);
                 non_assigning(after_evaluating(eager_parts, self.subset(part, whole)))
@@ -295,62 +295,62 @@ impl<'a> Lowering<'a> {
     /// Translates an operator of a standard module. `arguments` are indices into the symbol table, and `-.` is the unary minus.
     pub(super) fn lower_standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
         let cx = cx.with(Role::Value);
-        let number = Kind::NUMBER;
-        let item = self.kinds.unknown();
-        let key = self.kinds.unknown();
-        let sequence = self.kinds.function(number, item);
-        let set = self.kinds.set(item);
-        let function = self.kinds.function(key, item);
+        let number = Type::NUMBER;
+        let item = self.types.unknown();
+        let key = self.types.unknown();
+        let sequence = self.types.function(number, item);
+        let set = self.types.set(item);
+        let function = self.types.function(key, item);
         // These are the operators' type signatures, in which `item` and `key` are fresh type variables.
-        let (parameters, result): (&[Kind], Kind) = match name {
-            "TRUE" | "FALSE" => return Ok((truth(name == "TRUE"), Kind::BOOLEAN)),
+        let (parameters, result): (&[Type], Type) = match name {
+            "TRUE" | "FALSE" => return Ok((truth(name == "TRUE"), Type::BOOLEAN)),
             "BOOLEAN" => {
-                return Ok((Expr::SetEnum(vec![truth(false), truth(true)]), self.kinds.set(Kind::BOOLEAN)));
+                return Ok((Expr::SetEnum(vec![truth(false), truth(true)]), self.types.set(Type::BOOLEAN)));
             }
-            "Nat" | "Int" => (&[], self.kinds.set(number)),
-            "STRING" => (&[], self.kinds.set(Kind::TEXT)),
+            "Nat" | "Int" => (&[], self.types.set(number)),
+            "STRING" => (&[], self.types.set(Type::TEXT)),
             "-." => (&[number], number),
             "+" | "-" | "*" | "^" | "%" | r"\div" => (&[number, number], number),
-            "<" | ">" | "<=" | ">=" => (&[number, number], Kind::BOOLEAN),
-            ".." => (&[number, number], self.kinds.set(number)),
-            "Seq" => (&[set], self.kinds.set(sequence)),
-            // A tuple whose items differ in kind has a length, too.
-            "Len" => (&[self.kinds.fields(number, [])], number),
+            "<" | ">" | "<=" | ">=" => (&[number, number], Type::BOOLEAN),
+            ".." => (&[number, number], self.types.set(number)),
+            "Seq" => (&[set], self.types.set(sequence)),
+            // A tuple whose items differ in type has a length, too.
+            "Len" => (&[self.types.fields(number, [])], number),
             "Head" => (&[sequence], item),
             "Tail" | "SelectSeq" => (&[sequence], sequence),
             "Append" => (&[sequence, item], sequence),
             r"\o" => (&[key, key], key),
             "SubSeq" => (&[sequence, number, number], sequence),
             "Cardinality" => (&[set], number),
-            "IsFiniteSet" => (&[set], Kind::BOOLEAN),
+            "IsFiniteSet" => (&[set], Type::BOOLEAN),
             ":>" => (&[key, item], function),
             "@@" => (&[function, function], function),
-            "Assert" if !self.purpose.is_model_check() => (&[Kind::BOOLEAN], Kind::BOOLEAN),
-            "Assert" => (&[Kind::BOOLEAN, item], Kind::BOOLEAN),
+            "Assert" if !self.purpose.is_model_check() => (&[Type::BOOLEAN], Type::BOOLEAN),
+            "Assert" => (&[Type::BOOLEAN, item], Type::BOOLEAN),
             "TLCEval" => (&[item], item),
             "Print" => (&[key, item], item),
-            "PrintT" => (&[item], Kind::BOOLEAN),
-            "ToString" if self.purpose.is_model_check() || self.purpose.is_log() => (&[item], Kind::TEXT),
+            "PrintT" => (&[item], Type::BOOLEAN),
+            "ToString" if self.purpose.is_model_check() || self.purpose.is_log() => (&[item], Type::TEXT),
             _ => return Err(self.at.unsupported(format!("the operator {name}"))),
         };
         let mut values = Vec::new();
         for (argument, parameter) in arguments.iter().zip(parameters) {
-            let (value, kind) = self.call(*argument, &[], cx)?;
-            self.unify(kind, *parameter);
+            let (value, ty) = self.call(*argument, &[], cx)?;
+            self.unify(ty, *parameter);
             values.push(value);
         }
-        // `Assert(FALSE, …)` has no value, so it may stand for one of any kind.
+        // `Assert(FALSE, …)` has no value, so it may stand for one of any type.
         if name == "Assert" && values[0] == truth(false) {
             return Ok((self.build_standard(name, values), key));
         }
         // `\o` joins two sequences or two strings.
-        if name == r"\o" && !self.kinds.is(key, Kind::TEXT) {
+        if name == r"\o" && !self.types.is(key, Type::TEXT) {
             self.unify(key, sequence);
         }
         if name == "SelectSeq" {
             // The second argument is an operator. Applying it to a fresh variable gives the test for each item.
             let bound = self.fresh("item");
-            let term = Term { expr: Expr::Var(bound.clone()), kind: item, level: Level::Constant };
+            let term = Term { expr: Expr::Var(bound.clone()), ty: item, level: Level::Constant };
             let item = self.names.add_symbol(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));

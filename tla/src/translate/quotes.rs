@@ -4,11 +4,11 @@
 use std::path::Path;
 
 use super::{
-    kinds::Kind,
     lower::{Context, Level, Lowering, Role},
     scope::Meaning,
     syntax::{Form, Node},
     tokens::{Token, TokenKind},
+    types::Type,
 };
 use crate::expr::{Expr, Quote};
 
@@ -17,13 +17,13 @@ const MAX_TOKENS: usize = 80;
 
 impl Lowering<'_> {
     /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
-    pub(super) fn quoted(&self, node: &Node, expr: Expr, kind: Kind, cx: Context) -> Expr {
+    pub(super) fn quoted(&self, node: &Node, expr: Expr, ty: Type, cx: Context) -> Expr {
         if !self.purpose.keeps_source_text() {
             return expr;
         }
         // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.
         let is_atom = matches!(expr, Expr::Var(_) | Expr::Prime(_) | Expr::Lit(_));
-        let is_condition = cx.role == Role::Next || self.kinds.is(kind, Kind::BOOLEAN) && !is_atom;
+        let is_condition = cx.role == Role::Next || self.types.is(ty, Type::BOOLEAN) && !is_atom;
         if !is_condition || self.level == Level::Temporal || cx.enabled_scope.is_some() || cx.is_primed {
             return expr;
         }

@@ -97,7 +97,7 @@ impl Parser<'_> {
         let at = self.place();
         let is_local = self.take("LOCAL");
         let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
-        let is_typo = spec_error.is_mistake;
+        let is_typo = spec_error.is_invalid;
         let end = self.end_of_unit(is_proof).filter(|_| !is_typo).ok_or_else(|| spec_error.clone())?;
         self.next += usize::from(is_proof);
         // The head of a definition is its name and parameters, up to the `==`.

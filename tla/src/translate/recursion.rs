@@ -1,5 +1,5 @@
 //! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only definitions that are not inlined. A
-//! symbol is an index into the symbol table, and a `Kind` an inferred type.
+//! symbol is an index into the symbol table.
 //!
 //! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
 //! must pass it on unchanged.
@@ -14,10 +14,10 @@ use std::iter;
 use super::{
     SpecError,
     build::{guarded, non_assigning},
-    kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::{Meaning, Scope},
     syntax::{Definition, Form, Node},
+    types::Type,
 };
 use crate::expr::{Expr, Name, Operator};
 
@@ -25,8 +25,8 @@ use crate::expr::{Expr, Name, Operator};
 pub(super) struct Recursion {
     specialisation: Specialisation,
     pub(super) name: Name,
-    parameters: Vec<Kind>,
-    result: Kind,
+    parameters: Vec<Type>,
+    result: Type,
 }
 
 /// Calls that agree in all this share one translation of the body.
@@ -68,7 +68,7 @@ impl<'a> Lowering<'a> {
     pub(super) fn apply_recursive_function(
         &mut self,
         symbol: usize,
-        key: (Expr, Kind),
+        key: (Expr, Type),
         cx: Context,
     ) -> Lowered {
         self.lower_recursive_call(symbol, vec![key], Vec::new(), cx.with(Role::Value))
@@ -96,11 +96,11 @@ impl<'a> Lowering<'a> {
     fn lower_recursive_call(
         &mut self,
         symbol: usize,
-        values: Vec<(Expr, Kind)>,
+        values: Vec<(Expr, Type)>,
         operators: Vec<usize>,
         cx: Context,
     ) -> Lowered {
-        let (values, kinds): (Vec<_>, Vec<_>) = values.into_iter().unzip();
+        let (values, types): (Vec<_>, Vec<_>) = values.into_iter().unzip();
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
@@ -109,7 +109,7 @@ impl<'a> Lowering<'a> {
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
             let result = outer.result;
-            iter::zip(outer.parameters.clone(), kinds).for_each(|(one, other)| self.unify(one, other));
+            iter::zip(outer.parameters.clone(), types).for_each(|(one, other)| self.unify(one, other));
             // The level of the body is not known yet, and a call that may assign must not be taken for a guard.
             if role == Role::Next {
                 self.level = self.level.max(Level::Action);
@@ -126,16 +126,16 @@ impl<'a> Lowering<'a> {
             return Err(at.unsupported("a recursive operator that passes a new operator to each call"));
         }
         let name = self.fresh(&definition.name);
-        let result = self.kinds.unknown();
+        let result = self.types.unknown();
         let operators = specialisation.operators.clone();
         self.recursions.push(Recursion {
             specialisation,
             name: name.clone(),
-            parameters: kinds.clone(),
+            parameters: types.clone(),
             result,
         });
-        let (parameters, body) = self.recursive_body(definition, &kinds, &operators, cx.within(scope))?;
-        self.unify(body.kind, result);
+        let (parameters, body) = self.recursive_body(definition, &types, &operators, cx.within(scope))?;
+        self.unify(body.ty, result);
         self.recursions.pop();
         let is_function = definition.is_recursive_function;
         let operator = Operator { at, name, parameters, is_function, body: body.expr };
@@ -146,7 +146,7 @@ impl<'a> Lowering<'a> {
     fn recursive_body(
         &mut self,
         definition: &'a Definition,
-        kinds: &[Kind],
+        types: &[Type],
         operators: &[usize],
         mut cx: Context,
     ) -> Result<(Vec<Name>, Term), SpecError> {
@@ -155,7 +155,7 @@ impl<'a> Lowering<'a> {
             && definition.is_recursive_function
         {
             let (name, domain, key_type, scope) = self.as_one_binder(binders, cx)?;
-            self.unify(key_type, kinds[0]);
+            self.unify(key_type, types[0]);
             let is_in_domain = self.member(&Expr::Var(name.clone()), domain);
             let body = self.lower(body, cx.within(scope))?;
             let domain_error = self.at.invalid(format!(
@@ -170,9 +170,9 @@ impl<'a> Lowering<'a> {
             cx.scope = self.names.link(cx.scope, &parameter.name, *operator);
         }
         let mut names = Vec::new();
-        for (parameter, &kind) in iter::zip(value_parameters, kinds) {
+        for (parameter, &ty) in iter::zip(value_parameters, types) {
             let name = self.fresh(&parameter.name);
-            let term = Term { expr: Expr::Var(name.clone()), kind, level: Level::Constant };
+            let term = Term { expr: Expr::Var(name.clone()), ty, level: Level::Constant };
             let is_computed_under_prime = Some(cx.is_primed);
             cx.scope =
                 self.names.bind(cx.scope, &parameter.name, Meaning::Bound(term, is_computed_under_prime));

@@ -33,28 +33,28 @@ impl<'a> Lowering<'a> {
         body: impl FnOnce(&mut Self) -> Lowered,
     ) -> Lowered {
         self.shared.extend(symbols.clone().map(|symbol| (symbol, Vec::new())));
-        let (expr, kind) = body(self)?;
+        let (expr, ty) = body(self)?;
         let terms = symbols.filter_map(|symbol| self.shared.remove(&symbol)).flatten();
         let id_of = |(_, term): (_, Term)| if let Expr::Shared(it, _) = term.expr { Some(it) } else { None };
         let shared_ids: Vec<_> = terms.filter_map(id_of).collect();
         // The parts of a temporal formula are evaluated in different states.
         if shared_ids.is_empty() || self.level == Level::Temporal {
-            return Ok((expr, kind));
+            return Ok((expr, ty));
         }
-        Ok((Expr::Scope(shared_ids, expr.into()), kind))
+        Ok((Expr::Scope(shared_ids, expr.into()), ty))
     }
 
     /// Translates one use of an argument or definition without parameters, whose syntax tree is `node`. An earlier translation is reused
     /// if its `Usage` is the same.
     pub(super) fn lower_shared(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
         let Some(translations) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
-            return self.lower(node, cx).map(|term| (term.expr, term.kind));
+            return self.lower(node, cx).map(|term| (term.expr, term.ty));
         };
         let recursion = self.recursions.last().map(|it| it.name.clone());
         let usage = Usage { is_primed: cx.is_primed, enabled_scope: cx.enabled_scope, recursion };
         if let Some((_, term)) = translations.iter().find(|(other, _)| *other == usage) {
             self.level = self.level.max(term.level);
-            return Ok((term.expr.clone(), term.kind));
+            return Ok((term.expr.clone(), term.ty));
         }
         let mut term = self.lower(node, cx)?;
         let is_cheap = match &term.expr {
@@ -66,6 +66,6 @@ impl<'a> Lowering<'a> {
             term.expr = Expr::Shared(fresh_id, term.expr.into());
             self.shared.entry(symbol).or_default().push((usage, term.clone()));
         }
-        Ok((term.expr, term.kind))
+        Ok((term.expr, term.ty))
     }
 }

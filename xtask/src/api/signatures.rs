@@ -9,6 +9,7 @@ use std::{
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
+use super::renames::released_name;
 use crate::read;
 
 /// For each public item's path, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
@@ -37,7 +38,7 @@ fn signatures(file: &Path) -> Result<Signatures> {
     let mut all = Signatures::new();
     for (id, item) in items.iter().filter(|(_, item)| item["visibility"] == "public" && !is_hidden(item)) {
         let path: Vec<_> =
-            list(&docs.0["paths"][id]["path"]).filter_map(Value::as_str).map(current_name).collect();
+            list(&docs.0["paths"][id]["path"]).filter_map(Value::as_str).map(released_name).collect();
         let is_internal = INTERNAL.iter().any(|module| path.starts_with(module));
         if !path.is_empty() && !is_internal && item["inner"]["module"].is_null() {
             docs.add(item, "", &Value::Null, all.entry(path.join("::")).or_default());
@@ -151,7 +152,7 @@ impl Docs {
                 let defined =
                     list(&self.0["paths"][value["id"].to_string()]["path"]).last().and_then(Value::as_str);
                 let name = defined.or_else(|| value["path"].as_str()?.rsplit("::").next());
-                json!({ "path": name.map(current_name), "args": self.normalised(&value["args"]) })
+                json!({ "path": name.map(released_name), "args": self.normalised(&value["args"]) })
             }
             Value::Object(fields) => {
                 Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.normalised(it))).collect())
@@ -168,37 +169,6 @@ fn list(value: &Value) -> impl Iterator<Item = &Value> {
 fn is_hidden(item: &Value) -> bool {
     // A deprecated item is hidden because it has a new name, and must still work.
     item["attrs"].to_string().contains("doc(hidden)") && item["deprecation"].is_null()
-}
-
-/// Maps the name of a released item to its current one. The old name is a re-export, which the check of the paths compiles.
-fn current_name(name: &str) -> &str {
-    match name {
-        "What" => "StepKind",
-        "Words" => "WorkloadParams",
-        "Usual" => "RunDefaults",
-        "CameAbout" => "GoalResult",
-        "Course" => "Schedule",
-        "GoOn" => "AutoSteps",
-        "Wanted" => "RecordOptions",
-        "Lent" => "Borrowed",
-        "World" => "UntimedCluster",
-        "Moves" => "WalkOptions",
-        "Leg" => "WalkSegment",
-        "Expected" => "LivenessCheck",
-        "Chance" => "RandomChoices",
-        "in_moves" => "random_walk",
-        "in_repeating_moves" => "random_walk_repeating",
-        "keyed" => "deviations",
-        "world" => "cluster",
-        "pins" => "random_choices",
-        "polish" => "by_age",
-        "stored" => "extra",
-        "moves" => "walk_options",
-        "Shelf" => "SpecDir",
-        "NodeTeller" => "NodeSpans",
-        "Judged" => "CheckedRun",
-        other => other,
-    }
 }
 
 #[cfg(test)]

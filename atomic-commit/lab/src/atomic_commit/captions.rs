@@ -37,7 +37,7 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
                 _ => {}
             }
         }
-        self.complete(Commit::<P>::describe(event), event, &context).explained()
+        self.complete(Commit::<P>::describe(event), event, &context).text_with_reason()
     }
 
     /// Picks the step at which the timeline of `--lecture` opens: a participant is in doubt, or a later ballot proposes.

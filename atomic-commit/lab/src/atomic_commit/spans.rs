@@ -1,13 +1,12 @@
 //! Assigns the steps and messages of atomic commit to Jaeger traces. There is a trace for each transaction: that of the call which asked
 //! for it.
 //!
-//! * A `Story` identifies one trace.
 //! * A `Milestone` records an event on a trace's root span.
 //! * `question` names the span of a request message.
 //! * A `Verdict` is the reply that a request's span shows.
 use synod_atomic_commit::{CommitEvent, Response, Transaction, TxnId, View};
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, TraceKey, Verdict};
 
 use super::CommitProtocol;
 
@@ -15,8 +14,8 @@ use super::CommitProtocol;
 #[derive(Debug)]
 pub(super) struct CommitNarrator;
 
-fn story(txn: TxnId) -> Story {
-    Story::call(txn.client, txn.number)
+fn trace_key(txn: TxnId) -> TraceKey {
+    TraceKey::call(txn.client, txn.number)
 }
 
 impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
@@ -24,12 +23,12 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
         format!("{}-{node}", N::NAME)
     }
 
-    fn timer_story(&mut self, _: NodeId, timer: N::Timer, _: &[Effect<N>], _: &View) -> Option<Story> {
-        Some(story(N::txn_of_timer(timer)))
+    fn timer_story(&mut self, _: NodeId, timer: N::Timer, _: &[Effect<N>], _: &View) -> Option<TraceKey> {
+        Some(trace_key(N::txn_of_timer(timer)))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &N::Message) -> Vec<Story> {
-        vec![story(N::txn_of(message))]
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &N::Message) -> Vec<TraceKey> {
+        vec![trace_key(N::txn_of(message))]
     }
 
     fn milestones(&mut self, _: NodeId, event: &CommitEvent) -> Vec<Milestone> {
@@ -41,7 +40,7 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
             | CommitEvent::Learned { txn, .. }
             | CommitEvent::PreCommitted { txn }
             | CommitEvent::TookOver { txn }
-            | CommitEvent::StartedBallot { txn, .. } => vec![Milestone::of(story(*txn))],
+            | CommitEvent::StartedBallot { txn, .. } => vec![Milestone::of(trace_key(*txn))],
             _ => Vec::new(),
         }
     }
@@ -58,7 +57,7 @@ impl<N: CommitProtocol> Narrator<N> for CommitNarrator {
     fn verdict(&mut self, _: NodeId, event: &CommitEvent) -> Option<Verdict> {
         let verdict = Verdict::of(event.describe())?;
         Some(match event {
-            CommitEvent::Refused { holder: Some(holder), .. } => verdict.because_of(story(*holder)),
+            CommitEvent::Refused { holder: Some(holder), .. } => verdict.because_of(trace_key(*holder)),
             _ => verdict,
         })
     }

@@ -6,7 +6,7 @@ use synod_protocol::{Effect, NodeId, Step, StepKind};
 
 use super::CommitProtocol;
 use crate::{
-    film::{Cell, Holds, Row, Status},
+    film::{Cell, Row, StateRenderer, Status},
     key_value::short,
 };
 
@@ -24,7 +24,7 @@ struct Tally {
     status: Status,
 }
 
-impl<N: CommitProtocol> Holds<N> for Votes {
+impl<N: CommitProtocol> StateRenderer<N> for Votes {
     fn note(&mut self, id: NodeId, step: &Step<'_, N>) {
         if let StepKind::Booted { .. } = step.what {
             self.tallies.remove(&id);

@@ -91,6 +91,6 @@ fn the_smallest_scope_of_paxos_commit_holds() {
 #[ignore = "slow"]
 fn a_partition_breaks_three_phase_commit() {
     let violated =
-        checks::swept::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;
+        checks::run_sweep::<Commit<ThreePhase>>(50, &[synod_simulator::Fault::Partition], &[]).violated;
     assert!(violated.iter().any(|violated| violated.property == "AC1 Agreement"), "{violated:?}");
 }

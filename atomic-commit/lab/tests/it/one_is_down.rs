@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::{Commit, CommitProtocol};
-use synod_lab_checks::{config, run, size};
+use synod_lab_checks::{config, run, run_size};
 use synod_protocol::{Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
 use synod_simulator::{Action, Fault, Moment, Scenario, Who};
 
@@ -33,7 +33,7 @@ fn costs_the_same_at_the_end<P: CommitProtocol>() {
     let scenario = Scenario::new("one is down").at(Moment::After(SECOND), [crash]);
     // Seed 7, with more calls than can finish in the run, and no random faults.
     let mut config =
-        config::<Commit<P>>(7, &size(5, 1_000_000, 10 * windows + 1), &[]).with_scenario(scenario);
+        config::<Commit<P>>(7, &run_size(5, 1_000_000, 10 * windows + 1), &[]).with_scenario(scenario);
     config.client.think = Duration::ZERO..Duration::from_millis(20);
     let mut sent = Sent::default();
     assert_eq!(run::<Commit<P>>(&config, &mut sent).violation, None);

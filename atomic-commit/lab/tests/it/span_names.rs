@@ -1,15 +1,15 @@
 //! These tests check the span names that a run shows in Jaeger.
 //!
-//! `has_rows(calls, pairs)` simulates that many client calls under faults. Each pair names a parent span and a child span that must
+//! `assert_has_spans(calls, pairs)` simulates that many client calls under faults. Each pair names a parent span and a child span that must
 //! appear below it at least once. Numbers are removed from the names before they are compared.
 use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase};
 use synod_atomic_commit_lab::atomic_commit::Commit;
-use synod_lab_checks::has_rows;
+use synod_lab_checks::assert_has_spans;
 
 #[test]
 #[ignore = "slow"]
 fn two_phase_commit_tells_who_refused_and_who_is_in_doubt() {
-    has_rows::<Commit<TwoPhase>>(
+    assert_has_spans::<Commit<TwoPhase>>(
         200,
         &[
             ("answers", "no: another has the lock (Prepare)"),
@@ -21,7 +21,7 @@ fn two_phase_commit_tells_who_refused_and_who_is_in_doubt() {
 #[test]
 #[ignore = "slow"]
 fn three_phase_commit_tells_who_took_over() {
-    has_rows::<Commit<ThreePhase>>(
+    assert_has_spans::<Commit<ThreePhase>>(
         200,
         &[
             ("answers", "no: another has the lock (Prepare)"),
@@ -35,7 +35,7 @@ fn three_phase_commit_tells_who_took_over() {
 #[test]
 #[ignore = "slow"]
 fn paxos_commit_tells_which_acceptors_took_a_vote_and_who_went_on() {
-    has_rows::<Commit<PaxosCommit>>(
+    assert_has_spans::<Commit<PaxosCommit>>(
         200,
         &[
             ("answers", "no: another has the lock (Prepare)"),

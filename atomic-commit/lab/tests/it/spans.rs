@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use synod_atomic_commit::two_phase::TwoPhase;
 use synod_atomic_commit_lab::atomic_commit::Commit;
-use synod_lab_checks::{size, spans};
+use synod_lab_checks::{run_size, spans};
 use synod_simulator::Fault;
 use synod_telemetry::span::{Kind, Span};
 
@@ -13,7 +13,7 @@ type Algo = Commit<TwoPhase>;
 
 #[test]
 fn every_message_is_a_span() {
-    let (spans, outcome) = spans::<Algo>(1, &size(5, 60, 10), &Fault::DEFAULT);
+    let (spans, outcome) = spans::<Algo>(1, &run_size(5, 60, 10), &Fault::DEFAULT);
     let count =
         |kind| spans.traces.iter().flat_map(|trace| &trace.spans).filter(|it| it.kind == kind).count();
     assert_eq!(count(Kind::Producer) as u64, outcome.counts.sent + outcome.counts.duplicated);
@@ -22,7 +22,7 @@ fn every_message_is_a_span() {
 
 #[test]
 fn a_transaction_is_one_trace() {
-    let (spans, _) = spans::<Algo>(2, &size(5, 60, 10), &[]);
+    let (spans, _) = spans::<Algo>(2, &run_size(5, 60, 10), &[]);
     let mut committed = 0;
     for trace in &spans.traces {
         let handled = |kind: &str| {

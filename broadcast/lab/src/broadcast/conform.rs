@@ -7,8 +7,8 @@ use synod_protocol::{Answer, Effect, Event, Input};
 
 use super::{Broadcast, BroadcastNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all,
-    audit::{call, differs, shown},
+    Conforms, Context, Done, Judge, are_all_nodes,
+    audit::{check_response, format_call, short_json},
     names,
 };
 
@@ -17,7 +17,7 @@ impl Conforms for Broadcast {
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("not all of its nodes are members of the group")
+        (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are members of the group")
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
@@ -81,13 +81,13 @@ impl Judge<BroadcastNode> for Bodies {
                 Ok(())
             }
             (Effect::Persist(message), ..) if self.0.get(&message.dot()) != Some(&message.body) => {
-                Err(format!("delivers {}, which no client asked to have broadcast", shown(message)))
+                Err(format!("delivers {}, which no client asked to have broadcast", short_json(message)))
             }
             (Effect::Reply(caller, Answer::Done(reported)), _, Some(BroadcastEvent::Sent { message })) => {
-                differs(*caller, reported, message)
+                check_response(*caller, reported, message)
             }
             (Effect::Reply(caller, Answer::Done(_)), ..) => {
-                Err(format!("answers {} without broadcasting anything", call(*caller)))
+                Err(format!("answers {} without broadcasting anything", format_call(*caller)))
             }
             _ => Ok(()),
         }

@@ -21,7 +21,7 @@ use synod_simulator::{CONVERGENCE, Disagreement, Draws, Tolerance};
 
 use crate::{
     Exemption, Invariants, RunDefaults, Simulated, differing,
-    film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row, in_sentences},
+    film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
 };
 
 mod coverage;
@@ -163,7 +163,7 @@ impl Simulated for Broadcast {
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn Holds<BroadcastNode>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<BroadcastNode>>> {
         Some(Box::new(|node: &BroadcastNode| {
             let messages = &node.log().messages;
             let last = &messages[messages.len().saturating_sub(MOST_CELLS)..];

@@ -1,20 +1,19 @@
 //! Assigns the steps and messages of a broadcast to Jaeger traces. There is a trace for each call, in which its message reaches one server
 //! after the other, by any path. Each server has another trace, in which it tells the others which messages it has.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on that trace's root span. A `Dot` identifies a message by its sender
-//! and sequence number.
+//! A `Milestone` records an event on a trace's root span. A `Dot` identifies a message by its sender and sequence number.
 use std::collections::BTreeMap;
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Dot, Timer, View};
 use synod_protocol::{Effect, Input, NodeId, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::BroadcastNode;
 
 /// Remembers which call sent which message.
 #[derive(Debug, Default)]
 pub struct BroadcastNarrator {
-    calls: BTreeMap<Dot, Story>,
+    calls: BTreeMap<Dot, TraceKey>,
 }
 
 impl Narrator<BroadcastNode> for BroadcastNarrator {
@@ -27,7 +26,7 @@ impl Narrator<BroadcastNode> for BroadcastNarrator {
         let Input::Request(caller, _) = &**input else { return };
         for effect in &**effects {
             if let Effect::Event(BroadcastEvent::Sent { message }) = effect {
-                self.calls.insert(*message, Story::call(caller.client, caller.number));
+                self.calls.insert(*message, TraceKey::call(caller.client, caller.number));
             }
         }
     }
@@ -38,11 +37,11 @@ impl Narrator<BroadcastNode> for BroadcastNarrator {
         Timer::Exchange: Timer,
         _: &[Effect<BroadcastNode>],
         _: &View,
-    ) -> Option<Story> {
-        Some(Story::background(node, format!("exchange by {node}")))
+    ) -> Option<TraceKey> {
+        Some(TraceKey::background(node, format!("exchange by {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BroadcastMessage<u64>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BroadcastMessage<u64>) -> Vec<TraceKey> {
         let BroadcastMessage::Messages(messages) = message else { return Vec::new() };
         messages.iter().filter_map(|message| self.calls.get(&message.dot()).cloned()).collect()
     }

@@ -1,11 +1,11 @@
 //! A server is down for a while under a steady load.
 //!
-//! `config` takes a seed, a `size(nodes, calls, seconds)` and the faults to inject. `down` takes the listed nodes down for the given
-//! time, starting at 1 s.
+//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `with_nodes_down` takes the listed nodes down for
+//! the given time, starting at 1 s.
 use std::time::Duration;
 
 use synod_broadcast_lab::broadcast::{Broadcast, BroadcastNode};
-use synod_lab_checks::{config, down, run, size};
+use synod_lab_checks::{config, run, run_size, with_nodes_down};
 use synod_protocol::{NodeId, Nodes, Observer, Step, Violation};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -31,7 +31,7 @@ impl Observer<BroadcastNode> for Lag {
 #[test]
 #[ignore = "slow"]
 fn a_server_of_a_broadcast_catches_up_while_the_load_goes_on() {
-    let mut config = down(config::<Broadcast>(1, &size(3, 1_000_000, 5), &[]), &[3], SECOND);
+    let mut config = with_nodes_down(config::<Broadcast>(1, &run_size(3, 1_000_000, 5), &[]), &[3], SECOND);
     config.clients = 20;
     config.client.think = Duration::ZERO..Duration::from_millis(1);
     let mut lag = Lag::default();

@@ -4,7 +4,7 @@ use synod_byzantine::bracha::{BrachaEvent, BrachaMessage, Config, Log, Name, Rec
 use synod_protocol::{Answer, Effect, Input};
 
 use super::{Bracha, BrachaNode};
-use crate::conform::{Conforms, Context, Done, Judge, audit::shown};
+use crate::conform::{Conforms, Context, Done, Judge, audit::short_json};
 
 impl Conforms for Bracha {
     const SPEC: &'static str = "bracha/Bracha";
@@ -81,7 +81,7 @@ impl Judge<BrachaNode> for Contents {
         if is_right {
             Ok(())
         } else {
-            Err(format!("has the effect {}, which its input and its log do not justify", shown(effect)))
+            Err(format!("has the effect {}, which its input and its log do not justify", short_json(effect)))
         }
     }
 }

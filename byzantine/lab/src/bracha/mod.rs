@@ -12,7 +12,7 @@ use synod_simulator::{Disagreement, Draws, Tolerance};
 
 use crate::{
     Byzantine, RunDefaults, Simulated,
-    film::{Captions, Described, Holds, MOST_CELLS, Row, in_sentences},
+    film::{Captions, Described, MOST_CELLS, Row, StateRenderer, in_sentences},
 };
 
 mod coverage;
@@ -103,7 +103,7 @@ impl Simulated for Bracha {
     }
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn Holds<BrachaNode>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<BrachaNode>>> {
         fn row(title: &'static str, values: &Values<u64>) -> Row {
             let last = values.all().skip(values.count().saturating_sub(MOST_CELLS));
             Row::list(title, last.map(|(name, value)| format!("{name}={value}"))).out_of(values.count())

@@ -56,8 +56,7 @@ fn equivocation(
     have_echoes: &[u32],
 ) -> Scope<BrachaNode> {
     let mut opening = vec![Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(5))];
-    // `places(4)` counts the four nodes and their twins.
-    opening.extend((2..=liars.places(4)).map(|to| Opening::Deliver("Send", NodeId(to))));
+    opening.extend((2..=liars.nodes_and_twins(4)).map(|to| Opening::Deliver("Send", NodeId(to))));
     opening.extend(nodes(have_echoes).into_iter().map(|to| Opening::Deliver("Echo", to)));
     let scope = Scope::new(name, about, 4, Config::new(4), Budget::default());
     Scope { liars, opening, scripts: vec![vec![1], vec![2]], ..scope }

@@ -1,13 +1,13 @@
 //! The summary of a run, and its traces in Jaeger.
 //!
 //! A `Name` identifies a broadcast by its sender and number. A twin is a second copy of a Byzantine node with the same identity, so the
-//! pair can equivocate. A `Story` identifies one trace.
+//! pair can equivocate.
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 use synod_byzantine::bracha::{BrachaEvent, BrachaMessage, Name, Timer, View};
 use synod_protocol::{Effect, Input, NodeId, Step, StepKind, Time};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::BrachaNode;
 use crate::summary::{Line, Summary};
@@ -69,7 +69,7 @@ impl Summary<BrachaNode> for Totals {
 
 /// Puts all messages of a broadcast into the trace of the call that began it.
 #[derive(Debug, Default)]
-pub(super) struct Calls(BTreeMap<Name, Story>);
+pub(super) struct Calls(BTreeMap<Name, TraceKey>);
 
 /// A real node runs for long, so only this many calls are remembered.
 const MAX_CALLS: usize = 1 << 16;
@@ -85,15 +85,21 @@ impl Narrator<BrachaNode> for Calls {
             if self.0.len() == MAX_CALLS {
                 self.0.pop_first();
             }
-            self.0.insert(*name, Story::call(caller.client, caller.number));
+            self.0.insert(*name, TraceKey::call(caller.client, caller.number));
         }
     }
 
-    fn timer_story(&mut self, node: NodeId, _: Timer, _: &[Effect<BrachaNode>], _: &View) -> Option<Story> {
-        Some(Story::background(node, format!("resend to {node}")))
+    fn timer_story(
+        &mut self,
+        node: NodeId,
+        _: Timer,
+        _: &[Effect<BrachaNode>],
+        _: &View,
+    ) -> Option<TraceKey> {
+        Some(TraceKey::background(node, format!("resend to {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BrachaMessage<u64>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &BrachaMessage<u64>) -> Vec<TraceKey> {
         let (BrachaMessage::Echo { name, .. } | BrachaMessage::Ready { name, .. }) = message else {
             return Vec::new();
         };

@@ -1,13 +1,13 @@
 //! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
 //!
-//! A `Story` identifies one trace. A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names
-//! the span of a request between nodes, and `verdict` its outcome.
+//! A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names the span of a request between
+//! nodes, and `verdict` its outcome.
 use std::collections::BTreeMap;
 
 use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};
 use synod_kv::{Command, Store};
 use synod_protocol::{Effect, Input, NodeId, Place, Step, StepKind, Time};
-use synod_telemetry::{Milestone, Narrator, Round, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, Round, TraceKey, Verdict};
 
 use super::PbftNode;
 
@@ -30,19 +30,19 @@ pub(super) struct PbftNarrator {
 #[derive(Debug)]
 struct OpenBatch {
     primary: NodeId,
-    calls: Vec<Story>,
+    calls: Vec<TraceKey>,
     /// The start of the present phase.
     since: Time,
     /// When each replica's first vote of each phase reached the primary.
     arrivals: BTreeMap<(Phase, NodeId), Time>,
 }
 
-fn calls(batch: &Batch<Store>) -> Vec<Story> {
-    batch.iter().map(|it| Story::call(it.body.client, it.body.number)).collect()
+fn calls(batch: &Batch<Store>) -> Vec<TraceKey> {
+    batch.iter().map(|it| TraceKey::call(it.body.client, it.body.number)).collect()
 }
 
-fn view_change(node: NodeId, view: u64) -> Story {
-    Story::attempt(node, format!("view change view={view} {node}"))
+fn view_change(node: NodeId, view: u64) -> TraceKey {
+    TraceKey::attempt(node, format!("view change view={view} {node}"))
 }
 
 impl PbftNarrator {
@@ -53,7 +53,7 @@ impl PbftNarrator {
         since: Time,
         primary_id: NodeId,
         votes: &BTreeMap<NodeId, Time>,
-        calls: Vec<Story>,
+        calls: Vec<TraceKey>,
     ) {
         let last = votes.keys().fold(self.replicas, |last, voter| last.max(voter.0));
         let others = (1..=last).map(NodeId).filter(|voter| *voter != primary_id);
@@ -175,9 +175,9 @@ impl Narrator<PbftNode> for PbftNarrator {
         std::mem::take(&mut self.ended)
     }
 
-    fn carried_call(&self, message: &Message<Store>) -> Option<Story> {
+    fn carried_call(&self, message: &Message<Store>) -> Option<TraceKey> {
         let Message::Request(request) = message else { return None };
-        Some(Story::call(request.body.client, request.body.number))
+        Some(TraceKey::call(request.body.client, request.body.number))
     }
 
     fn leader(&self, view: &View) -> Option<NodeId> {
@@ -198,18 +198,20 @@ impl Narrator<PbftNode> for PbftNarrator {
         timer: Timer,
         effects: &[Effect<PbftNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         match timer {
             Timer::View => Some(view_change(node, view.view)),
-            Timer::Status => Some(Story::background(node, format!("status {node}"))),
+            Timer::Status => Some(TraceKey::background(node, format!("status {node}"))),
             Timer::Retry(client) => effects.iter().find_map(|effect| match effect {
-                Effect::Send(_, Message::Request(request)) => Some(Story::call(client, request.body.number)),
+                Effect::Send(_, Message::Request(request)) => {
+                    Some(TraceKey::call(client, request.body.number))
+                }
                 _ => None,
             }),
         }
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<Store>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<Store>) -> Vec<TraceKey> {
         match message {
             Message::PrePrepare(_, batch) => calls(batch),
             _ => Vec::from_iter(self.carried_call(message)),

@@ -32,7 +32,7 @@ fn the_smallest_scope_of_bracha_holds() {
 /// the pair can equivocate.
 #[test]
 fn one_twin_too_many_breaks_agreement() {
-    let tally = checks::swept::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]);
+    let tally = checks::run_sweep::<Bracha>(4, Bracha::FAULTS, &[("nodes", "4"), ("liars.twins", "2")]);
     let properties: Vec<_> = tally.violated.iter().map(|violated| &*violated.property).collect();
     assert!(
         !properties.is_empty() && properties.iter().all(|property| *property == "Agreement"),

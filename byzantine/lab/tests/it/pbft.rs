@@ -31,7 +31,7 @@ fn the_smallest_scope_of_pbft_holds() {
 /// Four replicas and the gateway tolerate one Byzantine replica. In these five seeds, two equivocate by running as two copies (twins).
 #[test]
 fn one_liar_too_many_breaks_pbft() {
-    let tally = checks::swept::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]);
+    let tally = checks::run_sweep::<Pbft>(5, Pbft::FAULTS, &[("nodes", "5"), ("liars.twins", "2")]);
     assert!(!tally.violated.is_empty());
 }
 
@@ -50,5 +50,5 @@ fn a_view_change_reads_like_an_election_and_a_call_like_its_three_phases() {
         ("answers", "commit:  of  votes"),
         ("commit:  of  votes", "no vote in time (commit)"),
     ];
-    checks::has_rows::<Pbft>(30, &rows);
+    checks::assert_has_spans::<Pbft>(30, &rows);
 }

@@ -13,7 +13,7 @@ use synod_kv::{Command, Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input};
 
 use crate::chain::{Chain, ChainNode, Craq};
-use crate::conform::{Conforms, Done, Judge, are_all, names, read_id, with_first_calls};
+use crate::conform::{Conforms, Done, Judge, are_all_nodes, names, read_id, with_first_calls};
 
 mod judge;
 
@@ -113,7 +113,7 @@ fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         return Some("its chain has more than eight servers");
     }
     let has_default_layout =
-        are_all(&config.servers, servers) && config.master.0 == nodes && nodes <= servers + 1;
+        are_all_nodes(&config.servers, servers) && config.master.0 == nodes && nodes <= servers + 1;
     (!has_default_layout)
         .then_some("its initial chain is not the first nodes in order, followed by the master")
 }

@@ -1,13 +1,13 @@
 //! Assigns the steps and messages of a chain to Jaeger traces. There is a trace for each call of a client, for each server that joins, and
 //! for the heartbeats of each server.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
+//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};
 use synod_kv::{Command, Store};
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Task, first_word};
+use synod_telemetry::{Milestone, Narrator, Task, TraceKey, first_word};
 
 use super::ChainNode;
 
@@ -15,13 +15,17 @@ use super::ChainNode;
 #[derive(Debug, Default)]
 pub struct ChainNarrator {
     /// The server that is joining and its trace, by the master that admitted it.
-    joining: BTreeMap<NodeId, (NodeId, Story)>,
+    joining: BTreeMap<NodeId, (NodeId, TraceKey)>,
 }
 
 impl ChainNarrator {
     /// Ends the trace of the server that is joining, if there is one.
     fn end(&mut self, master: NodeId, outcome: &'static str) -> Vec<Milestone> {
-        self.joining.remove(&master).map(|(_, story)| Milestone::end(story, outcome)).into_iter().collect()
+        self.joining
+            .remove(&master)
+            .map(|(_, trace_key)| Milestone::end(trace_key, outcome))
+            .into_iter()
+            .collect()
     }
 }
 
@@ -34,37 +38,38 @@ impl Narrator<ChainNode> for ChainNarrator {
         timer: Timer,
         effects: &[Effect<ChainNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         match timer {
-            Timer::Heartbeat => Some(Story::heartbeats(node, "epoch", &view.epoch)),
-            Timer::Resend => Some(Story::background(node, format!("resends epoch={} {node}", view.epoch))),
+            Timer::Heartbeat => Some(TraceKey::heartbeats(node, "epoch", &view.epoch)),
+            Timer::Resend => Some(TraceKey::background(node, format!("resends epoch={} {node}", view.epoch))),
             Timer::Detect => {
                 let admitted = effects.iter().find_map(|effect| match effect {
                     Effect::Event(ChainEvent::Admitted { epoch, server }) => Some((*epoch, *server)),
                     _ => None,
                 });
                 if let Some((epoch, server)) = admitted {
-                    let story = Story::attempt(node, format!("join epoch={epoch} {server}"));
-                    self.joining.insert(node, (server, story));
+                    let trace_key = TraceKey::attempt(node, format!("join epoch={epoch} {server}"));
+                    self.joining.insert(node, (server, trace_key));
                 }
                 // If other servers are excluded while one joins, the join goes on in the next epoch.
                 let should_continue = effects.iter().any(|effect| {
                     matches!(effect, Effect::Event(ChainEvent::Excluded { joining: Some(_), .. }))
                 });
                 let join = self.joining.get(&node).filter(|_| admitted.is_some() || should_continue);
-                let otherwise = || Story::background(node, format!("detection epoch={} {node}", view.epoch));
-                Some(join.map_or_else(otherwise, |(_, story)| story.clone()))
+                let otherwise =
+                    || TraceKey::background(node, format!("detection epoch={} {node}", view.epoch));
+                Some(join.map_or_else(otherwise, |(_, trace_key)| trace_key.clone()))
             }
         }
     }
 
     /// An update belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &ChainMessage<Store>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &ChainMessage<Store>) -> Vec<TraceKey> {
         match &message.body {
             Body::Update { entries, .. } => {
-                entries.iter().map(|entry| Story::call(entry.caller.client, entry.caller.number)).collect()
+                entries.iter().map(|entry| TraceKey::call(entry.caller.client, entry.caller.number)).collect()
             }
-            Body::Call { caller, .. } => vec![Story::call(caller.client, caller.number)],
+            Body::Call { caller, .. } => vec![TraceKey::call(caller.client, caller.number)],
             _ => Vec::new(),
         }
     }
@@ -76,7 +81,7 @@ impl Narrator<ChainNode> for ChainNarrator {
             | ChainEvent::Restored { .. }
             | ChainEvent::HandedOver { .. }
             | ChainEvent::Excluded { joining: Some(_), .. } => {
-                self.joining.values().map(|(_, story)| Milestone::of(story.clone())).collect()
+                self.joining.values().map(|(_, trace_key)| Milestone::of(trace_key.clone())).collect()
             }
             ChainEvent::Promoted { .. } => self.end(node, "joined"),
             ChainEvent::Excluded { .. } => self.end(node, "begins anew"),
@@ -98,12 +103,12 @@ impl Narrator<ChainNode> for ChainNarrator {
 
     /// A join gets its own span, which shows the server that sent the state and how long that took.
     fn tasks(&mut self, master: NodeId, event: &ChainEvent) -> Vec<Task> {
-        let Some((server, story)) = self.joining.get(&master) else { return Vec::new() };
+        let Some((server, trace_key)) = self.joining.get(&master) else { return Vec::new() };
         let title = format!("{server} joins");
         let ends = |how, is_failure| vec![Task::Ends { title: title.clone(), how, is_failure }];
         match event {
             ChainEvent::Admitted { .. } => {
-                vec![Task::Begins { title, node: *server, part_of: story.clone() }]
+                vec![Task::Begins { title, node: *server, part_of: trace_key.clone() }]
             }
             ChainEvent::Promoted { .. } => ends("it has everything", false),
             ChainEvent::Excluded { joining: None, .. } => ends("it was not heard, or took too long", true),

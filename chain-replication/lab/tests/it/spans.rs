@@ -1,9 +1,8 @@
 //! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail, server by server.
 //!
-//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run. `is_story` selects the summary traces, as opposed to those of
-//! single messages.
+//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run.
 use synod_chain_replication_lab::chain::Chain;
-use synod_lab_checks::{size, spans};
+use synod_lab_checks::{run_size, spans};
 use synod_telemetry::{
     Spans,
     span::{Span, Trace},
@@ -12,9 +11,9 @@ use synod_telemetry::{
 #[test]
 fn a_write_is_one_trace_from_the_head_to_the_tail() {
     // Four servers and their master, without faults.
-    let (spans, _) = spans::<Chain>(1, &size(5, 60, 5), &[]);
+    let (spans, _) = spans::<Chain>(1, &run_size(5, 60, 5), &[]);
     let is_write = |trace: &&Trace| {
-        trace.is_story() && ["put", "append", "delete", "cas"].contains(&trace.spans[0].name.as_str())
+        trace.is_summary() && ["put", "append", "delete", "cas"].contains(&trace.spans[0].name.as_str())
     };
     let mut writes = 0;
     let mut through_whole_chain = 0;

@@ -1,9 +1,9 @@
 //! Assigns steps and messages to Jaeger traces. There is a trace for each call of a client, as for any chain, and one for each timer of
 //! each node in a term or epoch.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
+//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_protocol::{Effect, NodeId, Note};
-use synod_telemetry::{Milestone, Narrator, Story, first_word};
+use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 
 use super::node::{ChainRaftNode, Event, Message, Timer, View};
 use crate::chain::{ChainNarrator, ChainNode};
@@ -25,7 +25,7 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
         timer: Timer,
         _: &[Effect<ChainRaftNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let of = match view {
             View::Master(view, _) => format!("term={}", view.current_term),
             View::Link(view) => format!("epoch={}", view.epoch),
@@ -34,10 +34,10 @@ impl Narrator<ChainRaftNode> for ChainRaftNarrator {
             Timer::Raft(timer) => format!("{timer:?}"),
             Timer::Chain(timer) => format!("{timer:?}"),
         };
-        Some(Story::background(node, format!("{} {of} {node}", what.to_lowercase())))
+        Some(TraceKey::background(node, format!("{} {of} {node}", what.to_lowercase())))
     }
 
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &Message) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Chain(message) => {
                 Narrator::<ChainNode>::message_stories(&mut self.chain, from, to, message)

@@ -119,14 +119,14 @@ fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     use synod_cli_debugger::steps::until;
     use synod_lab::{
         Counterexample,
-        counterexample::{Schedule, nothing},
+        counterexample::{Schedule, no_violation},
     };
     use synod_simulator::{Config, Fault};
     let subject = &entry("raft").subject;
     let config = Config { nodes: 3, clients: 2, ..Config::new(3) }.with_faults(&[Fault::Loss, Fault::Crash]);
     let node = (subject.node)(&config);
     let course = Schedule::Timed(Box::new(config));
-    let run = Counterexample { seed: Some(3), nodes: 3, node, violation: nothing(""), course };
+    let run = Counterexample { seed: Some(3), nodes: 3, node, violation: no_violation(""), course };
     let (played, warning) = until(subject, &run, 1_500).expect("it is near");
     assert_eq!(warning, "");
     assert!(played.actions().iter().any(|line| line.text.ends_with("is lost")), "what was lost stays lost");

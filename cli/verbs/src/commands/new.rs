@@ -7,7 +7,7 @@ use std::{
 use anstream::println;
 use anyhow::anyhow;
 use clap::{Args, builder::NonEmptyStringValueParser};
-use synod_lab_core::commands::word;
+use synod_lab_core::commands::shell_quote;
 use synod_teaching_sources::{git_url, is_vacant, workspace_note};
 
 use crate::{
@@ -115,7 +115,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
         let better = whole.with_file_name(crate_name(&name));
         return Err(Failure::usage(anyhow!(
             "{name:?} {why}; try: synod new {}",
-            word(&better.display().to_string())
+            shell_quote(&better.display().to_string())
         )));
     }
     let dependency = Dependency::choose(args)?;
@@ -141,7 +141,7 @@ Next:  cd {0}
        cargo add YOUR-LIBRARY                                         Synod's docs/your-library.md goes on from here
 
 The first build takes some minutes.",
-            word(&folder.display().to_string())
+            shell_quote(&folder.display().to_string())
         );
         return Ok(Exit::Holds);
     }
@@ -156,7 +156,7 @@ Next:  cd {0}
        cargo run --features program,synod/nodes -- cluster {name}     as real processes
 
 The first build takes some minutes, and so does the first with each feature. `synod spec spec/Register.tla` checks the spec alone at once.",
-        word(&folder.display().to_string())
+        shell_quote(&folder.display().to_string())
     );
     Ok(Exit::Holds)
 }

@@ -110,8 +110,8 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     }
     // A timed simulation is long, so its diagram has a selection of rows. That of a list of actions has the last rows.
     let rows = match found.needs_timing() {
-        true => replayed.rows.telling(MOST_ROWS),
-        false => replayed.rows.end(MOST_ROWS),
+        true => replayed.rows.significant_lines(MOST_ROWS),
+        false => replayed.rows.last_lines(MOST_ROWS),
     };
     let mut headline = found.replayed_headline(subject, None);
     if replayed.violation.is_none() && !replayed.stopped && found.is_violated() {

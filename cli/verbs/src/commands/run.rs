@@ -84,7 +84,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     }
     args.html.as_deref().map_or(Ok(()), film::check)?;
     let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
-    if config.has_stopped(&run.counts, run.end) {
+    if config.reached_step_limit(&run.counts, run.end) {
         let steps = grouped(run.counts.steps);
         let end = run.end;
         let why = match config.extra().max_steps.is_some() {
@@ -95,7 +95,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
         };
         eprintln!("warning: the run was stopped at {end} of virtual time, after {steps} steps, {why}");
     }
-    if run.violation.is_none() && !config.has_stopped(&run.counts, run.end) {
+    if run.violation.is_none() && !config.reached_step_limit(&run.counts, run.end) {
         warn_of_absent_faults(
             args.faults.as_ref().map_or(&[], |faults| &faults.classes),
             &config,

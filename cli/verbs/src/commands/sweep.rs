@@ -71,7 +71,10 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     };
     let fault_settings = args.faults.unwrap_or_default().sweep_settings();
     let explicit = args.set.into_iter().map(|setting| setting.0);
-    let set = node_knobs::named(&entry.subject, args.liars.knobs().chain(fault_settings).chain(explicit));
+    let set = node_knobs::with_corrected_names(
+        &entry.subject,
+        args.liars.knobs().chain(fault_settings).chain(explicit),
+    );
     let options = Options {
         seeds: args.seeds,
         shard: args.shard,

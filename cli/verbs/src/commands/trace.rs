@@ -8,7 +8,7 @@ use clap::Args;
 use serde_json::json;
 use synod_lab_core::{
     causality::{Causality, Event, Order, Unordered, name},
-    commands::{program, word},
+    commands::{program, shell_quote},
     styles::{BOLD, DIM, count},
 };
 use synod_telemetry::trace_file::{Header, Reader, TraceFileError};
@@ -83,7 +83,7 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
     let reader = Reader::new(open(&args.trace)?).map_err(unreadable)?;
     let rerun_command = {
         let Header { algorithm, seed, .. } = reader.header();
-        format!("{} run {} --seed {seed} --whole", program(), word(algorithm))
+        format!("{} run {} --seed {seed} --whole", program(), shell_quote(algorithm))
     };
     let run = Causality::read(reader).map_err(unreadable)?;
     let missing = |why: String| {

@@ -3,7 +3,7 @@ use std::{fs::File, io, path::Path};
 
 use anstream::{eprintln, println};
 use serde_json::{Map, Value as Json, json};
-use synod_tla::{LogError, LogOptions, LogReport, Misfit, Module, Status, validate_log};
+use synod_tla::{LogError, LogOptions, LogReport, Module, RejectedLine, Status, validate_log};
 
 use super::ConformArgs;
 use crate::{
@@ -86,10 +86,12 @@ fn print(report: &LogReport, spec: &Path) {
     let steps = if report.steps == 1 { "1 step".into() } else { format!("{} steps", report.steps) };
     match (&report.status, &report.misfit) {
         (Status::NotChecked(reason), None) => println!("not checked: {reason}"),
-        (Status::NotChecked(reason), Some(Misfit { line, why, .. })) => {
+        (Status::NotChecked(reason), Some(RejectedLine { line, why, .. })) => {
             println!("not checked: {reason}\n  stopped at line {line}, after {steps}: {why}");
         }
-        (_, Some(Misfit { line, why, .. })) => println!("REJECTED at line {line}, after {steps}: {why}"),
+        (_, Some(RejectedLine { line, why, .. })) => {
+            println!("REJECTED at line {line}, after {steps}: {why}")
+        }
         (_, None) => println!("accepted: the log is a behaviour of {} with {steps}", spec.display()),
     }
     if let Some(misfit) = &report.misfit {

@@ -16,7 +16,7 @@ use anyhow::anyhow;
 use clap::Args;
 use synod_lab_core::{
     Entry,
-    commands::{program, word},
+    commands::{program, shell_quote},
     styles::{BAD, BOLD, DIM, GOOD},
 };
 use synod_protocol::NodeId;
@@ -126,7 +126,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     let mut down_since: Vec<(NodeId, Instant)> = Vec::new();
     while !interrupted.load(Relaxed) && args.lasts.is_none_or(|lasts| status_table.began.elapsed() < lasts) {
         for (id, status) in local.ended() {
-            let why = status.code().filter(|code| *code != 0).map(|_| format!(": {}", local.last_words(id)));
+            let why = status.code().filter(|code| *code != 0).map(|_| format!(": {}", local.last_error(id)));
             status_table.add_event(format!("{id} exited ({status}){}", why.unwrap_or_default()));
             // A node that exited with a usage error is not restarted, because it would fail the same way.
             down_since.extend((status.code() != Some(Exit::Usage as i32)).then(|| (id, Instant::now())));
@@ -218,11 +218,11 @@ fn new_config(entry: &Entry, shape: &ClusterShape, nodes: u32, port: u16) -> Con
 fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     let name = entry.name();
     let folder = args.dir.display().to_string();
-    let option = if folder == FOLDER { String::new() } else { format!(" --config {}", word(&folder)) };
+    let option = if folder == FOLDER { String::new() } else { format!(" --config {}", shell_quote(&folder)) };
     // Only a key-value store parses `x=1` as a put. For any other algorithm, the example is a request of its workload.
     let call = match (entry.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
         true => "kv put colour blue".to_owned(),
-        false => format!("call {}", word(&(entry.real.request)(0, synod_protocol::ClientId(1), 1))),
+        false => format!("call {}", shell_quote(&(entry.real.request)(0, synod_protocol::ClientId(1), 1))),
     };
     println!("{BOLD}{name}: {} real nodes{BOLD:#}, with their data and logs in {folder}", config.nodes.len());
     println!(

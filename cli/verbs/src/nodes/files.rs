@@ -6,7 +6,7 @@ use std::{
 
 use anstream::{eprintln, println};
 use clap::Args;
-use synod_lab_core::commands::{program, word};
+use synod_lab_core::commands::{program, shell_quote};
 use synod_runtime::{
     certs,
     driver::{self, MergeError},
@@ -92,7 +92,7 @@ pub(super) fn merge_folder(folder: &Path) -> Result<Exit, Failure> {
         MergeError::Files { .. } => Failure::environment(error),
         MergeError::Recordings { .. } => Failure::usage(error),
     })?;
-    let trace = word(&trace.display().to_string()).into_owned();
+    let trace = shell_quote(&trace.display().to_string()).into_owned();
     println!(
         "{trace} has {} steps; for an HTML timeline: {} trace {trace} --html film.html",
         grouped(merged.steps),

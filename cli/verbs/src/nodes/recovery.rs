@@ -12,14 +12,14 @@ use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Subcommand;
 use synod_lab_core::{
-    commands::{program, word},
+    commands::{program, shell_quote},
     restore::Restorable,
 };
 use synod_protocol::NodeId;
 use synod_runtime::{
     Client, Config, Error,
     backup::{self, Source},
-    driver::Salvaged,
+    driver::SalvagedData,
 };
 
 use super::{ConfigArg, node_id, settings};
@@ -123,7 +123,7 @@ pub(super) fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<St
 }
 
 /// Reads the source, and prints what it holds.
-fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salvaged, Error> {
+fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<SalvagedData, Error> {
     let mut log = (algorithm.salvage)();
     source.replay(&mut *log)?;
     let salvaged = log.finish().map_err(|why| Error::Setup(format!("{}: {why}", path.display())))?;
@@ -160,7 +160,7 @@ fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failu
     if source.taken.is_none() {
         println!("A single folder lacks the writes that were acknowledged without its node.");
     }
-    let start = format!("{} node {name} --id N --config {}", program(), word(&place));
+    let start = format!("{} node {name} --id N --config {}", program(), shell_quote(&place));
     println!("When all nodes are restored from this source, start each: {start}");
     Ok(())
 }

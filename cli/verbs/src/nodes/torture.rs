@@ -233,7 +233,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     })?;
     if let Some(mut twin) = process.take() {
         for (id, _) in twin.ended() {
-            report.missing.push(format!("the twin of {id} has ended: {}", twin.last_words(id)));
+            report.missing.push(format!("the twin of {id} has ended: {}", twin.last_error(id)));
         }
     }
 

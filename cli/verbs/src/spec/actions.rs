@@ -4,7 +4,7 @@
 //! algorithm. That excludes a choice among actions, a wrapper with bounds such as `MCRestart`, and a model's counter such as `Spend`.
 use std::{collections::BTreeMap, fmt, ops::Range};
 
-use synod_tla::{Called, Model, Report, SpecDir, Verdict};
+use synod_tla::{ActionCall, Model, Report, SpecDir, Verdict};
 
 use super::value::Value;
 
@@ -41,7 +41,7 @@ pub(super) fn as_reported(report: &Report) -> Vec<Label> {
 /// Works like [`as_reported`], and names the actions of the algorithm instead of those of its model.
 pub(super) fn of_algorithm(specs: &SpecDir, model: &Model, report: &Report) -> Vec<Label> {
     let modules = modules(specs, model).unwrap_or_default();
-    let rank = |call: &&Called| {
+    let rank = |call: &&ActionCall| {
         let found = modules
             .iter()
             .find_map(|(name, it)| Some((name, &it.masked[it.definitions.get(&call.name)?.clone()])));

@@ -1,8 +1,8 @@
 //! Checks the models in parallel, one per core, and compares the results with the expected ones.
 //!
 //! A `Model` is a TLA+ module with a cfg and an expected result, in which `breaks` names the property that it must violate. Its `when`
-//! classifies how slow it is. A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the
-//! variables after it. `hunt` is a parallel map that delivers results in order.
+//! classifies how slow it is. A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the
+//! variables after it.
 use std::{
     ops::ControlFlow,
     path::Path,
@@ -14,7 +14,7 @@ use std::{
 use anstream::{eprintln, print, println};
 use anyhow::anyhow;
 use serde_json::json;
-use synod_lab_core::commands::word;
+use synod_lab_core::commands::shell_quote;
 use synod_tla::{
     Engine, Model, Options, Outcome, Partial, Report, SpecDir, TlaError, Verdict, Violation, When,
 };
@@ -25,7 +25,7 @@ use super::{
     film::TimelineWriter,
     mutate, verdicts,
 };
-use synod_lab_core::sweep::hunt::hunt;
+use synod_lab_core::sweep::hunt::run_in_parallel;
 
 use crate::{algorithms, exit::Exit, failure::Failure};
 
@@ -99,7 +99,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         }
         ControlFlow::Continue(())
     };
-    hunt(0..models.len() as u64, jobs(args), &AtomicBool::new(false), &run, &mut |_, checked| {
+    run_in_parallel(0..models.len() as u64, jobs(args), &AtomicBool::new(false), &run, &mut |_, checked| {
         print_result(checked)
     });
     if args.json {
@@ -162,11 +162,14 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let tla = path.with_file_name(format!("{}.tla", name.split('.').next().unwrap_or_default()));
         if tla.is_file() {
-            let cfg =
-                if name.ends_with(".cfg") { format!(" --cfg {}", word(algorithm)) } else { String::new() };
+            let cfg = if name.ends_with(".cfg") {
+                format!(" --cfg {}", shell_quote(algorithm))
+            } else {
+                String::new()
+            };
             return Err(format!(
                 "there is no spec of {algorithm}; did you mean `synod spec {}{cfg}`?",
-                word(&tla.to_string_lossy())
+                shell_quote(&tla.to_string_lossy())
             ));
         }
         let with_specs = algorithms::all().iter().filter(|it| it.spec.is_some());
@@ -332,18 +335,18 @@ pub(crate) fn exit(error: &TlaError) -> Exit {
 pub(super) fn format_counterexample(violation: &Violation, labels: &[Label]) -> String {
     let mut text = String::new();
     let mut before: &[(String, String)] = &[];
-    for (moment, number) in violation.story.iter().zip(1..) {
+    for (trace_state, number) in violation.story.iter().zip(1..) {
         let action = match number {
             1 => "initial state".to_owned(),
             _ => labels[number - 1].to_string(),
         };
         text += &format!("  {number:>3} {action}\n");
-        for (variable, value) in &moment.state {
+        for (variable, value) in &trace_state.state {
             if !before.iter().any(|(name, old)| name == variable && old == value) {
                 text += &format!("        {variable} = {value}\n");
             }
         }
-        before = &moment.state;
+        before = &trace_state.state;
     }
     text
 }

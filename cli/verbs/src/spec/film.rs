@@ -3,7 +3,7 @@
 //! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting node is inferred: it is an
 //! argument of the action whose variables changed, or that a new message names as its sender.
 //!
-//! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. Each becomes
+//! A violation's `story` is its counterexample, a list of `TraceState`s: each has an action's name and the variables after it. Each becomes
 //! an `Act`, one step of the timeline (`Film`). `held_to` lists the properties that were checked.
 use std::fs;
 
@@ -11,7 +11,7 @@ use anstream::eprintln;
 use serde_json::{Map, Value as Json};
 use synod_film::{Act, Film, Handled};
 use synod_protocol::Violation as Broken;
-use synod_tla::{Model, Moment, Outcome, Report, SpecDir, Verdict, Violation};
+use synod_tla::{Model, Outcome, Report, SpecDir, TraceState, Verdict, Violation};
 
 use super::{
     SpecArgs,
@@ -126,20 +126,23 @@ fn behaviour(specs: &SpecDir, model: &Model, report: &Report, violation: &Violat
 
 /// Returns the nodes and the steps of a counterexample.
 /// `labels` has the actions with their arguments, and `loop_start` is where a loop begins.
-fn acts(behaviour: &[Moment], labels: Vec<Label>, loop_start: Option<usize>) -> (Vec<String>, Vec<Act>) {
-    let moments: Vec<_> = behaviour.iter().zip(labels).map(|(it, label)| State::new(it, label)).collect();
-    let nodes = nodes(&moments);
+fn acts(behaviour: &[TraceState], labels: Vec<Label>, loop_start: Option<usize>) -> (Vec<String>, Vec<Act>) {
+    let trace_states: Vec<_> =
+        behaviour.iter().zip(labels).map(|(it, label)| State::new(it, label)).collect();
+    let nodes = nodes(&trace_states);
     let mut acts: Vec<Act> = Vec::new();
-    for (index, moment) in moments.iter().enumerate() {
-        let states = moment.split_by_node(&nodes);
+    for (index, trace_state) in trace_states.iter().enumerate() {
+        let states = trace_state.split_by_node(&nodes);
         let (name, node, handled) = match index.checked_sub(1) {
             None => ("the first state".to_owned(), None, None),
             Some(before) => {
                 let changed = |node: usize| acts[before].states[node] != states[node];
-                let new = moment.messages().filter(|it| !moments[before].messages().any(|old| old == *it));
+                let new = trace_state
+                    .messages()
+                    .filter(|it| !trace_states[before].messages().any(|old| old == *it));
                 let new: Vec<&Value> = new.collect();
-                let node = acting_node(moment, &nodes, &changed, &new);
-                (moment.label.to_string(), node, handled(moment, &moments[..index]))
+                let node = acting_node(trace_state, &nodes, &changed, &new);
+                (trace_state.label.to_string(), node, handled(trace_state, &trace_states[..index]))
             }
         };
         acts.push(Act { name, node, handled, states });
@@ -162,8 +165,8 @@ struct State {
 }
 
 impl State {
-    fn new(moment: &Moment, label: Label) -> State {
-        let variables = moment.state.iter().map(|(name, value)| (name.clone(), Value::read(value)));
+    fn new(trace_state: &TraceState, label: Label) -> State {
+        let variables = trace_state.state.iter().map(|(name, value)| (name.clone(), Value::read(value)));
         let arguments = label.arguments.iter().map(|it| Value::read(it)).collect();
         State { label: label.abridged(), arguments, variables: variables.collect() }
     }
@@ -200,9 +203,9 @@ fn lane_of(nodes: &[String], value: &Value) -> Option<usize> {
 }
 
 /// Returns the names of the nodes: the values of the model for which a variable, such as `role`, has an entry each.
-fn nodes(moments: &[State]) -> Vec<String> {
+fn nodes(trace_states: &[State]) -> Vec<String> {
     let mut nodes: Vec<String> = Vec::new();
-    let functions = moments.first().into_iter().flat_map(|first| &first.variables);
+    let functions = trace_states.first().into_iter().flat_map(|first| &first.variables);
     for (_, value) in functions {
         let Value::Function(pairs) = value else { continue };
         if pairs.iter().all(|(key, _)| key.is_of_model()) {
@@ -217,7 +220,7 @@ fn nodes(moments: &[State]) -> Vec<String> {
 /// Guesses which node took a step: the first one among the action's arguments, or else the only one that changed. `new` has the messages
 /// that the step sent.
 fn acting_node(
-    moment: &State,
+    trace_state: &State,
     nodes: &[String],
     changed: &dyn Fn(usize) -> bool,
     new: &[&Value],
@@ -231,7 +234,7 @@ fn acting_node(
     };
     // The first node that an action names may only be the one to which something is done. The node that acts has changed or sent
     // something.
-    let first = moment.arguments.iter().find_map(|argument| lane_of(nodes, argument));
+    let first = trace_state.arguments.iter().find_map(|argument| lane_of(nodes, argument));
     first.filter(|node| changed(*node) || is_sender(node)).or_else(|| {
         let mut all = (0..nodes.len()).filter(|node| changed(*node));
         all.next().filter(|_| all.next().is_none())
@@ -239,8 +242,8 @@ fn acting_node(
 }
 
 /// Returns the message among the arguments, and the action that sent it.
-fn handled(moment: &State, before: &[State]) -> Option<Handled> {
-    moment.arguments.iter().find_map(|argument| {
+fn handled(trace_state: &State, before: &[State]) -> Option<Handled> {
+    trace_state.arguments.iter().find_map(|argument| {
         let exists = |state: &State| state.messages().any(|message| message == argument);
         let sent = before.iter().position(exists).filter(|sent| *sent > 0)?;
         Some(Handled { sent, message: argument.json() })

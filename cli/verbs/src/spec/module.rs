@@ -1,6 +1,6 @@
 //! `synod spec My.tla`: checks a module of the user's, which has no expected result.
 //!
-//! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. `Partial` has
+//! A violation's `story` is its counterexample. `Partial` has
 //! the verdicts that are known after a search has hit a limit. A report's `refusal` is why the built-in engine left the model to TLC.
 use std::{path::Path, time::Instant};
 

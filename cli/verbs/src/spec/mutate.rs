@@ -2,7 +2,7 @@
 //!
 //! A mutant is a TLA+ spec with one small wrong edit. It is caught if a property breaks, or if a witness model (`wit_*`) no longer
 //! reaches its state. A survivor is harmless if `*.harmless.toml` gives a reason for it, and an entry there is stale if its mutant is
-//! caught or gone. `hunt` is a parallel map that delivers results in order.
+//! caught or gone.
 use std::{
     collections::BTreeMap,
     ops::ControlFlow,
@@ -13,7 +13,7 @@ use std::{
 
 use anstream::{eprintln, println};
 use serde_json::json;
-use synod_lab_core::sweep::hunt::hunt;
+use synod_lab_core::sweep::hunt::run_in_parallel;
 use synod_tla::{Fate, Model, Module, Mutation, Partial, SpecDir, TlaError};
 
 use super::{
@@ -57,33 +57,45 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
         let mut unused = mutation.harmless.clone();
         unused.retain(|(file, name), _| is_wanted(file, name));
         let check = |index: u64| mutation.check(mutants[index as usize], args.timeout);
-        hunt(0..mutants.len() as u64, jobs, &AtomicBool::new(false), &check, &mut |index, fate| {
-            let it = mutants[index as usize];
-            if last_report.elapsed() > BETWEEN_PROGRESS {
-                eprintln!("progress: {} of {} mutants, at {}:{}", index + 1, mutants.len(), it.file, it.line);
-                last_report = Instant::now();
-            }
-            let is_caught = matches!(fate, Some(Fate::Caught(_)));
-            let why = if is_caught { None } else { unused.remove(&(it.file.clone(), it.name.clone())) };
-            let (result, detail) = match (fate, why) {
-                (Some(Fate::Caught(detail)), _) => ("caught", detail),
-                (Some(_), Some(why)) => ("harmless", why),
-                (Some(Fate::Survived(detail)), _) => ("survived", detail),
-                (Some(Fate::Error(detail)), _) => ("error", detail),
-                (Some(Fate::Limit(detail)), _) => ("limit", detail),
-                _ => return ControlFlow::Continue(()),
-            };
-            let row = table.entry(it.file.to_string()).or_default();
-            ["tried", result].into_iter().for_each(|column| *row.entry(column).or_default() += 1);
-            if !args.json && !is_caught && result != "harmless" {
-                println!("{}:{}  {result}: {detail}\n  {}", it.file, it.line, it.name);
-            }
-            documents.push(json!({
+        run_in_parallel(
+            0..mutants.len() as u64,
+            jobs,
+            &AtomicBool::new(false),
+            &check,
+            &mut |index, fate| {
+                let it = mutants[index as usize];
+                if last_report.elapsed() > BETWEEN_PROGRESS {
+                    eprintln!(
+                        "progress: {} of {} mutants, at {}:{}",
+                        index + 1,
+                        mutants.len(),
+                        it.file,
+                        it.line
+                    );
+                    last_report = Instant::now();
+                }
+                let is_caught = matches!(fate, Some(Fate::Caught(_)));
+                let why = if is_caught { None } else { unused.remove(&(it.file.clone(), it.name.clone())) };
+                let (result, detail) = match (fate, why) {
+                    (Some(Fate::Caught(detail)), _) => ("caught", detail),
+                    (Some(_), Some(why)) => ("harmless", why),
+                    (Some(Fate::Survived(detail)), _) => ("survived", detail),
+                    (Some(Fate::Error(detail)), _) => ("error", detail),
+                    (Some(Fate::Limit(detail)), _) => ("limit", detail),
+                    _ => return ControlFlow::Continue(()),
+                };
+                let row = table.entry(it.file.to_string()).or_default();
+                ["tried", result].into_iter().for_each(|column| *row.entry(column).or_default() += 1);
+                if !args.json && !is_caught && result != "harmless" {
+                    println!("{}:{}  {result}: {detail}\n  {}", it.file, it.line, it.name);
+                }
+                documents.push(json!({
                 "file": &*it.file, "line": it.line, "definition": it.definition, "before": it.before, "after": it.after,
                 "name": it.name, "result": result, "detail": detail,
             }));
-            ControlFlow::Continue(())
-        });
+                ControlFlow::Continue(())
+            },
+        );
         stale.extend(
             unused.into_keys().map(|(file, name)| (Path::new(&*file).with_extension("harmless.toml"), name)),
         );

@@ -1,11 +1,11 @@
 //! The traces in Jaeger. Each restart is one trace, with the stops and starts that it causes anywhere below its supervisor. A supervisor
 //! that gives up has such a trace too.
 //!
-//! A `Story` identifies a trace, a `Task` begins or ends a span in it, and a `Milestone` assigns an event to it. A child inherits the
+//! A `TraceKey` identifies a trace, a `Task` begins or ends a span in it, and a `Milestone` assigns an event to it. A child inherits the
 //! trace of the last signal from its supervisor.
 use synod_concurrency::{Packet, Process, ProcessEvent, Request, Signal, Timer, View};
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story, Task};
+use synod_telemetry::{Milestone, Narrator, Task, TraceKey};
 
 use super::workload;
 
@@ -24,7 +24,7 @@ struct NodeTraces {
     /// The title of the restart that this supervisor makes.
     own: Option<String>,
     /// The last restart of an ancestor that has reached this place.
-    inherited: Option<Story>,
+    inherited: Option<TraceKey>,
 }
 
 impl Restarts {
@@ -34,16 +34,16 @@ impl Restarts {
     }
 
     /// Returns the trace that a node works for: its own restart, or else the one that it inherited.
-    fn current(&mut self, node: NodeId) -> Option<Story> {
+    fn current(&mut self, node: NodeId) -> Option<TraceKey> {
         let NodeTraces { own, inherited } = self.of(node);
-        own.as_ref().map(|title| Story::attempt(node, title)).or_else(|| inherited.clone())
+        own.as_ref().map(|title| TraceKey::attempt(node, title)).or_else(|| inherited.clone())
     }
 
     /// Returns the beginning or the end of a restart that an event stands for.
     fn task(&mut self, node: NodeId, event: &ProcessEvent) -> Option<Task> {
         let nth = self.count + 1;
         let begins =
-            |title: String| Some(Task::Begins { part_of: Story::attempt(node, &title), title, node });
+            |title: String| Some(Task::Begins { part_of: TraceKey::attempt(node, &title), title, node });
         let how = match event {
             ProcessEvent::Restarts { child, .. } => {
                 return begins(format!("restart {nth} of {child} by {node}"));
@@ -79,25 +79,31 @@ impl Narrator<Process> for Restarts {
             }
             Some(Task::Ends { title, how, .. }) => {
                 self.of(node).own = None;
-                vec![Milestone::end(Story::attempt(node, title), how)]
+                vec![Milestone::end(TraceKey::attempt(node, title), how)]
             }
             None => Vec::new(),
         }
     }
 
-    fn message_stories(&mut self, from: NodeId, to: NodeId, _: &Packet) -> Vec<Story> {
-        let story = self.current(from);
+    fn message_stories(&mut self, from: NodeId, to: NodeId, _: &Packet) -> Vec<TraceKey> {
+        let trace_key = self.current(from);
         // A child has a higher number than its supervisor.
         self.is_to_child = to > from;
         if self.is_to_child {
-            self.of(to).inherited.clone_from(&story);
+            self.of(to).inherited.clone_from(&trace_key);
         }
-        story.into_iter().collect()
+        trace_key.into_iter().collect()
     }
 
-    fn timer_story(&mut self, node: NodeId, timer: Timer, _: &[Effect<Process>], _: &View) -> Option<Story> {
+    fn timer_story(
+        &mut self,
+        node: NodeId,
+        timer: Timer,
+        _: &[Effect<Process>],
+        _: &View,
+    ) -> Option<TraceKey> {
         match timer {
-            Timer::Expire(_) => Some(Story::background(node, format!("periods of {node}"))),
+            Timer::Expire(_) => Some(TraceKey::background(node, format!("periods of {node}"))),
             Timer::Cleanup | Timer::Limit => self.current(node),
         }
     }

@@ -17,8 +17,8 @@ use synod_protocol::{Answer, Effect, Input, NodeId};
 
 use super::{Crdt, CrdtNode};
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all,
-    audit::{call, differs, shown},
+    Conforms, Context, Done, Judge, are_all_nodes,
+    audit::{check_response, format_call, short_json},
     names,
 };
 
@@ -30,7 +30,7 @@ impl Conforms for Crdt {
         match config.replication {
             Replication::Op => Some("its replicas send operations (node.replication=op)"),
             Replication::State | Replication::Delta => {
-                (!are_all(&config.members, nodes)).then_some("not all of its nodes are members")
+                (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are members")
             }
         }
     }
@@ -111,15 +111,15 @@ impl Judge<CrdtNode> for WholeBoard {
                 Effect::Persist(Record::Joined(joined)),
                 Some(Input::Message(from, CrdtMessage::Interval { part, .. })),
             ) if !has_effect_of(joined, part, &at.disk.known.document) => {
-                Err(format!("joins {}, which is not what {from} sent", shown(joined)))
+                Err(format!("joins {}, which is not what {from} sent", short_json(joined)))
             }
             (Effect::Reply(caller, Answer::Done(Response::Reading(reported))), _) => {
-                differs(*caller, reported, &at.disk.known.document.read())
+                check_response(*caller, reported, &at.disk.known.document.read())
             }
             (Effect::Reply(caller, Answer::Done(Response::Changed)), _)
                 if !matches!(at.action, Some(CrdtEvent::Changed { .. })) =>
             {
-                Err(format!("answers {} without changing anything", call(*caller)))
+                Err(format!("answers {} without changing anything", format_call(*caller)))
             }
             _ => Ok(()),
         }

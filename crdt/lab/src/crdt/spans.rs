@@ -4,7 +4,7 @@ use synod_crdt::{
     replica::{CrdtMessage, Request, Timer, View},
 };
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Narrator, Story};
+use synod_telemetry::{Narrator, TraceKey};
 
 use super::CrdtNode;
 
@@ -23,8 +23,8 @@ impl Narrator<CrdtNode> for CrdtNarrator {
         Timer::Exchange: Timer,
         _: &[Effect<CrdtNode>],
         _: &View,
-    ) -> Option<Story> {
-        Some(Story::background(node, format!("exchange by {node}")))
+    ) -> Option<TraceKey> {
+        Some(TraceKey::background(node, format!("exchange by {node}")))
     }
 
     /// Messages between servers get no span in a call's summary trace.

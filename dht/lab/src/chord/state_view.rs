@@ -2,7 +2,7 @@
 //! traces of their own.
 use synod_dht::{ChordMessage, Request, Timer, View};
 use synod_protocol::{Effect, Input, NodeId, Step, StepKind};
-use synod_telemetry::{Narrator, Story};
+use synod_telemetry::{Narrator, TraceKey};
 
 use super::ChordNode;
 use crate::{
@@ -52,14 +52,14 @@ impl Narrator<ChordNode> for ChordNarrator {
         timer: Timer,
         _: &[Effect<ChordNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let work = match timer {
             Timer::FixFinger => "fingers",
             _ if view.has_left => "leave",
             _ if view.predecessor.is_none() => "join",
             _ => "stabilization",
         };
-        Some(Story::background(node, format!("{work} of {node}")))
+        Some(TraceKey::background(node, format!("{work} of {node}")))
     }
 
     /// Names the span of a request between nodes. `None` omits the span.

@@ -3,7 +3,7 @@
 //! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
 //! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts.
 //!
-//! `config` takes a seed, a `size(nodes, calls, seconds)` and the faults to inject. `complaint` returns what is wrong with a run, if
+//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject. `failure_of` returns what is wrong with a run, if
 //! anything. The base is the set of nodes that form the initial ring, which faults normally spare. `SILENCE` is the assumption that only
 //! dead nodes time out.
 use insta::assert_snapshot;
@@ -45,12 +45,12 @@ fn after_a_partition_two_rings_never_merge() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/two-rings.toml");
     let text = std::fs::read_to_string(file).expect("the scenario is there");
     let two_rings = scenario::<Chord>(&text).expect("it is a scenario");
-    let config = checks::config::<Chord>(1, &checks::size(5, 200, 8), &[]).with_scenario(two_rings);
+    let config = checks::config::<Chord>(1, &checks::run_size(5, 200, 8), &[]).with_scenario(two_rings);
     let mut outcome = checks::run::<Chord>(&config, &mut Chord::invariants());
     let violation = outcome.violation.take().expect("the rings stay apart");
     assert_eq!(violation.property, CONVERGENCE);
     assert_snapshot!(violation.story, @"20s after all were healed, the members form 2 rings: [n1 n2] and [n3 n5 n4]");
-    assert_eq!(checks::complaint::<Chord>(&outcome), None);
+    assert_eq!(checks::failure_of::<Chord>(&outcome), None);
 }
 
 #[test]
@@ -58,10 +58,10 @@ fn the_store_stays_linearizable_when_the_ring_takes_live_members_for_dead() {
     let faults =
         [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
     for seed in 0..6 {
-        let config = checks::config::<Chord>(seed, &checks::size(7, 200, 8), &faults);
+        let config = checks::config::<Chord>(seed, &checks::run_size(7, 200, 8), &faults);
         let mut outcome = checks::run::<Chord>(&config, &mut ());
         outcome.violation.take_if(|violation| violation.property == CONVERGENCE);
-        assert_eq!(checks::complaint::<Chord>(&outcome), None, "seed {seed}");
+        assert_eq!(checks::failure_of::<Chord>(&outcome), None, "seed {seed}");
     }
 }
 
@@ -73,12 +73,12 @@ fn the_ring_becomes_ideal_again_after_crashes_of_the_base() {
             draw(&const { checks::without_reports::<Chord>() }, seed, Chord::FAULTS, &Overrides::default());
         config.tolerance.spared.clear();
         let outcome = checks::run::<Chord>(&config, &mut Chord::invariants());
-        assert_eq!(checks::complaint::<Chord>(&outcome), None, "seed {seed}");
+        assert_eq!(checks::failure_of::<Chord>(&outcome), None, "seed {seed}");
     }
 }
 
 #[test]
 fn late_messages_break_the_assumption_of_the_ring() {
-    let violated = checks::swept::<Chord>(10, &[Fault::Delay], &[]).violated;
+    let violated = checks::run_sweep::<Chord>(10, &[Fault::Delay], &[]).violated;
     assert!(format!("{violated:?}").contains(watch::SILENCE), "{violated:?}");
 }

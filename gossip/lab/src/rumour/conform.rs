@@ -9,7 +9,7 @@ use synod_protocol::{Answer, Effect, Input};
 use super::{Rumour, RumourNode};
 use crate::conform::{
     Conforms, Context, Done, Judge,
-    audit::{differs, shown},
+    audit::{check_response, short_json},
     names,
 };
 
@@ -68,11 +68,13 @@ impl Judge<RumourNode> for Calls {
         };
         match effect {
             Effect::Persist(update) if (update.key, Some(update.item.value)) != (key, written) => {
-                Err(format!("writes {update} for the request {}", shown(request)))
+                Err(format!("writes {update} for the request {}", short_json(request)))
             }
-            Effect::Reply(caller, Answer::Done(value)) => {
-                differs(*caller, value, &written.unwrap_or(at.disk.get(key).and_then(|item| item.value)))
-            }
+            Effect::Reply(caller, Answer::Done(value)) => check_response(
+                *caller,
+                value,
+                &written.unwrap_or(at.disk.get(key).and_then(|item| item.value)),
+            ),
             _ => Ok(()),
         }
     }

@@ -1,13 +1,12 @@
 //! The traces in Jaeger. The trace of a write has the tree in which its update reaches one site after the other. Each site has two
 //! more traces, for its cycles and for its anti-entropy.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on its root span, and `question` names the span of a message between
-//! sites.
+//! A `Milestone` records an event on a trace's root span, and `question` names the span of a message between sites.
 use std::collections::BTreeMap;
 
 use synod_gossip::rumour::{Key, Request, RumourEvent, RumourMessage, Timer, Update, Version, View};
 use synod_protocol::{Effect, Input, NodeId, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::RumourNode;
 use crate::events;
@@ -15,14 +14,14 @@ use crate::events;
 /// Remembers which calls wrote the latest versions of each key.
 #[derive(Debug, Default)]
 pub(super) struct RumourNarrator {
-    calls: BTreeMap<Key, BTreeMap<Version, Story>>,
+    calls: BTreeMap<Key, BTreeMap<Version, TraceKey>>,
 }
 
 /// An older version of a key hardly travels any more, and a real node must not remember every write.
 const VERSIONS_KEPT: usize = 16;
 
 impl RumourNarrator {
-    fn story(&self, update: &Update) -> Option<Story> {
+    fn trace_key(&self, update: &Update) -> Option<TraceKey> {
         self.calls.get(&update.key)?.get(&update.item.version).cloned()
     }
 }
@@ -36,7 +35,7 @@ impl Narrator<RumourNode> for RumourNarrator {
             (&**input, events(step).next())
         {
             let versions = self.calls.entry(update.key).or_default();
-            versions.insert(update.item.version, Story::call(caller.client, caller.number));
+            versions.insert(update.item.version, TraceKey::call(caller.client, caller.number));
             if versions.len() > VERSIONS_KEPT {
                 versions.pop_first();
             }
@@ -49,20 +48,20 @@ impl Narrator<RumourNode> for RumourNarrator {
         timer: Timer,
         _: &[Effect<RumourNode>],
         _: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let what = if timer == Timer::Cycle { "cycles" } else { "anti-entropy" };
-        Some(Story::background(node, format!("{what} of {node}")))
+        Some(TraceKey::background(node, format!("{what} of {node}")))
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &RumourMessage) -> Vec<Story> {
-        message.updates().iter().filter_map(|update| self.story(update)).collect()
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &RumourMessage) -> Vec<TraceKey> {
+        message.updates().iter().filter_map(|update| self.trace_key(update)).collect()
     }
 
     fn milestones(&mut self, _: NodeId, event: &RumourEvent) -> Vec<Milestone> {
         let (RumourEvent::Heard { update, .. } | RumourEvent::Repaired { update, .. }) = event else {
             return Vec::new();
         };
-        self.story(update).map(Milestone::of).into_iter().collect()
+        self.trace_key(update).map(Milestone::of).into_iter().collect()
     }
 
     fn question(&self, message: &RumourMessage) -> Option<&'static str> {

@@ -4,7 +4,7 @@ use synod_gossip::swim::{Config, Own, State, Status, SwimEvent, View};
 use synod_protocol::{Answer, Effect, Input, NodeId};
 
 use super::{Swim, SwimNode};
-use crate::conform::{Conforms, Context, Done, Judge, audit::call, names};
+use crate::conform::{Conforms, Context, Done, Judge, audit::format_call, names};
 
 impl Conforms for Swim {
     const SPEC: &'static str = "gossip/Swim";
@@ -73,7 +73,7 @@ impl Judge<SwimNode> for Packets {
                 let wrong = || {
                     format!(
                         "answers {} with {} members, but its list has {expected}",
-                        call(*caller),
+                        format_call(*caller),
                         group.len()
                     )
                 };

@@ -138,7 +138,7 @@ impl<A: Conforms> Actions<A> {
         let (why, is_excusable) = match self.audit.add(step) {
             Ok(()) => return,
             Err(Breach::Contract(why)) => (why, false),
-            Err(Breach::Promise(why)) => (why, true),
+            Err(Breach::Guarantee(why)) => (why, true),
         };
         let who = match step.place {
             Place::Node(id) => id.to_string(),

@@ -72,7 +72,7 @@ pub(super) enum Breach {
     /// sends. No fault excuses this.
     Contract(String),
     /// The step violates a guarantee of the algorithm.
-    Promise(String),
+    Guarantee(String),
 }
 
 /// Tracks the disks, requests and sent messages of a run of the algorithm `A`.
@@ -149,7 +149,11 @@ impl<A: Conforms> Audit<A> {
             && let Answer::Done(response) = &**answer
             && !self.sent_digests.contains(&digest(&(caller.client, caller.number, response)))
         {
-            let why = format!("receives {} for {}, which no node answered", shown(response), call(*caller));
+            let why = format!(
+                "receives {} for {}, which no node answered",
+                short_json(response),
+                format_call(*caller)
+            );
             return Err(Breach::Contract(why));
         }
         let Place::Node(id) = step.place else { return Ok(()) };
@@ -199,7 +203,7 @@ impl<A: Conforms> Audit<A> {
                 let why = format!(
                     "handles a message that {from} did not send it, {}: {}",
                     message.kind(),
-                    shown(message)
+                    short_json(message)
                 );
                 return Err(Breach::Contract(why));
             }
@@ -235,7 +239,7 @@ impl<A: Conforms> Audit<A> {
                     let why = format!(
                         "writes {} after an output of the same action; write first, or begin another action by noting an event with \
                          `#[event(action = \"Name\")]`",
-                        shown(record)
+                        short_json(record)
                     );
                     return Err(Breach::Contract(why));
                 }
@@ -244,7 +248,7 @@ impl<A: Conforms> Audit<A> {
                     if !requests.contains_key(&(caller.client, caller.number)) {
                         return Err(Breach::Contract(format!(
                             "answers {}, which no client requested",
-                            call(*caller)
+                            format_call(*caller)
                         )));
                     }
                     self.sent_digests.insert(digest(&(caller.client, caller.number, response)));
@@ -255,7 +259,7 @@ impl<A: Conforms> Audit<A> {
             if let Some(judge) = self.judge.as_mut().filter(|_| !self.liars.is_liar(node)) {
                 let (disk, records) = (&disk.written, disk.records());
                 let at = Context { node, input, action, disk, records, view, requests };
-                judge.effect(&at, effect).map_err(Breach::Promise)?;
+                judge.effect(&at, effect).map_err(Breach::Guarantee)?;
             }
             if let Effect::Persist(record) = effect {
                 disk.written.apply(record);
@@ -293,28 +297,49 @@ fn digest(value: &impl Hash) -> u64 {
 }
 
 /// Formats a call as `c1#4`.
-pub fn call(Caller { client, number, .. }: Caller) -> String {
+pub fn format_call(Caller { client, number, .. }: Caller) -> String {
     format!("{client}#{number}")
 }
 
 /// Returns a value as the trace has it. A long one is cut short.
-pub fn shown(value: &impl Serialize) -> String {
+pub fn short_json(value: &impl Serialize) -> String {
     synod_film::text::truncated(&serde_json::to_string(value).unwrap_or_default(), 240)
 }
 
 /// Returns an error that describes the difference, unless the response is the expected one.
-pub fn differs<T: Serialize + PartialEq>(caller: Caller, reported: &T, expected: &T) -> Result<(), String> {
+pub fn check_response<T: Serialize + PartialEq>(
+    caller: Caller,
+    reported: &T,
+    expected: &T,
+) -> Result<(), String> {
     if reported == expected {
         return Ok(());
     }
-    Err(format!("answers {} with {}, but {} is expected", call(caller), shown(reported), shown(expected)))
+    Err(format!(
+        "answers {} with {}, but {} is expected",
+        format_call(caller),
+        short_json(reported),
+        short_json(expected)
+    ))
 }
 
-/// Works like [`differs`], but accepts any of several responses: one for each request that was made under the call's number.
+/// Works like [`check_response`], but accepts any of several responses: one for each request that was made under the call's number.
 pub fn is_among<T: Serialize + PartialEq>(
     caller: Caller,
     reported: &T,
     expected: impl Iterator<Item = T>,
 ) -> Result<(), String> {
-    expected.map(|expected| differs(caller, reported, &expected)).reduce(Result::or).unwrap_or(Ok(()))
+    expected.map(|expected| check_response(caller, reported, &expected)).reduce(Result::or).unwrap_or(Ok(()))
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `format_call`")]
+pub use format_call as call;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `short_json`")]
+pub use short_json as shown;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `check_response`")]
+pub use check_response as differs;

@@ -2,7 +2,8 @@
 //!
 //! Trace validation of Raft, Multi-Paxos and chain replication uses this beside the TLA+ spec, which says only *when* a server may commit
 //! or answer a read. The caller reports what happens (`commit`, `stepped`, `crashed`), and `Executed` applies the committed entries to a
-//! reference store. The caller then has each response checked against that store (`answers_write`, `answers_read`, `denies`).
+//! reference store. The caller then has each response checked against that store (`answers_write`, `answers_read`,
+//! `check_session_expired`).
 //!
 //! All servers must commit the same entries. Log indexes count from 1. Each error is a phrase that follows the server's name.
 use std::collections::BTreeMap;
@@ -10,7 +11,7 @@ use std::collections::BTreeMap;
 use synod_kv::{Command, Key, Output, Store};
 use synod_protocol::{Caller, ClientId, Input, Node, NodeId, StateMachine};
 
-use super::audit::{Context, call, differs, shown};
+use super::audit::{Context, check_response, format_call, short_json};
 
 /// A log entry, reduced to what clients can observe.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +29,9 @@ impl Entry {
         match self {
             Entry::Nothing => "a no-op".to_owned(),
             Entry::Call(client, number, None) => format!("{client}#{number}"),
-            Entry::Call(client, number, Some(command)) => format!("{client}#{number} {}", shown(command)),
+            Entry::Call(client, number, Some(command)) => {
+                format!("{client}#{number} {}", short_json(command))
+            }
             Entry::Expiry => "a session expiry".to_owned(),
         }
     }
@@ -146,10 +149,9 @@ impl Executed {
     ) -> Result<(), String> {
         match self.state.results.get(&(caller.client, caller.number)) {
             Some((index, expected)) if *index <= self.commit_index(node) => {
-                // `differs` returns an error unless the two are equal.
-                differs(caller, &reported, &expected.as_ref())
+                check_response(caller, &reported, &expected.as_ref())
             }
-            _ => Err(format!("answers {} before it knows that the call is committed", call(caller))),
+            _ => Err(format!("answers {} before it knows that the call is committed", format_call(caller))),
         }
     }
 
@@ -167,13 +169,14 @@ impl Executed {
             .log_length_at_call
             .get(&(caller.client, caller.number))
             .map_or(commit_index, |min_index| commit_index.min(*min_index));
-        let mut verdict = Err(format!("answers {} with a value, but the call is not a read", call(caller)));
+        let mut verdict =
+            Err(format!("answers {} with a value, but the call is not a read", format_call(caller)));
         for read in asked.filter(|command| Store::is_read_only(command)) {
             let later_versions = self.state.versions_between(read.key(), min_index, commit_index);
             if later_versions.iter().any(|(_, value)| value == reported) {
                 return Ok(());
             }
-            verdict = verdict.or(differs(caller, reported, &self.state.read(read.key(), min_index)));
+            verdict = verdict.or(check_response(caller, reported, &self.state.read(read.key(), min_index)));
         }
         verdict
     }
@@ -194,7 +197,7 @@ impl Executed {
     }
 
     /// Checks a response that a client's session has expired.
-    pub fn denies(&self, caller: Caller) -> Result<(), String> {
+    pub fn check_session_expired(&self, caller: Caller) -> Result<(), String> {
         match self.state.expired_up_to {
             Some(last) if caller.client <= last => Ok(()),
             _ => Err(format!("tells {} that its session has expired, which it has not", caller.client)),
@@ -203,6 +206,12 @@ impl Executed {
 
     fn commit_index(&self, node: NodeId) -> u64 {
         self.commit_index.get(&node).copied().unwrap_or(0)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `check_session_expired`")]
+    pub fn denies(&self, caller: Caller) -> Result<(), String> {
+        self.check_session_expired(caller)
     }
 }
 
@@ -273,11 +282,11 @@ pub fn was_asked<R: serde::Serialize>(
     if is_asked {
         Ok(())
     } else {
-        Err(format!("writes {} for {client}#{number}, which the client did not request", shown(stored)))
+        Err(format!("writes {} for {client}#{number}, which the client did not request", short_json(stored)))
     }
 }
 
 /// Returns the error for a read that is answered outside the actions that confirm reads.
 pub fn unconfirmed(caller: Caller) -> String {
-    format!("answers the read {} outside the actions that answer reads", call(caller))
+    format!("answers the read {} outside the actions that answer reads", format_call(caller))
 }

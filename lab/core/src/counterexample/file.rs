@@ -336,10 +336,7 @@ impl Counterexample {
                 }
                 Schedule::Timed(config.clone())
             }
-            None => {
-                let parse_actions = subject.actions;
-                Schedule::Actions(parse_actions(&body_lines).map_err(bad_line)?)
-            }
+            None => Schedule::Actions(subject.parse_actions(&body_lines).map_err(bad_line)?),
         };
         let Some(end) = end else { return Err(ReplayFileError::CutShort { line: last_line }) };
         if !edited && (end.actions != found || end.digest != digest(&body_lines)) {
@@ -361,7 +358,7 @@ impl Counterexample {
 /// Refuses deviations about nodes that the cluster does not have: they would be listed, and have no effect. (Faults skip such nodes.)
 pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> {
     // The count includes the second copies of Byzantine nodes, which have ids of their own.
-    let nodes = config.places();
+    let nodes = config.nodes_and_twins();
     for (deviation, line) in config.deviations.iter().flatten().zip(2..) {
         let named = match deviation {
             Deviation::Call(call) => vec![call.via.0.into()],

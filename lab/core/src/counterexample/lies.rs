@@ -23,7 +23,7 @@ impl Counterexample {
 
     /// Returns the number of simulated processes: the nodes, their twins, and a replaced disk that has booted again.
     pub fn places(&self) -> u32 {
-        self.liars().places(self.nodes) + u32::from(self.old_disk_of().is_some())
+        self.liars().nodes_and_twins(self.nodes) + u32::from(self.old_disk_of().is_some())
     }
 
     /// Replaces the schedule by a list of actions, and keeps the Byzantine nodes.
@@ -47,7 +47,7 @@ impl Counterexample {
 }
 
 /// Removes the twins, periods, rules and receivers that the violation does not need, and then shrinks the actions once more.
-pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
+pub(crate) fn shrink_byzantine_plan(subject: &Subject, mut found: Found) -> Found {
     let mut has_shrunk = false;
     loop {
         let current = &found.counterexample;

@@ -8,7 +8,7 @@ use std::{
 use synod_simulator::shrinking::{Monitoring, Progress};
 
 /// The default time limit for shrinking one counterexample.
-pub const USUAL: Duration = Duration::from_secs(60);
+pub const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 
 /// The time between two reports of progress.
 const REPORTS_EVERY: Duration = Duration::from_secs(3);
@@ -52,3 +52,7 @@ impl Limit {
         })
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `DEFAULT_TIME_LIMIT`")]
+pub use DEFAULT_TIME_LIMIT as USUAL;

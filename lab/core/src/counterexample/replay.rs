@@ -119,7 +119,7 @@ fn describe_delivery<A: Simulated, O: Observer<A::Node>>(
     action: &Action<A::Node>,
 ) -> Option<String> {
     let Action::Deliver(address) = action else { return None };
-    match cluster.on_its_way(address)? {
+    match cluster.input_in_flight(address)? {
         Input::Message(_, message) => Some(A::label(message)),
         Input::Request(caller, request) => {
             Some(format!("{} asks: {}", caller.client, A::format_request(request)))

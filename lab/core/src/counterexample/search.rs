@@ -9,12 +9,12 @@ use serde_json::Value as Json;
 use synod_protocol::{ConfigOf, NodeId, Violation, liars::Liars};
 use synod_simulator::{
     AVAILABILITY, Config, STABLE_LEADER, deviations, from_json,
-    shrinking::{Progress, goes_on},
-    untimed::{self, Action, Extract, Minimised, minimise, play},
+    shrinking::{Progress, report_progress},
+    untimed::{self, Action, ActionExtractor, Minimised, minimise, play},
 };
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
-use super::{Counterexample, Schedule, actions, lies::with_fewer_lies, mixed::simpler_mixes};
+use super::{Counterexample, Schedule, actions, lies::shrink_byzantine_plan, mixed::simpler_mixes};
 pub use crate::data::{Effort, Found, Shrunk};
 use crate::{
     byzantine,
@@ -37,7 +37,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
     match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
-        Shrunk::Found(found) => Some(with_fewer_lies(subject, *found)),
+        Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),
         // A scenario requires these two properties of one particular cluster. With fewer nodes or other delays, even a correct algorithm
         // could violate them, so the run is not shrunk.
         Shrunk::NeedsTimes(violation) if [AVAILABILITY, STABLE_LEADER].contains(&&*violation.property) => {
@@ -46,24 +46,24 @@ pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Op
         }
         // In a mixed run, nodes boot with either old or new settings, as in a rolling change.
         Shrunk::NeedsTimes(violation) if config.is_mixed() => {
-            Some(with_fewer_lies(subject, shrink_mixed(subject, config, node_config, &violation)))
+            Some(shrink_byzantine_plan(subject, shrink_mixed(subject, config, node_config, &violation)))
         }
         Shrunk::NeedsTimes(violation) => {
-            Some(with_fewer_lies(subject, shrink_timed(subject, config, node_config, &violation)))
+            Some(shrink_byzantine_plan(subject, shrink_timed(subject, config, node_config, &violation)))
         }
     }
 }
 
 /// Makes the untimed runs of a seed, and shrinks their violation. Returns `None` if they violate nothing.
 pub(crate) fn investigate_untimed(subject: &Subject, config: &Config) -> Option<Found> {
-    let shrink_untimed_runs = subject.shrink_moves;
-    shrink_untimed_runs(config).map(|found| with_fewer_lies(subject, found))
+    subject.shrink_untimed_runs(config).map(|found| shrink_byzantine_plan(subject, found))
 }
 
 /// Makes a run, and shrinks the list of its actions.
 pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> Shrunk {
     let node_config = node_config_from_json::<A>(node_config);
-    let Ok((outcome, _, extract)) = run::<A, _>(config, node_config.clone(), Extract::default()) else {
+    let Ok((outcome, _, extractor)) = run::<A, _>(config, node_config.clone(), ActionExtractor::default())
+    else {
         return Shrunk::Holds;
     };
     let Some(violation) = outcome.violation else { return Shrunk::Holds };
@@ -79,7 +79,7 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node_config: &Json) -> S
     }
     let list = untimed::Counterexample {
         nodes: config.nodes,
-        actions: extract.into_actions(),
+        actions: extractor.into_actions(),
         violation: violation.clone(),
     };
     match shrink::<A>(list, Some(config.seed), node_config, &config.liars.plan, SHRINK_BUDGET) {
@@ -124,14 +124,14 @@ pub(crate) fn shrink_trace<A: Simulated>(
     if from_json::<Config>(&header.config).is_ok_and(|config| config.is_mixed()) {
         return Ok(None);
     }
-    let mut extract = Extract::<A::Node>::default();
+    let mut extractor = ActionExtractor::<A::Node>::default();
     let mut steps = trace.values();
     while let Some(step) = steps.next() {
         let step = from_json(&step?).map_err(|why| TraceFileError::BadStep { line: steps.line(), why })?;
-        extract.read(step);
+        extractor.read(step);
     }
     let node_config = node_config_from_json::<A>(&header.node_config);
-    let actions = extract.into_actions();
+    let actions = extractor.into_actions();
     Ok(shrink_list::<A>(header.members(), node_config, header.liars, actions, None, Some(header.seed)))
 }
 
@@ -324,7 +324,7 @@ fn simplify_greedily(
         for candidate in simpler(&config) {
             // This reports the progress, and stops if shrinking must end.
             let length = config.deviations.as_ref().map_or_else(|| config.faults().len(), Vec::len);
-            if !goes_on(Progress { tries, length }) {
+            if !report_progress(Progress { tries, length }) {
                 break 'again;
             }
             tries += 1;

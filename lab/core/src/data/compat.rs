@@ -19,7 +19,7 @@ const NOTHING: &str = "Nothing";
 
 /// Returns the entry that replay files have instead of a violation if the run violated nothing. `origin` says how the run was made, such as
 /// `directed by hand`.
-pub fn nothing(origin: impl Into<String>) -> Violation {
+pub fn no_violation(origin: impl Into<String>) -> Violation {
     Violation::new(NOTHING, origin)
 }
 
@@ -31,14 +31,14 @@ impl Counterexample {
             Schedule::Timed(config) => Some(config.seed),
             Schedule::Actions(_) => None,
         };
-        Counterexample { seed, nodes, node, violation: nothing(origin), course: schedule }
+        Counterexample { seed, nodes, node, violation: no_violation(origin), course: schedule }
     }
 
     /// Returns this run as a session of the debugger, which may have ended in a violation.
     #[doc(hidden)]
     #[must_use]
     pub fn to_session(&self, violation: Option<Violation>) -> Counterexample {
-        Counterexample { violation: violation.unwrap_or_else(|| nothing(Self::BY_HAND)), ..self.clone() }
+        Counterexample { violation: violation.unwrap_or_else(|| no_violation(Self::BY_HAND)), ..self.clone() }
     }
 
     /// The origin of a session of the debugger.

@@ -2,7 +2,7 @@
 use std::{ops::Range, time::Duration};
 
 use serde_json::Value as Json;
-use synod_film::{Camera, Look};
+use synod_film::{FilmBuilder, Look};
 use synod_protocol::{ClientId, NodeId, Violation, verdicts::Verdicts};
 use synod_simulator::untimed::Address;
 
@@ -16,8 +16,8 @@ pub trait Cluster {
     fn act(&mut self, action: &str, at_us: Option<u64>) -> Option<Line>;
     /// Returns the time of the last action, in microseconds.
     fn now_us(&self) -> u64;
-    /// Passes the steps since the last call to `camera`, which builds the HTML timeline. Returns the number of all steps so far.
-    fn record(&mut self, camera: &mut Camera) -> u64;
+    /// Passes the steps since the last call to `film_builder`. Returns the number of all steps so far.
+    fn record(&mut self, film_builder: &mut FilmBuilder) -> u64;
     /// Returns the packets in flight, oldest first. Each has a stable number, and the `Address` by which an action selects it.
     fn packets(&self) -> Vec<(u64, Address)>;
     /// Returns the payload of a packet, or `None` if no such packet is in flight.

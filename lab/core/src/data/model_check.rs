@@ -138,7 +138,7 @@ impl CheckReport {
         };
         let mut verdicts = Verdicts::default();
         for property in &self.always {
-            verdicts.set(property, Verdict::unless(why_incomplete.clone()));
+            verdicts.set(property, Verdict::holds_unless_unchecked(why_incomplete.clone()));
         }
         for (property, reason) in &self.unchecked {
             verdicts.set(property, Verdict::NotChecked(reason.clone()));

@@ -43,7 +43,7 @@ impl Rows {
 
     /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may be. A long sequence of timers
     /// without records or events is folded to its first and last.
-    pub fn end(&self, max: usize) -> Vec<String> {
+    pub fn last_lines(&self, max: usize) -> Vec<String> {
         let pinned = self.pinned_rows();
         let is_quiet_timer = |index: &usize| {
             self.rows[*index].is_quiet && self.rows[*index].is_timer && !pinned.contains(index)
@@ -91,7 +91,7 @@ impl Rows {
     /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
     ///
     /// If the healed nodes made no progress, repeated steps and the steps of the nodes that are cut off are only counted too.
-    pub fn telling(&self, max: usize) -> Vec<String> {
+    pub fn significant_lines(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
         let is_notable = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
@@ -194,6 +194,18 @@ impl Rows {
             .zip(wrapped(&text, room))
             .map(|(prefix, text)| format!("{prefix} {style}{text}{style:#}"))
             .collect()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `significant_lines`")]
+    pub fn telling(&self, max: usize) -> Vec<String> {
+        self.significant_lines(max)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `last_lines`")]
+    pub fn end(&self, max: usize) -> Vec<String> {
+        self.last_lines(max)
     }
 }
 

@@ -211,7 +211,7 @@ impl SettingsSearch<'_> {
 
     /// Applies the user's node settings.
     fn with_overrides(&self, node: Json) -> Option<Json> {
-        node_knobs::turned_from(self.subject, node, self.base_run.nodes, &self.overrides.node_overrides())
+        node_knobs::with_overrides(self.subject, node, self.base_run.nodes, &self.overrides.node_overrides())
             .ok()
     }
 

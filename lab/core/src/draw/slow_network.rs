@@ -39,9 +39,9 @@ impl Overrides {
             return false;
         }
         let nodes = algorithm.least_nodes.max(5);
-        let random_node_settings = algorithm.drawn_node;
-        let durations_of_seed =
-            |seed| durations::in_settings(&random_node_settings(&Config { nodes, ..Config::new(seed) }));
+        let durations_of_seed = |seed| {
+            durations::in_settings(&algorithm.random_node_settings(&Config { nodes, ..Config::new(seed) }))
+        };
         let samples: Vec<_> = (0..SAMPLES).map(durations_of_seed).collect();
         // A setting may name a duration, a part of it, or a structure that contains it.
         let is_given =
@@ -52,7 +52,7 @@ impl Overrides {
 
     /// Returns the node settings that the seed draws, fitted to the network.
     pub(super) fn drawn_node(&self, algorithm: &Subject, config: &Config) -> Json {
-        let mut node_settings = (algorithm.drawn_node)(config);
+        let mut node_settings = algorithm.random_node_settings(config);
         if self.slows_nodes(algorithm) {
             durations::multiply(&mut node_settings, self.slowdown());
         }

@@ -32,7 +32,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
 ) -> SearchResult<A::Node> {
     let Some(invariants) = simulated::invariants::<A>() else {
         // Without invariants, the search needs no replay.
-        return model.check_showing(goal, engine, threads, limits, progress);
+        return model.check_with_goal_path(goal, engine, threads, limits, progress);
     };
     // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
     if A::Node::clock_bound(&model.scope().config).is_some() {
@@ -43,13 +43,13 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     let current =
         RefCell::new(Box::new(simulated::CorrectNodesOnly(invariants)) as Box<dyn Invariants<A::Node>>);
     let mut replayer = PathReplayer::<A>::new(&scope, &opening, &current);
-    // `check_ways` makes the same search, and passes each path to the closure.
+    // `check_paths` makes the same search, and passes each path to the closure.
     let searched =
-        model.check_ways(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
+        model.check_paths(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
             replayer.check_path(shared_prefix, actions)
         });
     for InvariantCoverage { name, reason, .. } in replayer.coverage {
-        skipped.set(name, Verdict::unless(reason));
+        skipped.set(name, Verdict::holds_unless_unchecked(reason));
     }
     searched
 }

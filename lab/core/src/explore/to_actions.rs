@@ -11,7 +11,7 @@ use synod_simulator::untimed::{self, Address, Judge as _, play};
 
 use crate::{
     byzantine::with_plan,
-    counterexample::{Counterexample, Schedule, actions, nothing, search},
+    counterexample::{Counterexample, Schedule, actions, no_violation, search},
     simulated::{Simulated, to_json},
     verdict::UntimedChecker,
 };
@@ -48,7 +48,7 @@ pub(crate) fn run_to_goal<A: Simulated>(
     path: &[Action<A::Node>],
     goal: &str,
 ) -> Counterexample {
-    let no_violation = nothing(format!("until {goal}"));
+    let no_violation = no_violation(format!("until {goal}"));
     unshrunk(scope, &translate_path::<A>(scope, path), no_violation)
 }
 
@@ -164,7 +164,7 @@ fn client(index: usize) -> ClientId {
 fn address_by_content<N: Node>(packet: &Packet<N>) -> Address {
     let address = Address::new(packet.from, packet.to, packet.kind());
     match &packet.content {
-        Content::Input(input) => address.saying(input),
+        Content::Input(input) => address.with_content(input),
         Content::Answer(caller, answer) => address.answering::<N>(*caller, answer),
     }
 }

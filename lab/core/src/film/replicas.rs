@@ -3,8 +3,8 @@
 //! Normally each node handles its recorded inputs again, which works for a run of any harness. Where the trace has a gap, the inputs are
 //! missing, and the run is simulated again from the configuration in its header.
 //!
-//! A view is a summary of a node's state, and a record is a write to its disk. `Holds` renders a node's contents, such as its log, as
-//! rows for the HTML timeline. A `Moment` names a step and a node whose rows are wanted.
+//! A view is a summary of a node's state, and a record is a write to its disk. `StateRenderer` renders a node's contents, such as its log,
+//! as rows for the HTML timeline. A `Moment` names a step and a node whose rows are wanted.
 use std::{
     cell::RefCell,
     collections::VecDeque,
@@ -20,7 +20,7 @@ use synod_protocol::{
 use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::Header;
 
-use super::Holds;
+use super::StateRenderer;
 use crate::simulated::{Simulated, simulation};
 
 /// The nodes of a trace, as they are after the steps that were read so far.
@@ -28,7 +28,7 @@ pub(super) struct Replicas<N: Node> {
     pub(super) config: N::Config,
     /// In a run in which some nodes boot with new settings: those settings, and the run's configuration, which says which boots use them.
     changed_settings: Option<(N::Config, Config)>,
-    renderer: Box<dyn Holds<N>>,
+    renderer: Box<dyn StateRenderer<N>>,
     replicas: Vec<Replica<N>>,
     /// Calls the nodes' handlers. Their outputs are ignored, because the trace has the original ones.
     effects: Effects<N>,
@@ -86,7 +86,7 @@ impl<N: Node> Replicas<N> {
     pub(super) fn new(
         config: N::Config,
         changed_settings: Option<(N::Config, Config)>,
-        renderer: Box<dyn Holds<N>>,
+        renderer: Box<dyn StateRenderer<N>>,
         header: &Header,
     ) -> Self {
         let mut effects = Effects::default();
@@ -188,7 +188,7 @@ pub(super) fn rows_by_resimulation<A: Simulated>(
 }
 
 struct RowCollector<'a, N: Node> {
-    renderer: Box<dyn Holds<N>>,
+    renderer: Box<dyn StateRenderer<N>>,
     moments: &'a [Moment],
     next: usize,
     on_rows: &'a mut dyn FnMut(usize, Vec<Row>),

@@ -8,10 +8,10 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Algorithm, Caller, ClientId, Effects, Event, Input, Never, Nodes, Observer, Time};
 use synod_simulator::Draws;
-use synod_telemetry::{Turn, Verdict};
+use synod_telemetry::{LeadershipChange, Verdict};
 
 use super::*;
-use crate::summary::Storyteller as SummaryCollector;
+use crate::summary::SummaryCollector;
 
 /// A node that does nothing, because the tests make up its steps. Its view is its role, if it shows one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -173,10 +173,10 @@ fn traces_have_refused_votes_and_changes_of_role() {
     let mut narrator = Election::<true>::narrator();
     let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));
-    let asks_for_votes = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
+    let asks_for_votes = LeadershipChange::Asks { question: "vote", election: Some("term 4".to_owned()) };
     assert_eq!(narrator.turn(node, &ElectionEvent::BecameCandidate), Some(asks_for_votes));
     assert!(
-        matches!(narrator.turn(node, &ElectionEvent::Won), Some(Turn::Leads { term, .. }) if term == "term 04")
+        matches!(narrator.turn(node, &ElectionEvent::Won), Some(LeadershipChange::Leads { term, .. }) if term == "term 04")
     );
 }
 

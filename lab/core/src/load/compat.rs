@@ -4,7 +4,7 @@
 //! return only this map. The functions here hide the keys and their text from the rest of the lab.
 use synod_simulator::Config;
 
-use super::{MIXED, WorkloadParams};
+use super::{MIXED_PREFIX, WorkloadParams};
 
 /// The parameter that dictates the size of the cluster.
 const CLUSTER_SIZE: &str = "cluster.nodes";
@@ -41,12 +41,12 @@ pub(crate) fn remove_requirements(config: &mut Config) {
 
 /// Returns whether any setting `mixed.*` is given. These make the nodes differ in their settings.
 pub(crate) fn asks_for_mixing(config: &Config) -> bool {
-    config.load.keys().any(|name| name.starts_with(MIXED))
+    config.load.keys().any(|name| name.starts_with(MIXED_PREFIX))
 }
 
 /// Removes all settings `mixed.*`.
 pub(crate) fn clear_mixing(config: &mut Config) {
-    config.load.retain(|name, _| !name.starts_with(MIXED));
+    config.load.retain(|name, _| !name.starts_with(MIXED_PREFIX));
 }
 
 /// Overrides one of the algorithm's size thresholds.

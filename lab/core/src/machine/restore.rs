@@ -7,14 +7,14 @@ use std::hash::Hasher;
 use serde_json::Value as Json;
 use synod_protocol::{Digest, NodeId, StateMachine, replica::Replica};
 use synod_protocol_codec as codec;
-use synod_runtime_driver::{FirstRecords, Salvaged};
+use synod_runtime_driver::{FirstRecords, SalvagedData};
 
-use super::{Workload, example};
+use super::{Workload, example_command};
 
 /// Returns a read-only command of the workload as a request in JSON. The text is empty if the workload has no reads.
 pub fn read<N: Replica<Machine: Workload>>() -> String {
     let is_read = true;
-    let request = example::<N::Machine>(is_read).map(N::request_for);
+    let request = example_command::<N::Machine>(is_read).map(N::request_for);
     request.and_then(|request| codec::to_text(&request).ok()).unwrap_or_default()
 }
 
@@ -24,12 +24,12 @@ pub fn salvaged<M: StateMachine>(
     machine: M,
     position: String,
     write_first_records: fn(&M, &Json, NodeId, &mut FirstRecords<'_>),
-) -> Salvaged {
+) -> SalvagedData {
     let mut digest = Digest::new(0);
     machine.hash(&mut digest);
     let write_new_log = Box::new(move |settings: &Json, id, records: &mut FirstRecords<'_>| {
         write_first_records(&machine, settings, id, records)
     });
     // Only the key–value store has keys to count.
-    Salvaged { keys: 0, position, digest: digest.finish(), seed: write_new_log }
+    SalvagedData { keys: 0, position, digest: digest.finish(), seed: write_new_log }
 }

@@ -14,7 +14,7 @@ use crate::{
     promise::Judged,
     run::Run,
     series::Series,
-    sweep::{hunt::hunt, plan::Seeds},
+    sweep::{hunt::run_in_parallel, plan::Seeds},
     verdict::LIVENESS,
 };
 
@@ -55,8 +55,7 @@ pub fn over_time(
         Timeline { algorithm, seeds, series: Series::default(), violated: Vec::new(), undecided: Vec::new() };
     let mut error = None;
     let sample = |number| run(from + number).map(sample_of);
-    // `hunt` makes the runs on several threads, and hands their results to the closure in order.
-    hunt(0..count, thread_count(plan), interrupted, &sample, &mut |number, sample| {
+    run_in_parallel(0..count, thread_count(plan), interrupted, &sample, &mut |number, sample| {
         error = sample.and_then(|sample| timeline.add(from + number, sample, plan.keeps_violated)).err();
         progress();
         if error.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }

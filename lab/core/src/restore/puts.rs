@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value as Json;
 use synod_kv::{Command, Op, Snapshot, Store, Value};
 use synod_protocol::{ClientId, Digest, NodeId, StateMachine, weight};
-use synod_runtime_driver::{FirstRecords, Salvaged};
+use synod_runtime_driver::{FirstRecords, SalvagedData};
 
 /// The puts are the calls of this client. No cluster has a node 0, so no real call has this client.
 pub const CLIENT: ClientId = ClientId::of_node(NodeId(0));
@@ -20,18 +20,18 @@ pub type Batch = Vec<(u64, Command)>;
 
 /// An algorithm's function that seeds the log of a new node. It takes the nodes' settings, the node's id and the batches of puts, and
 /// writes them as that node's first records.
-pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
+pub type WriteFirstRecords = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRecords<'_>);
 
 /// Prepares the restore of a recovered store: the result has its size and digest, and a closure that passes its puts to `write_records`.
 /// `log_position` tells an operator how far the old log went, as in `term 3, entry 120`.
-pub fn salvaged(store: &Store, log_position: String, write_records: Seed) -> Salvaged {
+pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRecords) -> SalvagedData {
     // A store that was written by a version without names may exceed the size limit. Named puts would then be refused, so it is restored
     // with plain ones.
     let snapshot = store.snapshot();
     let keeps_names = store.bytes() <= Store::MOST_BYTES;
     let mut digest = Digest::new(0);
     snapshot.hash(&mut digest);
-    Salvaged {
+    SalvagedData {
         keys: store.len() as u64,
         position: log_position,
         digest: digest.finish(),
@@ -71,6 +71,14 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
 }
 
 /// Returns the JSON of a request that reads an arbitrary key. A backup begins with such a read. `R` is the algorithm's type of request.
-pub fn read<R: From<Command> + Serialize>() -> String {
+pub fn read_request_json<R: From<Command> + Serialize>() -> String {
     serde_json::to_string(&R::from(Command::Get { key: 0 })).unwrap_or_default()
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `read_request_json`")]
+pub use read_request_json as read;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `WriteFirstRecords`")]
+pub use WriteFirstRecords as Seed;

@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
 use crate::{
-    counterexample::{Counterexample, nothing, recording::TraceHasher},
+    counterexample::{Counterexample, no_violation, recording::TraceHasher},
     subject::Subject,
 };
 
@@ -91,7 +91,7 @@ pub fn without_effect(
 pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
     // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one without a violation.
     let prefix_hash = |(config, node_settings): &RunSettings, steps| {
-        let no_violation = nothing("");
+        let no_violation = no_violation("");
         TraceHasher::of(
             algorithm,
             &Counterexample::timed(config.clone(), node_settings.clone(), no_violation),
@@ -102,14 +102,15 @@ pub fn are_alike(algorithm: &Subject, one: &(Config, Json), other: &(Config, Jso
     let final_result = |(config, node_settings): &RunSettings| {
         let mut config = config.clone();
         config.set_knob("max_steps", MAX_STEPS).ok()?;
-        let ended = (algorithm.run)(&config, node_settings)
+        let ended = algorithm
+            .simulate(&config, node_settings)
             .ok()
-            .filter(|it| !config.has_stopped(&it.counts, it.end))?;
+            .filter(|it| !config.reached_step_limit(&it.counts, it.end))?;
         Some((ended.violation, ended.counts, ended.end))
     };
     let (_, one_node_settings) = one;
     let (_, other_node_settings) = other;
-    (algorithm.properties)(one_node_settings) == (algorithm.properties)(other_node_settings)
+    algorithm.property_names(one_node_settings) == algorithm.property_names(other_node_settings)
         && PREFIX_STEPS.into_iter().all(|steps| prefix_hash(one, steps) == prefix_hash(other, steps))
         && final_result(one).is_some_and(|end| Some(end) == final_result(other))
 }

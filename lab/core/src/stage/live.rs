@@ -1,11 +1,11 @@
 //! Implements the debugger's type-erased `Cluster` for each algorithm. The cluster stays in memory between the user's actions.
 //!
 //! A session starts from a replay file's contents (a `Counterexample`, although it need not fail). The cluster buffers its steps as trace
-//! lines, from which a `Camera` builds the HTML timeline.
+//! lines, from which a `FilmBuilder` builds the HTML timeline.
 use std::{cell::RefCell, collections::BTreeSet, io::Write};
 
 use serde_json::Value as Json;
-use synod_film::Camera;
+use synod_film::FilmBuilder;
 use synod_protocol::{
     Answer, ClientId, Effect, Input, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation,
     verdicts::{Verdict, Verdicts},
@@ -159,8 +159,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         self.cluster.now().0 / 1_000
     }
 
-    fn record(&mut self, camera: &mut Camera) -> u64 {
-        let _ = camera.write_all(&std::mem::take(&mut self.recorder.borrow_mut().trace));
+    fn record(&mut self, film_builder: &mut FilmBuilder) -> u64 {
+        let _ = film_builder.write_all(&std::mem::take(&mut self.recorder.borrow_mut().trace));
         self.cluster.steps()
     }
 
@@ -180,7 +180,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
                 .calls()
                 .iter()
                 .any(|it| (it.client, it.number, &it.returned) == (id, number, &None));
-            let is_current = is_open && self.cluster.asked_last(client) == Some(caller.via);
+            let is_current = is_open && self.cluster.node_of_open_call(client) == Some(caller.via);
             let (text, redirect) = match answer {
                 Answer::Done(response) => {
                     let text = captions.and_then(|captions| captions.response(response));
@@ -190,7 +190,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             };
             return Some(Content { text, redirect, ..Content::default() });
         }
-        match self.cluster.on_its_way(packet)? {
+        match self.cluster.input_in_flight(packet)? {
             Input::Message(_, message) => Some(Content {
                 text: A::label(message),
                 value: to_json(message).unwrap_or_default(),
@@ -213,7 +213,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
     }
 
     fn asked_last(&self, client: ClientId) -> Option<NodeId> {
-        self.cluster.asked_last(client)
+        self.cluster.node_of_open_call(client)
     }
 
     fn request(&self, client: ClientId, seed: u64) -> Json {

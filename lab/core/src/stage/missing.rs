@@ -50,11 +50,11 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     for scheduled in &schedule {
         scheduled.execute(&mut cluster);
     }
-    let in_flight = cluster.possible().into_iter().filter_map(|action| match action {
+    let in_flight = cluster.enabled_actions().into_iter().filter_map(|action| match action {
         Action::Deliver(address) if matches!(address.from, Place::Node(_)) => {
-            let input = cluster.on_its_way(&address)?.clone();
+            let input = cluster.input_in_flight(&address)?.clone();
             // This address selects the message by its content, so it is valid at any point of the second pass.
-            Some(Undelivered { address: address.saying(&input), input, sent_at: None })
+            Some(Undelivered { address: address.with_content(&input), input, sent_at: None })
         }
         _ => None,
     });
@@ -66,7 +66,7 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     // `after` is the number of actions that have been executed.
     for after in 0..=schedule.len() {
         for Undelivered { address, input, sent_at } in &mut undelivered {
-            if cluster.on_its_way(address) != Some(input) {
+            if cluster.input_in_flight(address) != Some(input) {
                 // The message that was in flight before was an equal one, which has arrived. This one is sent later.
                 *sent_at = None;
             } else if sent_at.is_none() {
@@ -77,7 +77,7 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
         }
         let Some(scheduled) = schedule.get(after) else { break };
         if let Action::Drop(address) = &scheduled.action
-            && let Some(Input::Message(_, message)) = cluster.on_its_way(address)
+            && let Some(Input::Message(_, message)) = cluster.input_in_flight(address)
         {
             deliveries.push(Scheduled::<A::Node> {
                 action: Action::Deliver(address.clone()),

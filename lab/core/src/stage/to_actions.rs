@@ -11,7 +11,7 @@ use synod_protocol::{
 };
 use synod_simulator::{
     Config, DynObserver,
-    untimed::{Action, Address, Extract, RandomChoices, UntimedCluster},
+    untimed::{Action, ActionExtractor, Address, RandomChoices, UntimedCluster},
 };
 
 use super::ConvertedSteps;
@@ -26,16 +26,16 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
     let node_config = node_config_from_json::<A>(node_config);
     let recorder = RefCell::new(PrefixRecorder {
         steps,
-        extract: Extract::default(),
+        extractor: ActionExtractor::default(),
         losses: Losses::default(),
-        views: vec![None; config.places() as usize],
+        views: vec![None; config.nodes_and_twins() as usize],
     });
     if let Ok(run) = simulation::<A>(config, node_config.clone(), &recorder) {
         run.run();
     }
-    let PrefixRecorder { extract, losses, views, .. } = recorder.into_inner();
+    let PrefixRecorder { extractor, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
-    let random_choices = RandomChoices::of(extract.actions());
+    let random_choices = RandomChoices::of(extractor.actions());
     let byzantine_plan = config.liars.plan.untimed();
     let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
         config.nodes,
@@ -56,7 +56,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
             executed.push(action);
         }
     };
-    for (index, action) in extract.into_actions().into_iter().enumerate() {
+    for (index, action) in extractor.into_actions().into_iter().enumerate() {
         execute(action);
         while let Some((_, address)) =
             lost.next_if(|(actions_before_loss, _)| *actions_before_loss <= index + 1)
@@ -78,7 +78,7 @@ struct PrefixRecorder<N: Node> {
     /// The number of steps to record.
     steps: u64,
     /// The observer that converts steps to actions.
-    extract: Extract<N>,
+    extractor: ActionExtractor<N>,
     losses: Losses,
     /// The view of each node after the last step; `None`: the node is down.
     views: Vec<Option<N::View>>,
@@ -100,16 +100,18 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
             // An observer can end a run by a violation only.
             return Err(Violation::new("Recording", "no further step is needed"));
         }
-        self.extract.observe(step, nodes)?;
+        self.extractor.observe(step, nodes)?;
         let Losses { waiting, in_flight, lost } = &mut self.losses;
         if let Place::Node(id) = step.place {
             self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
             for (effect, number) in step.what.effects().iter().zip(0..) {
                 let Effect::Send(to, message) = effect else { continue };
-                // An `Address` names a message in flight, and `saying` adds the hash of its content.
+                // An `Address` names a message in flight, and `with_content` adds the hash of its content.
                 let address = Address::new(step.place, Place::Node(*to), message.kind());
-                waiting
-                    .insert((step.number, number), address.saying(&Input::<N>::Message(id, message.clone())));
+                waiting.insert(
+                    (step.number, number),
+                    address.with_content(&Input::<N>::Message(id, message.clone())),
+                );
             }
         }
         match &step.what {
@@ -119,7 +121,9 @@ impl<N: Node> Observer<N> for PrefixRecorder<N> {
             // The duplicate of a lost message may still arrive.
             StepKind::Duplicated { packet, .. } => drop(in_flight.remove(packet)),
             StepKind::Dropped { packet, .. } => {
-                lost.extend(in_flight.remove(packet).map(|address| (self.extract.actions().len(), address)));
+                lost.extend(
+                    in_flight.remove(packet).map(|address| (self.extractor.actions().len(), address)),
+                );
             }
             _ => {}
         }

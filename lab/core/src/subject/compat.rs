@@ -27,7 +27,7 @@ use crate::{
         AutoSteps, ConvertedSteps, Counterexample, Line, Scene, Schedule,
         model_check::{CheckReport, Exploration, OptionError, Options},
     },
-    verdict::Ended,
+    verdict::RunResult,
 };
 
 mod fields;
@@ -45,7 +45,7 @@ pub struct Traits {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Views {
     /// Makes the timed run of a seed.
-    pub(crate) seed: TimedRunFn<(Ended, Tally)>,
+    pub(crate) seed: TimedRunFn<(RunResult, Tally)>,
     /// Makes the untimed runs of a seed.
     pub(crate) moves: fn(&Config) -> Option<Violation>,
     /// Plays a run for the debugger.
@@ -79,7 +79,7 @@ impl Subject {
     }
 
     /// Returns the reason why sweeps make no untimed runs of this algorithm, if they make none.
-    pub(crate) fn only_timed(&self) -> Option<&'static str> {
+    pub(crate) fn why_only_timed(&self) -> Option<&'static str> {
         self.liars.only_timed
     }
 
@@ -188,7 +188,7 @@ fn removed() -> ! {
 }
 
 /// Returns the result of [`Subject::seed`].
-pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(Ended, Tally), ConfigError> {
+pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(RunResult, Tally), ConfigError> {
     let TimedRun { ended, verdicts, mut goals } = run?;
     *goals.verdicts_mut() = verdicts;
     Ok((ended, goals))

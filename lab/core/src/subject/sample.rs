@@ -9,14 +9,14 @@ use super::node_config_from_json;
 use crate::{
     meter::{Meter, Readings},
     simulated::{Invariants, Simulated, safety_checks, simulation},
-    verdict::{CheckedRun, Ended, Properties},
+    verdict::{CheckedRun, Properties, RunResult},
 };
 
 /// The numbers of one run, and its verdict.
 #[derive(Clone, Debug)]
 pub struct Sample {
     /// How the run ended.
-    pub ended: Ended,
+    pub ended: RunResult,
     /// The latency of each answered call, in nanoseconds.
     pub waits: Vec<u64>,
     /// How many messages nodes sent to other nodes.

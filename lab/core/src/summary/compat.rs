@@ -16,7 +16,7 @@ pub(super) fn has_reason(note: &Note) -> bool {
     note.reason.is_some() || note.text.as_ref().is_some_and(|text| text.contains(':'))
 }
 
-/// Splits the result of `Note::explained` into the event and its reason, whichever field the reason came from.
+/// Splits the result of `Note::text_with_reason` into the event and its reason, whichever field the reason came from.
 pub(super) fn split_reason(explained: &str) -> Option<(&str, &str)> {
     explained.split_once(": ")
 }

@@ -1,4 +1,4 @@
-//! Fills out the printed summary (`Story`) of `synod run --lecture` if the run has few major events, such as elections.
+//! Fills out the printed summary (`RunSummary`) of `synod run --lecture` if the run has few major events, such as elections.
 //!
 //! Minor events, such as commits, are too frequent for the summary of a long run, but a lecture's short run is about them. So this module
 //! keeps the first ones of each kind after each fault, and merges them into the summary's lines.
@@ -7,7 +7,7 @@ use synod_protocol::{
     note::{Importance, Shown},
 };
 
-use super::{Line, Story, Storyteller};
+use super::{Line, RunSummary, SummaryCollector};
 
 /// A summary with this many major events of the algorithm needs no others.
 const ENOUGH_MAJOR_EVENTS: usize = 3;
@@ -44,7 +44,7 @@ impl FirstEvents {
 /// Collects the summary of a run, and also the first events of each kind if the summary is verbose.
 pub(crate) struct WithFirstEvents<N: Node> {
     /// The observer that builds the ordinary summary.
-    pub(crate) collector: Storyteller<N>,
+    pub(crate) collector: SummaryCollector<N>,
     /// The algorithm's function that gives an event its text and importance.
     pub(crate) describe: fn(&N::Event) -> Note,
 }
@@ -53,7 +53,7 @@ impl<N: Node> Observer<N> for WithFirstEvents<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.collector.observe(step, nodes)?;
         let Place::Node(node) = step.place else { return Ok(()) };
-        let summary: &mut Story = &mut self.collector.lines;
+        let summary: &mut RunSummary = &mut self.collector.lines;
         if summary.verbose && summary.first_events.major_count < ENOUGH_MAJOR_EVENTS {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
@@ -65,7 +65,7 @@ impl<N: Node> Observer<N> for WithFirstEvents<N> {
     }
 }
 
-impl Story {
+impl RunSummary {
     /// Keeps a line for a minor event, if it is among the first of its kind since the last fault.
     fn add_if_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
         if self.first_events.lines.len() >= MAX_LINES || !self.first_events.is_new(kind, node) {

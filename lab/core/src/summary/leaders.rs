@@ -109,9 +109,9 @@ impl Leaders {
         let (Some(RoleChange::Resigns { why }), Some(ElectionRole::Leader(_))) = (&note.role, previous_role)
         else {
             // Other events get their text and reason as a caption only if the note asks for one.
-            return note.explained().filter(|_| note.shown == Shown::Everywhere);
+            return note.text_with_reason().filter(|_| note.shown == Shown::Everywhere);
         };
-        let text = note.explained().unwrap_or_else(|| (*why).to_owned());
+        let text = note.text_with_reason().unwrap_or_else(|| (*why).to_owned());
         Some(match split_reason(&text) {
             Some((what, reason)) => format!("{what} and STOPS LEADING: {reason}"),
             None if *why != text && lacks_reason(&note) => format!("{text} and STOPS LEADING: it {why}"),

@@ -14,7 +14,7 @@ use std::{
 
 /// Calls `run_seed` for each seed and passes the results to `on_result` in seed order, until that breaks or the user interrupts. Without an
 /// interruption, the results depend only on the seeds.
-pub fn hunt<R: Send>(
+pub fn run_in_parallel<R: Send>(
     seeds: impl Iterator<Item = u64> + Send,
     threads: usize,
     interrupted: &AtomicBool,
@@ -58,6 +58,10 @@ pub fn hunt<R: Send>(
     });
 }
 
+#[doc(hidden)]
+#[deprecated(note = "renamed to `run_in_parallel`")]
+pub use run_in_parallel as hunt;
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -67,10 +71,16 @@ mod tests {
         let delivered_with = |threads| {
             let mut delivered = Vec::new();
             let interrupted = AtomicBool::new(false);
-            hunt(0..500, threads, &interrupted, &|seed| seed % 97 == 96, &mut |seed, has_failed| {
-                delivered.push(seed);
-                if has_failed { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            });
+            run_in_parallel(
+                0..500,
+                threads,
+                &interrupted,
+                &|seed| seed % 97 == 96,
+                &mut |seed, has_failed| {
+                    delivered.push(seed);
+                    if has_failed { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+                },
+            );
             delivered
         };
         assert_eq!(delivered_with(1), (0..=96).collect::<Vec<_>>());
@@ -81,7 +91,7 @@ mod tests {
     fn an_interruption_still_delivers_the_finished_seeds() {
         let interrupted = AtomicBool::new(false);
         let mut delivered = Vec::new();
-        hunt(
+        run_in_parallel(
             0..u64::MAX,
             2,
             &interrupted,

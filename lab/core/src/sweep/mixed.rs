@@ -9,7 +9,7 @@ use synod_simulator::Config;
 use super::Options;
 use crate::{
     draw::{mixed_run, try_draw},
-    load::{MIXED, compat::asks_for_mixing},
+    load::{MIXED_PREFIX, compat::asks_for_mixing},
     node_fields::{is_within, leaves},
     subject::Subject,
 };
@@ -41,7 +41,7 @@ impl Options {
 
     /// Tells a user who has set `mixed.share` which free settings the mixed runs leave alone.
     pub(super) fn mixed_note(&self, subject: &Subject) -> Option<String> {
-        self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED))?;
+        self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED_PREFIX))?;
         let change_rules = (subject.table().mixing.declared)();
         let mut unchanged = BTreeSet::new();
         let mut changed = BTreeSet::new();

@@ -7,7 +7,7 @@ use synod_simulator::{Config, Fault};
 use super::Options;
 use crate::{
     byzantine,
-    load::{MIXED, OLD_DISK, SEARCH, compat::UntimedLimits},
+    load::{MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX, compat::UntimedLimits},
     subject::Subject,
 };
 
@@ -44,7 +44,7 @@ impl Options {
         parsed.extra().old_disk_share.filter(|share| *share > 0.0)?;
         let why_no_disk_is_lost =
             (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
-        if let Some(why) = why_no_disk_is_lost.or(subject.only_timed()) {
+        if let Some(why) = why_no_disk_is_lost.or(subject.why_only_timed()) {
             return Some(format!("no old disk boots, because {why}"));
         }
         // A note is needed only if the other untimed runs are skipped.
@@ -54,7 +54,7 @@ impl Options {
 
     /// Returns whether the user has given a `search.*` setting, which configures the guided search.
     pub(crate) fn has_search_settings(&self) -> bool {
-        self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH))
+        self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH_PREFIX))
     }
 
     /// Untimed runs delay messages, crash nodes and fire timers at will. They are skipped if the algorithm need not survive that, or if
@@ -62,12 +62,12 @@ impl Options {
     fn why_untimed_runs_are_skipped(&self, subject: &Subject) -> Option<String> {
         let applies_to_untimed_runs = |name: &str| {
             name.starts_with(byzantine::PREFIX)
-                || name.starts_with(SEARCH)
-                || name.starts_with(MIXED)
-                || name.starts_with(OLD_DISK)
+                || name.starts_with(SEARCH_PREFIX)
+                || name.starts_with(MIXED_PREFIX)
+                || name.starts_with(OLD_DISK_PREFIX)
                 || ["nodes", "liveness.operations"].contains(&name)
         };
-        if let Some(why) = subject.only_timed() {
+        if let Some(why) = subject.why_only_timed() {
             Some(why.to_owned())
         } else if self.overrides.scenario.is_some() {
             Some("they cannot follow a scenario".to_owned())

@@ -3,8 +3,8 @@
 //! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines
 //! both with a cluster and an optional opening of fixed first steps.
 //!
-//! The search has up to three stages, which `Effort` limits: a short breadth-first search, random walks, and a long breadth-first search.
-//! `Test` identifies the calling `#[test]` function, for messages.
+//! The search has up to three stages, which `SearchLimits` bounds: a short breadth-first search, random walks, and a long breadth-first
+//! search. `Test` identifies the calling `#[test]` function, for messages.
 use synod_model_check::{Budget, Counts, Engine, LOST_A_DISK, Limits, Scope};
 use synod_protocol::Node;
 
@@ -17,7 +17,7 @@ use crate::{
 
 /// The limits of the search.
 #[derive(Clone, Copy, Debug)]
-pub struct Effort {
+pub struct SearchLimits {
     /// The search pauses after this many states for random walks, which find deep bugs within a second.
     pub first: u64,
     /// How many steps the random walks have in all.
@@ -27,9 +27,9 @@ pub struct Effort {
 }
 
 /// These limits take a few seconds, and less than a gigabyte.
-impl Default for Effort {
+impl Default for SearchLimits {
     fn default() -> Self {
-        Effort { first: 300_000, walked: 1_000_000, most: 3_000_000 }
+        SearchLimits { first: 300_000, walked: 1_000_000, most: 3_000_000 }
     }
 }
 
@@ -52,10 +52,10 @@ pub fn explored<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
     test: &Test,
-    effort: Effort,
+    search_limits: SearchLimits,
 ) -> Result<Option<String>, String> {
     let (budget, wipes) = parse_budget(budget, scripts.iter().map(Vec::len).sum())?;
-    check_scope::<A>(test_scope::<A>(budget, scripts), wipes, test, effort)
+    check_scope::<A>(test_scope::<A>(budget, scripts), wipes, test, search_limits)
 }
 
 /// Model-checks a scope in which up to `wipes` disks are lost. The result is that of [`explored`].
@@ -63,7 +63,7 @@ pub(super) fn check_scope<A: Simulated>(
     mut scope: Scope<A::Node>,
     wipes: u8,
     test: &Test,
-    effort: Effort,
+    search_limits: SearchLimits,
 ) -> Result<Option<String>, String> {
     let faults = with_wipes::<A>(&mut scope, wipes)?;
     let has_lost_a_disk = std::cell::Cell::new(false);
@@ -101,7 +101,7 @@ pub(super) fn check_scope<A: Simulated>(
         let is_answered = has_reached("a call returned");
         Ok(SearchOutcome { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
     };
-    let (is_answered, note) = search_in_stages(budget, &search, test, effort)?;
+    let (is_answered, note) = search_in_stages(budget, &search, test, search_limits)?;
     if budget.requests > 0 && !is_answered && !A::promise().is_nothing() {
         return Err(format!(
             "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. \
@@ -168,26 +168,26 @@ fn search_in_stages(
     budget: Budget,
     search: &Search<'_>,
     test: &Test,
-    effort: Effort,
+    search_limits: SearchLimits,
 ) -> Result<(bool, Option<String>), String> {
-    let short_search = search(budget, Engine::Bfs, effort.first)?;
+    let short_search = search(budget, Engine::Bfs, search_limits.first)?;
     if short_search.is_exhausted {
         return Ok((short_search.is_answered, None));
     }
-    if short_search.counts.unique < effort.most {
+    if short_search.counts.unique < search_limits.most {
         print_uncaptured(&format!(
             "{}: {} states checked; continuing up to {}",
-            test.name, short_search.counts.unique, effort.most
+            test.name, short_search.counts.unique, search_limits.most
         ));
     }
-    let walks = search(budget, Engine::Simulation { seed: 0 }, effort.walked)?;
-    let full_search = search(budget, Engine::Bfs, effort.most)?;
+    let walks = search(budget, Engine::Simulation { seed: 0 }, search_limits.walked)?;
+    let full_search = search(budget, Engine::Bfs, search_limits.most)?;
     let is_answered = full_search.is_answered || walks.is_answered;
     if full_search.is_exhausted {
         return Ok((is_answered, None));
     }
     let Counts { unique, depth, .. } = full_search.counts;
-    let smaller = match smaller_budget(budget, effort.most / 2, search)? {
+    let smaller = match smaller_budget(budget, search_limits.most / 2, search)? {
         Some((smaller, states)) => {
             format!("A smaller budget can be searched exhaustively, in {states} states: \"{smaller}\"")
         }

@@ -15,7 +15,7 @@ use crate::{
 
 /// Runs the seeds without faults for each value of `varied`, such as `nodes=3,5,7`, and returns a row for each value. `fixed` has
 /// `NAME=VALUE` settings for all runs. Fails if a setting is invalid, or a run violates a property or cannot be checked.
-pub(super) fn measured(
+pub(super) fn try_measure(
     subject: &Subject,
     varied: &str,
     seeds: Range<u64>,
@@ -34,8 +34,10 @@ pub(super) fn measured(
     let configure_run = |value: &str, seed| {
         let mut settings = Settings::new(RunDefaults::default());
         settings.faults = Some(Vec::new());
-        settings.set =
-            node_knobs::named(subject, fixed.iter().cloned().chain([(setting.clone(), value.to_owned())]));
+        settings.set = node_knobs::with_corrected_names(
+            subject,
+            fixed.iter().cloned().chain([(setting.clone(), value.to_owned())]),
+        );
         settings.resolve(subject, seed)
     };
     let interrupted = AtomicBool::new(false);

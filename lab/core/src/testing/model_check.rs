@@ -1,12 +1,12 @@
 //! A model check with typed options.
 //!
 //! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client, and an opening of fixed first
-//! steps. `Effort` limits the three stages of the search: a `first` short one, random walks (`walked`), and the full one (`most`).
+//! steps. `SearchLimits` bounds the three stages of the search: a `first` short one, random walks (`walked`), and the full one (`most`).
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{ConfigOf, Node};
 
 use super::{
-    explored::{Effort, check_calls, check_scope, test_scope},
+    explored::{SearchLimits, check_calls, check_scope, test_scope},
     saved_failures::Test,
 };
 use crate::{explore::cluster, readable, simulated::Simulated};
@@ -37,7 +37,7 @@ use crate::{explore::cluster, readable, simulated::Simulated};
 pub struct ModelCheck<A: Simulated> {
     scope: Scope<A::Node>,
     wipes: u8,
-    effort: Effort,
+    search_limits: SearchLimits,
 }
 
 impl<A: Simulated> ModelCheck<A> {
@@ -60,7 +60,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// # }
     /// ```
     pub fn of_scope(scope: Scope<A::Node>) -> Self {
-        ModelCheck { scope, wipes: 0, effort: Effort::default() }
+        ModelCheck { scope, wipes: 0, search_limits: SearchLimits::default() }
     }
 
     /// Sets the size of the cluster, and [resizes](synod_protocol::Algorithm::resized) the configuration. Call it before
@@ -94,10 +94,10 @@ impl<A: Simulated> ModelCheck<A> {
 
     /// Limits the exhaustive search. The default of three million states needs less than a gigabyte for small nodes.
     pub fn max_states(mut self, states: u64) -> Self {
-        let Effort { first, walked, .. } = Effort::default();
+        let SearchLimits { first, walked, .. } = SearchLimits::default();
         let max_states = states.max(1);
-        self.effort =
-            Effort { first: first.min(max_states), walked: walked.min(max_states), most: max_states };
+        self.search_limits =
+            SearchLimits { first: first.min(max_states), walked: walked.min(max_states), most: max_states };
         self
     }
 
@@ -116,7 +116,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing, and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
-        check_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.effort)
+        check_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.search_limits)
     }
 }
 

@@ -157,7 +157,7 @@ impl Sweep {
             collect_steps: steps::collect::<A>,
             test,
             poll_interval: DEFAULT_POLL_INTERVAL,
-            shrink_time_limit: limit::USUAL,
+            shrink_time_limit: limit::DEFAULT_TIME_LIMIT,
             keep_going: false,
             shows_settings: false,
             optional_properties: &[],
@@ -308,7 +308,7 @@ impl Sweep {
         let faults = self.faults.clone().unwrap_or_else(|| self.subject.faults.to_vec());
         // A scratch configuration validates the simulator's settings. Drawing the first seed's configuration then validates those of the
         // nodes.
-        for (name, value) in self.overrides.set.iter().filter(|it| !node_knobs::is_of_nodes(it)) {
+        for (name, value) in self.overrides.set.iter().filter(|it| !node_knobs::is_node_setting(it)) {
             Config::new(0).set_knob(name, value).map_err(|error| format!("{name}={value}: {error}"))?;
         }
         if !self.overrides.set.is_empty() {

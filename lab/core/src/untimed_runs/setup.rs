@@ -121,7 +121,7 @@ impl<A: Simulated> Setup<A> {
         let nodes = size_for_workload.filter(|_| !has_fixed_size).unwrap_or(nodes);
         let mut tolerance = A::tolerance_under(&params, nodes);
         if !A::FAULTS.contains(&Fault::Crash) {
-            let nodes_and_twins = liars.places(nodes);
+            let nodes_and_twins = liars.nodes_and_twins(nodes);
             let never_crash = &mut tolerance.spared;
             never_crash.extend((1..=nodes_and_twins).map(NodeId));
         }

@@ -57,7 +57,7 @@ pub(crate) fn describe<A: Simulated>(config: &Config, outcome: &Outcome<A::Node>
             config.liveness.within,
             all_after.as_secs_f64()
         ),
-        liveness => after_the_heal(liveness) + &describe_unanswered::<A>(&unanswered(config, outcome)),
+        liveness => describe_liveness(liveness) + &describe_unanswered::<A>(&unanswered(config, outcome)),
     }
 }
 
@@ -75,7 +75,7 @@ fn describe_unanswered<A: Simulated>(unanswered: &[&ClientCall<A::Node>]) -> Str
 }
 
 /// Describes the result of the liveness phase in one sentence.
-pub fn after_the_heal(liveness: &Liveness) -> String {
+pub fn describe_liveness(liveness: &Liveness) -> String {
     match liveness {
         Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
         Liveness::TooFewLeft { ended } => format!("not checked: {}", too_few_left(*ended)),

@@ -1,14 +1,14 @@
 //! Gives each property of a run a verdict of its own.
 //!
-//! The promise is the algorithm's consistency guarantee, which a history has `Kept` or `Broken`. `Verdict::unless(reason)` is "holds" for
-//! `None`, and otherwise "not checked" with that reason. `Unsettled` means that nodes serve requests but never finish earlier work.
+//! The promise is the algorithm's consistency guarantee, which a history has `Kept` or `Broken`.
+//! `Unsettled` means that nodes serve requests but never finish earlier work.
 use synod_protocol::{
     ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
     verdicts::{Verdict, Verdicts},
 };
 use synod_simulator::{CONVERGENCE, Config, FinishedRun, Liveness};
 
-use super::{LIVENESS, TERMINATION, after_the_heal, liveness::too_few_left};
+use super::{LIVENESS, TERMINATION, describe_liveness, liveness::too_few_left};
 use crate::{
     promise::Judged,
     simulated::{Simulated, invariant_names},
@@ -45,7 +45,7 @@ impl<'a> RunEnd<'a> {
         RunEnd {
             violation: outcome.violation.as_ref(),
             stopped: config
-                .has_stopped(counts, end)
+                .reached_step_limit(counts, end)
                 .then(|| format!("the run reached its limit of steps at {end}")),
             liveness: Some(&outcome.liveness),
             has_answers: counts.ok > 0,
@@ -84,7 +84,10 @@ impl Properties {
         let mut verdicts = Verdicts::default();
         let why_ended_early = end.why_ended_early();
         for name in &self.invariants {
-            verdicts.set(name, Verdict::unless(why_not_checked(name).or_else(|| why_ended_early.clone())));
+            verdicts.set(
+                name,
+                Verdict::holds_unless_unchecked(why_not_checked(name).or_else(|| why_ended_early.clone())),
+            );
         }
         if let Some(name) = self.promise {
             let verdict = match history {
@@ -97,7 +100,7 @@ impl Properties {
                     Verdict::NotChecked("no call was answered".into())
                 }
                 Some(Judged::Kept(_)) => {
-                    Verdict::unless(why_not_checked(name).or_else(|| end.stopped.clone()))
+                    Verdict::holds_unless_unchecked(why_not_checked(name).or_else(|| end.stopped.clone()))
                 }
             };
             verdicts.set(name, verdict);
@@ -129,14 +132,19 @@ impl Properties {
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
             Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
         };
-        verdicts.set(LIVENESS, Verdict::unless(unchecked.clone().or_else(|| why_not_checked(LIVENESS))));
+        verdicts.set(
+            LIVENESS,
+            Verdict::holds_unless_unchecked(unchecked.clone().or_else(|| why_not_checked(LIVENESS))),
+        );
         if let Some(property) = violated {
-            verdicts.set(property, Verdict::Violated(after_the_heal(liveness)));
+            verdicts.set(property, Verdict::Violated(describe_liveness(liveness)));
         }
         if self.converges {
             verdicts.set(
                 CONVERGENCE,
-                Verdict::unless(why_not_checked(CONVERGENCE).or(unchecked).or(violated.map(ended_at))),
+                Verdict::holds_unless_unchecked(
+                    why_not_checked(CONVERGENCE).or(unchecked).or(violated.map(ended_at)),
+                ),
             );
         }
     }

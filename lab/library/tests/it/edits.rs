@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
-use synod_tests_child::{Program, labelled};
+use synod_tests_child::{Program, lines_labelled};
 
 use crate::{assert_seeds_pass, failure_report, headline, replicas::decode_u64};
 
@@ -103,9 +103,9 @@ fn a_sweep_notes_what_it_has_not_checked() {
         assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
-    assert_snapshot!(labelled(&stderr_of_test("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
-    assert_eq!(labelled(&stderr_of_test("edits::synced_edits_survive"), "note:"), "");
+    assert_snapshot!(lines_labelled(&stderr_of_test("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
+    assert_eq!(lines_labelled(&stderr_of_test("edits::synced_edits_survive"), "note:"), "");
     let notes = stderr_of_test("services::a_service_is_checked_against_its_model");
     assert!(!notes.contains("warning"), "{notes}");
-    assert_snapshot!(labelled(&notes, "note:"), @"note: services-a_service_is_checked_against_its_model: not checked: Election Safety (needs `leads`, `term`)");
+    assert_snapshot!(lines_labelled(&notes, "note:"), @"note: services-a_service_is_checked_against_its_model: not checked: Election Safety (needs `leads`, `term`)");
 }

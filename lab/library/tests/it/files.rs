@@ -8,7 +8,7 @@ use std::fs;
 use insta::assert_snapshot;
 use synod_lab_core::{record::RecordOptions, simulator::Config};
 use synod_telemetry::trace_file::Header;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     failure_folder,
@@ -18,7 +18,7 @@ use crate::{
 
 /// Returns the line of a report that introduces a counterexample of two actions, and so begins with the word `2`.
 fn two_actions_line(report: &str) -> String {
-    labelled(report, "2").lines().next().expect("it has two actions").to_owned()
+    lines_labelled(report, "2").lines().next().expect("it has two actions").to_owned()
 }
 
 #[test]

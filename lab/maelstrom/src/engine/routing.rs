@@ -19,7 +19,7 @@ use super::{Broken, Engine, Event, Senders, clients::client_id, node_id};
 use crate::{
     Services,
     message::{Message, ReservedFields, truncate_for_report},
-    trace::{Body, Foreign},
+    trace::{Body, ExternalNode},
 };
 
 /// The most that all nodes together may do within one second of the test's clock.
@@ -143,7 +143,7 @@ impl Engine<'_> {
     fn step(
         &mut self,
         node: usize,
-        input: Option<(String, (PacketId, Input<Foreign>))>,
+        input: Option<(String, (PacketId, Input<ExternalNode>))>,
     ) -> Result<(), Broken> {
         let (line, input) = input.unzip();
         let process = &mut self.processes[node];
@@ -168,7 +168,7 @@ impl Engine<'_> {
     pub(super) fn on_output(
         &mut self,
         node: usize,
-        input: Option<(PacketId, Input<Foreign>)>,
+        input: Option<(PacketId, Input<ExternalNode>)>,
         lines: &[String],
     ) -> Result<(), Broken> {
         let mut messages = Vec::new();
@@ -257,7 +257,7 @@ impl Engine<'_> {
         &mut self,
         from: usize,
         sender_id: NodeId,
-        input: Option<(PacketId, Input<Foreign>)>,
+        input: Option<(PacketId, Input<ExternalNode>)>,
         messages: Vec<(Endpoint, Message)>,
     ) {
         let mut effects = Vec::new();
@@ -363,7 +363,7 @@ impl Engine<'_> {
     }
 
     /// Converts a packet to the input that the trace records.
-    fn input(&mut self, packet: &Packet) -> (PacketId, Input<Foreign>) {
+    fn input(&mut self, packet: &Packet) -> (PacketId, Input<ExternalNode>) {
         let body = Body(packet.message.body.clone());
         let input = match (packet.caller, packet.from) {
             (Some(caller), _) => Input::Request(caller, body),

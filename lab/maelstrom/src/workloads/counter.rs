@@ -1,7 +1,7 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
 //! Other reads may be stale, so they only have to lie within the sums that the adds so far can give.
 //!
-//! Final reads come after all faults are healed. `violate` fails the test; `doubt` and `warn_of_schema` only warn, unless the test is
+//! Final reads come after all faults are healed. `violate` fails the test; `warn` and `warn_of_schema` do not, unless the test is
 //! strict.
 use std::time::Duration;
 
@@ -83,7 +83,7 @@ impl Workload for Counter {
                     sum_ranges[sum_ranges.partition_point(|(began, ..)| *began <= call.ended) - 1];
                 if !(min..=max).contains(&value) {
                     let text = || format!("a read returns {value}, and the adds so far give {min} to {max}");
-                    findings.doubt(finding_kind::IMPOSSIBLE_READ, &[index], &text);
+                    findings.warn(finding_kind::IMPOSSIBLE_READ, &[index], &text);
                 }
                 continue;
             }
@@ -100,8 +100,7 @@ impl Workload for Counter {
             }
             let (first, first_value) = *first_final.get_or_insert((index, value));
             if value != first_value {
-                findings
-                    .doubt(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
+                findings.warn(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
             }
         }
         check_final_reads(calls, findings);

@@ -70,7 +70,7 @@ impl Workload for LinKv {
                 Verdict::Linearizable { .. } => {}
                 Verdict::NotLinearizable(violation) => {
                     let shown: Vec<usize> = violation.counterexample.iter().map(|it| indices[*it]).collect();
-                    let report = if with_failed_cas { Findings::doubt } else { Findings::violate };
+                    let report = if with_failed_cas { Findings::warn } else { Findings::violate };
                     return report(findings, "not linearizable", &shown, &|| violation.reason.clone());
                 }
                 _ if with_failed_cas => findings.notes.push("the failed `cas` calls were not checked".into()),

@@ -1,6 +1,6 @@
 //! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
 //!
-//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test, `doubt` warns of an error that
+//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test, `warn` reports an error that
 //! Maelstrom would let pass, and `unknown` says why there is no verdict.
 use std::{collections::HashMap, time::Duration};
 
@@ -95,19 +95,19 @@ impl Workload for Set {
                 let element =
                     integer(value).and_then(|it| index_of_value.get(&it)).map(|it| &mut elements[*it]);
                 let Some(element) = element.filter(|it| calls[it.added_by].began < read.ended) else {
-                    findings.doubt(finding_kind::INVENTED_VALUE, &[index], &|| {
+                    findings.warn(finding_kind::INVENTED_VALUE, &[index], &|| {
                         format!("no client had added {value}")
                     });
                     continue;
                 };
                 if element.last_present.replace(index) == Some(index) {
-                    findings.doubt(finding_kind::DUPLICATE_VALUE, &[index], &|| {
+                    findings.warn(finding_kind::DUPLICATE_VALUE, &[index], &|| {
                         format!("a read has {value} twice")
                     });
                 }
                 if matches!(calls[element.added_by].outcome, Outcome::Failed(_)) {
                     let text = || format!("{value} was refused with a definite error, and is in a read");
-                    findings.doubt(finding_kind::REFUSED_VALUE, &[element.added_by, index], &text);
+                    findings.warn(finding_kind::REFUSED_VALUE, &[element.added_by, index], &text);
                 }
                 if element.known_by.is_none_or(|known| read.ended < calls[known].ended) {
                     element.known_by = Some(index);
@@ -137,7 +137,7 @@ fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings)
             Some(read) => latencies.push(calls[read].began - calls[known].ended),
             None => match last_absent.filter(|read| calls[*read].is_final) {
                 // The value was never acknowledged, and the final reads were the first to show it.
-                Some(read) => findings.doubt(finding_kind::DIVERGENCE, &[known, read], &|| {
+                Some(read) => findings.warn(finding_kind::DIVERGENCE, &[known, read], &|| {
                     format!("only some of the final reads have {value}")
                 }),
                 None => latencies.push(Duration::ZERO),

@@ -178,7 +178,7 @@ fn read_zeros_as_null(transactions: &mut [Transaction], findings: &mut Findings)
             if let Operation::Read { list: Some(found), .. } = operation
                 && found.pop_if(|value| *value == zero).is_some()
             {
-                findings.doubt("zero for null", &[index], &|| {
+                findings.warn("zero for null", &[index], &|| {
                     "a read returns 0, which no client wrote; a missing key is null".into()
                 });
             }
@@ -200,7 +200,7 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
             has_seen_another |= found.len() > usize::from(own_write.is_some())
                 || found.last().is_some_and(|it| Some(it) != own_write);
             if own_write.is_some() && found.is_empty() {
-                findings.doubt("own write unseen", &[index], &|| {
+                findings.warn("own write unseen", &[index], &|| {
                     "a transaction finds nothing in a key that it has written".into()
                 });
             }

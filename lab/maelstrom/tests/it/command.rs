@@ -3,7 +3,7 @@ use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Stdio, sync:
 
 use insta::assert_snapshot;
 use serde_json::Value;
-use synod_tests_child::{Program, labelled, redacted};
+use synod_tests_child::{Program, lines_labelled, redacted};
 
 use crate::node::empty_folder;
 
@@ -49,7 +49,7 @@ impl CommandResult {
     #[track_caller]
     fn lines_labelled(&self, code: i32, label: &str) -> String {
         assert_eq!(self.code, code, "{}", self.text);
-        labelled(&self.text, label)
+        lines_labelled(&self.text, label)
     }
 }
 

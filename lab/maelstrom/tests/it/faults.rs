@@ -13,7 +13,7 @@ use serde_json::json;
 use synod_lab_maelstrom::{
     CheckedRun, Fault, Nemesis, Outcome, Plan, Planned, Test, Timing, Verdict, workloads::Name,
 };
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     node::{
@@ -125,7 +125,7 @@ fn a_late_reply_does_not_answer_the_next_request() {
     assert_eq!(outcomes(&result), [Outcome::Unknown; 2]);
     // After a timeout, a client continues under a new process number, as in Jepsen.
     assert_ne!(result.run.calls[0].process, result.run.calls[1].process);
-    assert_snapshot!(labelled(&result.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
+    assert_snapshot!(lines_labelled(&result.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
 }
 
 #[test]

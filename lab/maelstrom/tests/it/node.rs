@@ -155,7 +155,7 @@ pub(crate) fn run_plan(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + '
     test.play(plan, Some(&launcher(Rc::new(handler))), output_folder, &ignore_progress).unwrap()
 }
 
-/// Runs the plan. If that fails, `follow_up` repeats and shrinks the run, and adds both results to the report.
+/// Runs the plan. If that fails, it repeats and shrinks the run, and adds both results to the report.
 pub(crate) fn run_and_shrink(
     test: &Test,
     plan: &Plan,
@@ -176,7 +176,7 @@ pub(crate) fn run_and_shrink(
         shrunk: None,
         folder,
     };
-    test.follow_up(&mut report, Some(&start), &ignore_progress).unwrap();
+    test.repeat_and_shrink(&mut report, Some(&start), &ignore_progress).unwrap();
     report
 }
 

@@ -7,7 +7,7 @@ use std::{cell::Cell, fs, time::Duration};
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{Action, Fault, Nemesis, Plan, Repeated, workloads::Name};
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{
     error_code,
@@ -55,7 +55,7 @@ fn shrinking_says_when_its_time_is_over() {
     let items = [0, 1].map(|at| request_at(at, 0, json!({"type": "echo", "echo": "a"}))).into();
     test.clients = 1;
     let report = run_and_shrink(&test, &Plan { items, end: 5 * MS }, None, |_| {});
-    assert_snapshot!(labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
+    assert_snapshot!(lines_labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
 }
 
 /// A test of 20 s, as in the Gossip Glomers challenges, may have only one partition, so that must be long.

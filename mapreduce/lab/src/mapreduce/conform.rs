@@ -17,7 +17,7 @@ use synod_protocol::{Answer, ClientId, Effect, Event, Input, NodeId};
 use super::{COORDINATOR, MapReduce, MapReduceNode};
 use crate::conform::{
     Conforms, Context, Done, Judge,
-    audit::{call, is_among},
+    audit::{format_call, is_among},
 };
 
 impl Conforms for MapReduce {
@@ -78,14 +78,14 @@ impl Judge<MapReduceNode> for Results {
                 if was_asked {
                     Ok(())
                 } else {
-                    Err(format!("accepts a job that differs from the request of {}", call(*caller)))
+                    Err(format!("accepts a job that differs from the request of {}", format_call(*caller)))
                 }
             }
             Effect::Reply(caller, Answer::Done(Response::Finished(reported))) => {
                 let of = (caller.client, caller.number);
                 let is_open = at.disk.jobs().any(|(_, job)| (job.caller.client, job.caller.number) == of);
                 if is_open || !self.accepted.contains(&of) {
-                    return Err(format!("answers {} before its job is over", call(*caller)));
+                    return Err(format!("answers {} before its job is over", format_call(*caller)));
                 }
                 // The reported result must equal the sequential result of one of those requests.
                 is_among(*caller, &**reported, at.asked(of.0, of.1).iter().map(sequential))

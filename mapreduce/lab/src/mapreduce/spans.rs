@@ -1,22 +1,22 @@
 //! Assigns the steps and messages of MapReduce to Jaeger traces. There is a trace for each job: that of the call which asked for it. The
 //! heartbeats of each node have one of their own.
 //!
-//! A `Story` identifies one trace. `Task::Begins` and `Task::Ends` open and close a span in it, here one for each attempt (execution of a
-//! task). A `Milestone` adds an event to a trace, and `question` and `answer` mark a request and its reply.
+//! `Task::Begins` and `Task::Ends` open and close a span in a trace, here one for each attempt (execution of a task). A `Milestone` adds an
+//! event to a trace, and `question` and `answer` mark a request and its reply.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_mapreduce::{
     Attempt, JobId, MapReduceEvent, Message, TaskId, Timer, View, WorkerId, text::TextJob,
 };
 use synod_protocol::{Effect, NodeId, Step};
-use synod_telemetry::{Milestone, Narrator, Story, Task, Verdict};
+use synod_telemetry::{Milestone, Narrator, Task, TraceKey, Verdict};
 
 use super::{MapReduceNode, clients};
 
 /// Tracks the client of each job, the job of each attempt, and the attempt of each worker.
 #[derive(Debug, Default)]
 pub struct MapReduceNarrator {
-    jobs: BTreeMap<JobId, Story>,
+    jobs: BTreeMap<JobId, TraceKey>,
     attempts: BTreeMap<Attempt, JobId>,
     /// The tasks that were assigned, at least once.
     assigned: BTreeSet<TaskId>,
@@ -34,7 +34,7 @@ struct RunningAttempt {
 
 impl MapReduceNarrator {
     /// Returns the trace of an attempt's job.
-    fn of(&self, attempt: Attempt) -> Option<Story> {
+    fn of(&self, attempt: Attempt) -> Option<TraceKey> {
         self.jobs.get(self.attempts.get(&attempt)?).cloned()
     }
 
@@ -71,7 +71,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
         for effect in step.what.effects() {
             match effect {
                 Effect::Event(MapReduceEvent::Accepted { job, caller, .. }) => {
-                    self.jobs.insert(*job, Story::call(caller.client, caller.number));
+                    self.jobs.insert(*job, TraceKey::call(caller.client, caller.number));
                 }
                 Effect::Event(MapReduceEvent::Assigned { task, attempt, .. }) => {
                     self.attempts.insert(*attempt, task.job);
@@ -87,15 +87,15 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
         timer: Timer,
         _: &[Effect<MapReduceNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         match timer {
             Timer::Work => self.of(view.attempt?),
-            Timer::Heartbeat => Some(Story::background(node, format!("heartbeats {node}"))),
-            Timer::Lease(worker) => Some(Story::background(node, format!("lease of {worker}"))),
+            Timer::Heartbeat => Some(TraceKey::background(node, format!("heartbeats {node}"))),
+            Timer::Lease(worker) => Some(TraceKey::background(node, format!("lease of {worker}"))),
         }
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<TextJob>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message<TextJob>) -> Vec<TraceKey> {
         let attempt = match message {
             Message::Completed { attempt, .. }
             | Message::Failed { attempt, .. }
@@ -109,7 +109,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
     }
 
     fn milestones(&mut self, _: NodeId, event: &MapReduceEvent) -> Vec<Milestone> {
-        let story = match event {
+        let trace_key = match event {
             MapReduceEvent::Committed { task, .. }
             | MapReduceEvent::Killed { task, .. }
             | MapReduceEvent::GaveWay { task, .. } => self.jobs.get(&task.job).cloned(),
@@ -118,7 +118,7 @@ impl Narrator<MapReduceNode> for MapReduceNarrator {
             | MapReduceEvent::Crashed { attempt, .. } => self.of(*attempt),
             _ => None,
         };
-        story.into_iter().map(Milestone::of).collect()
+        trace_key.into_iter().map(Milestone::of).collect()
     }
 
     /// A reduce task waits for the workers that hold its regions.

@@ -1,11 +1,11 @@
 //! These tests check the span names that a run shows in Jaeger.
-use synod_lab_checks::has_rows;
+use synod_lab_checks::assert_has_spans;
 use synod_mapreduce_lab::mapreduce::MapReduce;
 
 #[test]
 #[ignore = "slow"]
 fn a_job_has_a_row_for_each_attempt() {
-    has_rows::<MapReduce>(
+    assert_has_spans::<MapReduce>(
         20,
         &[
             ("answers", "done (map)"),

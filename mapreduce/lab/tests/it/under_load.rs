@@ -1,7 +1,7 @@
 //! Workers are down for a while under a steady load.
 use std::time::Duration;
 
-use synod_lab_checks::{config, down, run, size};
+use synod_lab_checks::{config, run, run_size, with_nodes_down};
 use synod_mapreduce_lab::mapreduce::MapReduce;
 use synod_protocol::Time;
 
@@ -13,7 +13,8 @@ const SECOND: Duration = Duration::from_secs(1);
 #[ignore = "slow"]
 fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
     // Seed 1 runs 4 nodes for 20 s, with more calls than it can use up. Workers 3 and 4 are down from 1 s to 13 s.
-    let mut config = down(config::<MapReduce>(1, &size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
+    let mut config =
+        with_nodes_down(config::<MapReduce>(1, &run_size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
     config.clients = 44;
     let outcome = run::<MapReduce>(&config, &mut ());
     assert_eq!(outcome.violation, None);

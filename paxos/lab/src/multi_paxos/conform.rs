@@ -18,7 +18,7 @@ use synod_protocol::{Effect, Event as _, Input, NodeId, StateMachine};
 
 use crate::multi_paxos::{MultiPaxos, MultiPaxosNode};
 use crate::{
-    conform::{Conforms, Done, Judge, are_all, names, read_id, tell_reads},
+    conform::{Conforms, Done, Judge, add_answered_reads, are_all_nodes, names, read_id},
     paxos::conform::number,
 };
 
@@ -36,7 +36,9 @@ impl Conforms for MultiPaxos {
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         match config {
             Config { lease: Some(_), .. } => Some("its leaders answer reads by lease"),
-            _ if !are_all(&config.servers(), nodes) => Some("not all of its nodes are in its address book"),
+            _ if !are_all_nodes(&config.servers(), nodes) => {
+                Some("not all of its nodes are in its address book")
+            }
             _ => None,
         }
     }
@@ -72,7 +74,7 @@ impl Conforms for MultiPaxos {
                     let reads =
                         done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
                     // If the action answers reads, list their calls in it.
-                    tell_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
+                    add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                     action
                 }),
                 Effect::Send(_, message) => {

@@ -1,11 +1,11 @@
 //! Assigns the steps and messages of Multi-Paxos to Jaeger traces. There is a trace for phase 1 of each ballot, for each call of a client,
 //! and for the heartbeats of each leader.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
+//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_kv::{Command, Store};
 use synod_paxos::multi::{self, MultiPaxosEvent, MultiPaxosMessage, Timer, View};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, Story, first_word};
+use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 
 use super::{MultiPaxosNode, Request};
 use crate::spans::Attempts;
@@ -31,7 +31,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
         timer: Timer,
         effects: &[Effect<MultiPaxosNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         match timer {
             Timer::Election => effects.iter().find_map(|effect| match effect {
                 Effect::Event(MultiPaxosEvent::Prepared { ballot, .. }) => {
@@ -39,16 +39,16 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
                 }
                 _ => None,
             }),
-            Timer::Heartbeat => Some(Story::heartbeats(node, "ballot", &view.promised)),
+            Timer::Heartbeat => Some(TraceKey::heartbeats(node, "ballot", &view.promised)),
             Timer::LeaderContact | Timer::CheckQuorum | Timer::Execute => None,
         }
     }
 
     /// A value belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &MultiPaxosMessage<Store>) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &MultiPaxosMessage<Store>) -> Vec<TraceKey> {
         let MultiPaxosMessage::Accept(accept) = message else { return Vec::new() };
         let call = |value: &multi::Value<Command>| match value {
-            multi::Value::Command { client, number, .. } => Some(Story::call(*client, *number)),
+            multi::Value::Command { client, number, .. } => Some(TraceKey::call(*client, *number)),
             multi::Value::NoOp => None,
         };
         accept.values.iter().filter_map(call).collect()
@@ -56,7 +56,7 @@ impl Narrator<MultiPaxosNode> for MultiPaxosNarrator {
 
     fn milestones(&mut self, node: NodeId, event: &MultiPaxosEvent) -> Vec<Milestone> {
         match event {
-            MultiPaxosEvent::Prepared { .. } => self.ballots.began(node),
+            MultiPaxosEvent::Prepared { .. } => self.ballots.first_milestones(node),
             MultiPaxosEvent::Promised { ballot, .. } => self.ballots.mark(ballot.proposer, ballot),
             MultiPaxosEvent::BecameLeader { .. } => self.ballots.end(node, "won"),
             MultiPaxosEvent::SteppedDown { .. } => self.ballots.end(node, "lost"),

@@ -17,8 +17,8 @@ use synod_paxos::{
 use synod_protocol::{Answer, ClientId, Effect, Event, Input, NodeId};
 
 use crate::conform::{
-    Conforms, Context, Done, Judge, are_all,
-    audit::{call, differs},
+    Conforms, Context, Done, Judge, are_all_nodes,
+    audit::{check_response, format_call},
     names,
 };
 use crate::paxos::{Paxos, PaxosNode, Proposal, summary::proposed};
@@ -27,7 +27,7 @@ impl Conforms for Paxos {
     const SPEC: &'static str = "paxos/Paxos";
 
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("not all of its nodes are acceptors")
+        (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are acceptors")
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {
@@ -106,10 +106,13 @@ impl Judge<PaxosNode> for Proposals {
         match effect {
             Effect::Event(PaxosEvent::Proposed { ballot, .. }) => drop(self.of_ballots.insert(*ballot, None)),
             Effect::Reply(caller, Answer::Done(reported)) => {
-                // The reply must carry the value of the ballot that this server knows to be chosen. `differs` fails if it does not.
+                // The reply must carry the value of the ballot that this server knows to be chosen.
                 return match at.view.chosen.and_then(|ballot| *self.of_ballots.get(&ballot)?) {
-                    Some(chosen) => differs(*caller, reported, &chosen),
-                    None => Err(format!("answers {} before it knows that a value is chosen", call(*caller))),
+                    Some(chosen) => check_response(*caller, reported, &chosen),
+                    None => Err(format!(
+                        "answers {} before it knows that a value is chosen",
+                        format_call(*caller)
+                    )),
                 };
             }
             _ => {}

@@ -1,10 +1,10 @@
 //! Assigns the steps and messages of Paxos to Jaeger traces. There is a trace for each call of a client, and for each ballot that begins
 //! because an earlier one failed.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
+//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_paxos::single::{PaxosEvent, PaxosMessage, Timer, View};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::{PaxosNode, Proposal};
 use crate::spans::Attempts;
@@ -30,7 +30,7 @@ impl Narrator<PaxosNode> for PaxosNarrator {
         Timer::Retry: Timer,
         effects: &[Effect<PaxosNode>],
         _: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let ballot = effects.iter().find_map(|effect| match effect {
             Effect::Event(PaxosEvent::Prepared { ballot }) => Some(*ballot),
             _ => None,
@@ -40,7 +40,7 @@ impl Narrator<PaxosNode> for PaxosNarrator {
 
     fn milestones(&mut self, node: NodeId, event: &PaxosEvent) -> Vec<Milestone> {
         match event {
-            PaxosEvent::Prepared { .. } => self.ballots.began(node),
+            PaxosEvent::Prepared { .. } => self.ballots.first_milestones(node),
             PaxosEvent::Promised { ballot, .. } | PaxosEvent::Accepted { ballot } => {
                 self.ballots.mark(ballot.proposer, ballot)
             }

@@ -1,8 +1,8 @@
 //! Tests Multi-Paxos with settings that no sweep draws: quorums larger than a majority, and acceptors that come and go.
 //!
 //! A sweep simulates many seeds with random settings. `load.churn` makes clients request reconfigurations, each of which takes effect
-//! `window` slots after it is chosen. `size(nodes, calls, seconds)` gives the size of a run.
-use synod_lab_checks::{complaint, config, size, without_reports};
+//! `window` slots after it is chosen. `run_size(nodes, calls, seconds)` gives the size of a run.
+use synod_lab_checks::{config, failure_of, run_size, without_reports};
 use synod_lab_core::{
     draw::{Overrides, draw},
     simulate,
@@ -15,7 +15,7 @@ use synod_simulator::{ClientCall, Config, Fault, Tolerance};
 /// Runs five servers with these settings, and fails on a violation. Returns how often the acceptors changed.
 fn changes(config: &Config, node: multi::Config) -> usize {
     let outcome = simulate::<MultiPaxos>(config, node, &mut ()).expect("the knobs make sense");
-    assert_eq!(complaint::<MultiPaxos>(&outcome), None, "seed {}", config.seed);
+    assert_eq!(failure_of::<MultiPaxos>(&outcome), None, "seed {}", config.seed);
     let is_change =
         |call: &&ClientCall<_>| matches!(call.returned, Some((_, multi::Response::Reconfigured { .. })));
     outcome.calls.iter().filter(is_change).count()
@@ -50,7 +50,7 @@ fn acceptors_change_under_all_faults() {
 fn flexible_quorums_under_all_faults() {
     for (phase_1, phase_2) in [(4, 2), (2, 4)] {
         for seed in 0..20 {
-            let mut config = config::<MultiPaxos>(seed, &size(5, 500, 15), &Fault::DEFAULT);
+            let mut config = config::<MultiPaxos>(seed, &run_size(5, 500, 15), &Fault::DEFAULT);
             config.tolerance = Tolerance { needed: Some(4), ..Tolerance::default() };
             changes(&config, multi::Config { quorums: QuorumSizes { phase_1, phase_2 }, ..cut_often() });
         }

@@ -1,14 +1,14 @@
 //! These tests check the span names that a run shows in Jaeger.
 //!
-//! `has_rows(calls, pairs)` simulates that many client calls under faults. Each pair names a parent span and a child span that must
+//! `assert_has_spans(calls, pairs)` simulates that many client calls under faults. Each pair names a parent span and a child span that must
 //! appear below it at least once. Numbers are removed from the names before they are compared.
 //! An empty parent stands for the root of a trace.
-use synod_lab_checks::has_rows;
+use synod_lab_checks::assert_has_spans;
 use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 
 #[test]
 fn paxos_tells_who_had_the_promises_for_its_ballot() {
-    has_rows::<Paxos>(
+    assert_has_spans::<Paxos>(
         20,
         &[
             ("", "ballot .: n leads after n"),
@@ -22,7 +22,7 @@ fn paxos_tells_who_had_the_promises_for_its_ballot() {
 #[test]
 #[ignore = "slow"]
 fn multi_paxos_tells_who_led_and_why_others_were_refused() {
-    has_rows::<MultiPaxos>(
+    assert_has_spans::<MultiPaxos>(
         200,
         &[
             ("", "ballot .: n leads after n"),

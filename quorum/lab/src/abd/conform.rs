@@ -11,14 +11,14 @@ use synod_quorum::{
 };
 
 use super::{Abd, AbdNode};
-use crate::conform::{Conforms, Done, are_all, names};
+use crate::conform::{Conforms, Done, are_all_nodes, names};
 
 impl Conforms for Abd {
     const SPEC: &'static str = "quorum/Abd";
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("its members are not the nodes in their order")
+        (!are_all_nodes(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {

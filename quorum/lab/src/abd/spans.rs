@@ -1,9 +1,9 @@
 //! The spans of ABD. A call is one trace, with a fan-out of requests for each of its two phases.
 //!
-//! A `Story` identifies one trace. `question` names the span of a request between servers.
+//! `question` names the span of a request between servers.
 use synod_protocol::{Effect, NodeId};
 use synod_quorum::abd::{AbdMessage, Request, Timer, View};
-use synod_telemetry::{Narrator, Story};
+use synod_telemetry::{Narrator, TraceKey};
 
 use super::AbdNode;
 
@@ -14,10 +14,16 @@ impl Narrator<AbdNode> for AbdNarrator {
     crate::narrates!(super::Abd);
 
     /// A retransmitted request belongs to its call.
-    fn timer_story(&mut self, _: NodeId, _: Timer, effects: &[Effect<AbdNode>], _: &View) -> Option<Story> {
+    fn timer_story(
+        &mut self,
+        _: NodeId,
+        _: Timer,
+        effects: &[Effect<AbdNode>],
+        _: &View,
+    ) -> Option<TraceKey> {
         effects.iter().find_map(|effect| match effect {
             Effect::Send(_, AbdMessage::Query { call, .. } | AbdMessage::Store { call, .. }) => {
-                Some(Story::call(call.client, call.number))
+                Some(TraceKey::call(call.client, call.number))
             }
             _ => None,
         })

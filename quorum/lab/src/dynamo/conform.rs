@@ -18,7 +18,7 @@ use synod_vector_clock::{Dot, VersionVector};
 use super::{Dynamo, DynamoNode};
 use crate::{
     abd::conform::{id, maybe, parts, set},
-    conform::{Conforms, Done, are_all, names},
+    conform::{Conforms, Done, are_all_nodes, names},
 };
 
 impl Conforms for Dynamo {
@@ -26,7 +26,7 @@ impl Conforms for Dynamo {
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("its members are not the nodes in their order")
+        (!are_all_nodes(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {

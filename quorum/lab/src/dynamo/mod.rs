@@ -25,7 +25,7 @@ use synod_quorum::dynamo::{
     self, Config, DynamoEvent, Request, Response, View, Watch,
     invariants::{self, DELETED_STAYS_DELETED, NO_WRITE_IS_LOST, READS_ARE_FRESH, WRITES_HAVE_W_COPIES},
 };
-use synod_simulator::{Disagreement, Draws, Fault, KnobError, Repeat};
+use synod_simulator::{Disagreement, Draws, Fault, KnobError, ReuseResponse};
 
 use crate::{
     RunDefaults, Simulated,
@@ -105,7 +105,7 @@ impl Simulated for Dynamo {
     }
 
     /// Copies the context from an earlier response into a request.
-    fn repeats() -> Option<Repeat<DynamoNode>> {
+    fn repeats() -> Option<ReuseResponse<DynamoNode>> {
         Some(clients::with_context)
     }
 

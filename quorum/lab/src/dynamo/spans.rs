@@ -1,9 +1,9 @@
 //! Assigns messages to Jaeger traces. A call is one trace; a handoff is linked to the put that left the hint.
 //!
-//! A `Story` identifies one trace. The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes
-//! for an unresponsive home, and keeps its writes as a hint to hand off later. Before tombstones are collected, a census asks all servers
-//! whether they still have a value of those keys. Each census starts a numbered era, and versions sent in earlier eras are rejected.
-//! `Timer::Patience` is a call's timeout, and the event `Told` is a replica's answer to a get.
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later. Before tombstones are collected, a census asks all servers whether they still have a value
+//! of those keys. Each census starts a numbered era, and versions sent in earlier eras are rejected. `Timer::Patience` is a call's timeout,
+//! and the event `Told` is a replica's answer to a get.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId, Place, Step};
@@ -11,7 +11,7 @@ use synod_quorum::{
     CallId, Key,
     dynamo::{Body, DynamoEvent, DynamoMessage, Request, Response, Timer, View},
 };
-use synod_telemetry::{Narrator, Story, Verdict};
+use synod_telemetry::{Narrator, TraceKey, Verdict};
 
 use super::{Dynamo, DynamoNode};
 use crate::Simulated;
@@ -46,23 +46,23 @@ impl Narrator<DynamoNode> for DynamoNarrator {
         timer: Timer,
         _: &[Effect<DynamoNode>],
         _: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         Some(match timer {
-            Timer::Patience(call) => Story::call(call.client, call.number),
+            Timer::Patience(call) => TraceKey::call(call.client, call.number),
             Timer::HandOff => handoff(node),
-            Timer::Compare => Story::background(node, format!("comparison by {node}")),
-            Timer::Collect => Story::background(node, format!("census by {node}")),
+            Timer::Compare => TraceKey::background(node, format!("comparison by {node}")),
+            Timer::Collect => TraceKey::background(node, format!("census by {node}")),
         })
     }
 
-    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &DynamoMessage<i64>) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &DynamoMessage<i64>) -> Vec<TraceKey> {
         match message.body {
             Body::Handoff { key, .. } => {
-                let put = self.hints.get(&(from, key)).map(|put| Story::call(put.client, put.number));
+                let put = self.hints.get(&(from, key)).map(|put| TraceKey::call(put.client, put.number));
                 [handoff(from)].into_iter().chain(put).collect()
             }
             // A new era makes all pending calls resend, whichever message announced it.
-            Body::Get { call, .. } | Body::Put { call, .. } => vec![Story::call(call.client, call.number)],
+            Body::Get { call, .. } | Body::Put { call, .. } => vec![TraceKey::call(call.client, call.number)],
             _ => Vec::new(),
         }
     }
@@ -106,6 +106,6 @@ impl Narrator<DynamoNode> for DynamoNarrator {
     }
 }
 
-fn handoff(node: NodeId) -> Story {
-    Story::background(node, format!("handoff by {node}"))
+fn handoff(node: NodeId) -> TraceKey {
+    TraceKey::background(node, format!("handoff by {node}"))
 }

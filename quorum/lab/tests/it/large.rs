@@ -1,20 +1,20 @@
 //! ABD and Dynamo in runs that are larger than those of sweeps.
 //!
-//! `config` takes a seed, a `size(nodes, calls, seconds)` and the faults to inject.
+//! `config` takes a seed, a `run_size(nodes, calls, seconds)` and the faults to inject.
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use synod_lab_checks::{config, run, size};
+use synod_lab_checks::{config, run, run_size};
 use synod_lab_core::Simulated;
 use synod_quorum_lab::{
     abd::Abd,
     dynamo::{Dynamo, DynamoNode},
 };
-use synod_simulator::{Draws, Fault, Liveness, Repeat, Site, repeating};
+use synod_simulator::{Draws, Fault, Liveness, ReuseResponse, Site, repeating};
 
 #[test]
 fn registers_and_dynamo_take_ten_thousand_keys() {
     fn check<A: Simulated>() {
-        let mut config = config::<A>(1, &size(3, 300, 5), &[Fault::Crash]);
+        let mut config = config::<A>(1, &run_size(3, 300, 5), &[Fault::Crash]);
         config.load.insert("keys".to_owned(), "10000".to_owned());
         assert!(A::load(&config.load).is_ok());
         let outcome = run::<A>(&config, &mut ());
@@ -30,11 +30,11 @@ fn registers_and_dynamo_take_ten_thousand_keys() {
 #[test]
 fn a_client_looks_at_no_more_earlier_calls_in_a_run_that_is_ten_times_as_long() {
     static CALLS_EXAMINED: AtomicUsize = AtomicUsize::new(0);
-    let never_matches: Repeat<DynamoNode> = |_, _| {
+    let never_matches: ReuseResponse<DynamoNode> = |_, _| {
         CALLS_EXAMINED.fetch_add(1, Ordering::Relaxed);
         None
     };
-    let outcome = run::<Dynamo>(&config::<Dynamo>(1, &size(3, 1, 1), &[]), &mut ());
+    let outcome = run::<Dynamo>(&config::<Dynamo>(1, &run_size(3, 1, 1), &[]), &mut ());
     let call = outcome.calls.iter().find(|call| call.returned.is_some()).expect("a call is answered");
     let looks = [3_000, 30_000].map(|calls| {
         let mut draws = Draws::new(1, Site::Workload, 0, 0);

@@ -46,7 +46,7 @@ fn servers_of_dynamo_converge_although_their_trees_differ_in_depth() {
         ("mixed.n2", "new"),
         ("network.loss", "30%"),
     ];
-    assert_eq!(checks::swept::<Dynamo>(8, &[], &set).violated, []);
+    assert_eq!(checks::run_sweep::<Dynamo>(8, &[], &set).violated, []);
 }
 
 #[test]

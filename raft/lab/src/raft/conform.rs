@@ -13,7 +13,7 @@ use synod_raft::{
     AppendEntries, Body, Config, Entry, Payload, Persistent, RaftEvent, RaftMessage, RoleName, View,
 };
 
-use crate::conform::{Conforms, Done, Judge, are_all, read_id, tell_reads, with_first_calls};
+use crate::conform::{Conforms, Done, Judge, add_answered_reads, are_all_nodes, read_id, with_first_calls};
 use crate::raft::{FullRaft, Raft, RaftNode};
 use compat::message_of;
 use judge::RaftJudge;
@@ -33,7 +33,7 @@ impl Conforms for Raft {
 
     /// In the spec, all servers vote.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("not all of its nodes are members")
+        (!are_all_nodes(&config.members, nodes)).then_some("not all of its nodes are members")
     }
 
     fn actions(done: &Done<'_, RaftNode>) -> Vec<(usize, Json)> {
@@ -52,7 +52,7 @@ impl Conforms for Raft {
                         let mut action = action_of(action, event, message.as_ref());
                         let reads = done.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
                         // If the action answers reads, list their calls in it.
-                        tell_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
+                        add_answered_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                         actions.push((at, action));
                     }
                 }

@@ -22,7 +22,7 @@ use super::{FullNode, FullRaft, NarratorOf, Raft, SummaryOf, captions, clients, 
 use crate::{
     ConfirmedReads, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Described, Holds, in_sentences},
+    film::{Captions, Described, StateRenderer, in_sentences},
     key_value::short,
     load::WorkloadParams,
 };
@@ -186,7 +186,7 @@ impl Simulated for FullRaft {
         Some(in_sentences(captions, super::phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn Holds<FullNode>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<FullNode>>> {
         Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
     }
 

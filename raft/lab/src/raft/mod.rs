@@ -32,7 +32,7 @@ use synod_simulator::Draws;
 use crate::{
     ConfirmedReads, Simulated,
     comparison::{Replicates, Victim},
-    film::{Captions, Described, Holds, in_sentences},
+    film::{Captions, Described, StateRenderer, in_sentences},
     key_value,
 };
 
@@ -170,7 +170,7 @@ impl Simulated for Raft {
         Some(in_sentences(captions, phrases::phrase))
     }
 
-    fn holds() -> Option<Box<dyn Holds<RaftNode>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<RaftNode>>> {
         Some(Box::new(|node: &RaftNode| state_view::log(node.server(), key_value::short::written)))
     }
 

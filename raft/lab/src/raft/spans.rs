@@ -1,13 +1,13 @@
 //! Assigns the steps and messages of Raft to Jaeger traces. There is a trace for each election, for each call of a client, for each
 //! snapshot that is sent, for each server that rejoins, and for the heartbeats of each leader.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
+//! A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_kv::Command;
 use synod_protocol::{Effect, Input, NodeId, Place, Step, StepKind};
 use synod_raft::{Body, Entry, Index, Payload, RaftEvent, RaftMessage, Term, Timer};
-use synod_telemetry::{Milestone, Narrator, Story, first_word};
+use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 
 use super::{EitherNode, compat};
 use crate::spans::Attempts;
@@ -30,7 +30,7 @@ impl<N> Default for NarratorOf<N> {
 
 impl<N> NarratorOf<N> {
     /// Begins the trace of a server's election for this term, which starts with the pre-vote.
-    fn begin(&mut self, node: NodeId, term: Term) -> Story {
+    fn begin(&mut self, node: NodeId, term: Term) -> TraceKey {
         let tries = self.tries.entry((node, term)).or_insert(0);
         *tries += 1;
         let again = if *tries == 1 { String::new() } else { format!(", try {tries}") };
@@ -38,12 +38,12 @@ impl<N> NarratorOf<N> {
     }
 }
 
-fn snapshot(leader: NodeId, follower: NodeId, index: Index) -> Story {
-    Story::background(leader, format!("snapshot up to {index} from {leader} to {follower}"))
+fn snapshot(leader: NodeId, follower: NodeId, index: Index) -> TraceKey {
+    TraceKey::background(leader, format!("snapshot up to {index} from {leader} to {follower}"))
 }
 
-fn admission(server: NodeId, disk: u64) -> Story {
-    Story::background(server, format!("{server} joins with new disk {disk}"))
+fn admission(server: NodeId, disk: u64) -> TraceKey {
+    TraceKey::background(server, format!("{server} joins with new disk {disk}"))
 }
 
 impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
@@ -71,27 +71,27 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
         timer: Timer,
         effects: &[Effect<N>],
         view: &N::View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         match timer {
             Timer::Election => effects.iter().find_map(|effect| match effect {
                 Effect::Event(RaftEvent::BecamePreCandidate { term }) => Some(self.begin(node, term.next()?)),
                 _ => None,
             }),
             Timer::AskAgain if self.elections.current(node).is_some() => self.elections.current(node),
-            Timer::Heartbeat => Some(Story::heartbeats(node, "term", &N::basic_view(view).current_term)),
-            _ => Some(Story::background(node, format!("timers of {node}"))),
+            Timer::Heartbeat => Some(TraceKey::heartbeats(node, "term", &N::basic_view(view).current_term)),
+            _ => Some(TraceKey::background(node, format!("timers of {node}"))),
         }
     }
 
     /// An entry belongs to the trace of the call that it came from.
-    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, to: NodeId, message: &RaftMessage<Command>) -> Vec<TraceKey> {
         let call = |entry: &Entry<Command>| match &entry.payload {
-            Payload::Command { client, number, .. } => Some(Story::call(*client, *number)),
+            Payload::Command { client, number, .. } => Some(TraceKey::call(*client, *number)),
             _ => None,
         };
         match &message.body {
             Body::AppendEntries(append) => append.entries.iter().filter_map(call).collect(),
-            Body::ReadIndexReply { caller, .. } => vec![Story::call(caller.client, caller.number)],
+            Body::ReadIndexReply { caller, .. } => vec![TraceKey::call(caller.client, caller.number)],
             Body::InstallSnapshot(chunk) => vec![snapshot(from, to, chunk.head.last.last_log_index)],
             Body::InstallPiece(piece) => vec![snapshot(from, to, piece.index())],
             body if compat::is_from_successor(body) => {
@@ -104,7 +104,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
 
     fn milestones(&mut self, node: NodeId, event: &RaftEvent) -> Vec<Milestone> {
         match event {
-            RaftEvent::BecamePreCandidate { .. } => self.elections.began(node),
+            RaftEvent::BecamePreCandidate { .. } => self.elections.first_milestones(node),
             RaftEvent::BecameCandidate { term } => self.elections.mark(node, term),
             RaftEvent::Voted { term, candidate, granted: true, .. } => self.elections.mark(*candidate, term),
             RaftEvent::BecameLeader { .. } => self.elections.end(node, "won"),

@@ -1,20 +1,20 @@
 //! Runs of Raft as newcomers see them: `synod run raft --seed N`.
 //!
-//! `size(nodes, calls, seconds)` gives the size of a run, and `complaint` returns what is wrong with its outcome, if anything. `seeds()`
-//! is the value of `SYNOD_SEEDS`.
+//! `run_size(nodes, calls, seconds)` gives the size of a run, and `failure_of` returns what is wrong with its outcome, if anything.
+//! `seeds()` is the value of `SYNOD_SEEDS`.
 use synod_lab_core::RunDefaults;
 use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
 
-use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
+use synod_lab_checks::{config, failure_of, failures_in_parallel, run, run_size, seeds};
 
 /// Runs five nodes under all faults. The runs are shorter than those of `synod run`, unless many seeds are requested.
 #[test]
 #[ignore = "slow"]
 fn raft_holds_under_all_faults() {
-    let size = if seeds().is_some() { RunDefaults::default() } else { size(5, 1_000, 25) };
+    let size = if seeds().is_some() { RunDefaults::default() } else { run_size(5, 1_000, 25) };
     check_seeds(seeds().unwrap_or(60), |seed| {
-        complaint::<Raft>(&run::<Raft>(&config::<Raft>(seed, &size, &Fault::DEFAULT), &mut ()))
+        failure_of::<Raft>(&run::<Raft>(&config::<Raft>(seed, &size, &Fault::DEFAULT), &mut ()))
     });
 }
 
@@ -24,9 +24,9 @@ fn raft_holds_under_all_faults() {
 fn without_checksums_a_violation_is_found() {
     let violation_of = |seed, checksums| {
         let faults = [Fault::BitRot, Fault::Misdirection, Fault::Crash];
-        let mut config = config::<Raft>(seed, &size(5, 1_000, 60), &faults);
+        let mut config = config::<Raft>(seed, &run_size(5, 1_000, 60), &faults);
         config.disk.checksums = checksums;
-        complaint::<Raft>(&run::<Raft>(&config, &mut ()))
+        failure_of::<Raft>(&run::<Raft>(&config, &mut ()))
     };
     let found = (0..200).find_map(|seed| Some((seed, violation_of(seed, false)?)));
     let (seed, what) = found.expect("a violation");
@@ -50,8 +50,8 @@ fn a_first_run_shows_something() {
     assert!(records_lost > 0, "no crash lost a record");
 }
 
-/// Runs all seeds below `count` on all cores, and fails if `complaint` returns a message for any.
-fn check_seeds(count: u64, complaint: impl Fn(u64) -> Option<String> + Sync) {
-    let wrong = complaints(count, &|seed| complaint(seed).map(|what| format!("seed {seed}: {what}")));
+/// Runs all seeds below `count` on all cores, and fails if `check` returns a message for any.
+fn check_seeds(count: u64, check: impl Fn(u64) -> Option<String> + Sync) {
+    let wrong = failures_in_parallel(count, &|seed| check(seed).map(|what| format!("seed {seed}: {what}")));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

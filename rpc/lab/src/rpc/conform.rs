@@ -7,7 +7,7 @@ use synod_protocol::{Answer, Effect, NodeId};
 use synod_rpc::{Config, Ledger, Message, Receipt, Rpc, RpcEvent, View};
 
 use super::RemoteCalls;
-use crate::conform::{Conforms, Context, Done, Judge, audit::shown};
+use crate::conform::{Conforms, Context, Done, Judge, audit::short_json};
 
 impl Conforms for RemoteCalls {
     const SPEC: &'static str = "rpc/Retry";
@@ -117,7 +117,7 @@ impl Judge<Rpc> for Outputs {
         if is_explained {
             Ok(())
         } else {
-            Err(format!("sends {}, which its action does not explain", shown(effect)))
+            Err(format!("sends {}, which its action does not explain", short_json(effect)))
         }
     }
 }

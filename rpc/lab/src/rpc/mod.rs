@@ -25,7 +25,7 @@ use synod_simulator::{Draws, Predicates, Tolerance};
 
 use crate::{
     Node, RunDefaults, Simulated,
-    film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row, in_sentences},
+    film::{Captions, Described, MOST_CELLS, Rank, Role, Roles, Row, StateRenderer, in_sentences},
     meter::Meter,
     series::Series,
 };
@@ -173,7 +173,7 @@ impl Simulated for RemoteCalls {
     }
 
     /// Lays out a node's state as rows for the timeline and the debugger.
-    fn holds() -> Option<Box<dyn Holds<Rpc>>> {
+    fn holds() -> Option<Box<dyn StateRenderer<Rpc>>> {
         Some(Box::new(|node: &Rpc| {
             let View { is_server, calls, queued, .. } = node.view();
             vec![match is_server {

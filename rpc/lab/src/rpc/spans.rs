@@ -1,19 +1,19 @@
 //! Each client's call is one trace, in which each attempt of each layer is a span below the call.
 //!
-//! A `Story` identifies one trace. A `Task` begins or ends a span, matched by its title. An `AttemptId` has the caller's own number for
-//! the call (`serial`), and the attempt's number within it (`nth`).
+//! A `Task` begins or ends a span, matched by its title. An `AttemptId` has the caller's own number for the call (`serial`), and the
+//! attempt's number within it (`nth`).
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
 use synod_rpc::{AttemptId, CallId, Failure, Message, Outcome, Rpc, RpcEvent, Timer, View, Work};
-use synod_telemetry::{Narrator, Story, Task};
+use synod_telemetry::{Narrator, Task, TraceKey};
 
 /// Remembers the titles of the attempts that are in progress.
 #[derive(Debug, Default)]
 pub(super) struct Attempts(BTreeMap<(NodeId, AttemptId), String>);
 
-fn story(call: CallId) -> Story {
-    Story::call(call.client, call.number)
+fn trace_key(call: CallId) -> TraceKey {
+    TraceKey::call(call.client, call.number)
 }
 
 impl Narrator<Rpc> for Attempts {
@@ -25,18 +25,18 @@ impl Narrator<Rpc> for Attempts {
         }
     }
 
-    fn timer_story(&mut self, node: NodeId, _: Timer, effects: &[Effect<Rpc>], _: &View) -> Option<Story> {
+    fn timer_story(&mut self, node: NodeId, _: Timer, effects: &[Effect<Rpc>], _: &View) -> Option<TraceKey> {
         let call = effects.iter().find_map(|effect| match effect {
             Effect::Event(event) => event.call(),
             _ => None,
         });
-        Some(call.map_or_else(|| Story::background(node, format!("policies of {node}")), story))
+        Some(call.map_or_else(|| TraceKey::background(node, format!("policies of {node}")), trace_key))
     }
 
     /// A step for one call may send for another one, as when a worker takes the next job.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         let (Message::Try { call, .. } | Message::Answer { call, .. }) = message;
-        vec![story(*call)]
+        vec![trace_key(*call)]
     }
 
     /// An attempt already has a span as a task, which also covers its timeout.
@@ -50,7 +50,7 @@ impl Narrator<Rpc> for Attempts {
                 let title =
                     format!("attempt {} at {call}, {node} to {to}, serial {}", attempt.nth, attempt.serial);
                 self.0.insert((node, attempt), title.clone());
-                vec![Task::Begins { title, node, part_of: story(call) }]
+                vec![Task::Begins { title, node, part_of: trace_key(call) }]
             }
             RpcEvent::Settled { attempt, failure, .. } => {
                 let how = failure.map_or("done", Failure::as_str);

@@ -35,7 +35,7 @@ fn each_attempt_is_a_span_below_its_call() {
     let size = RunDefaults { operations: 60, ..RemoteCalls::usual() };
     let (spans, _) = checks::spans::<RemoteCalls>(1, &size, &[Fault::Loss, Fault::Partition]);
     let mut has_retry = false;
-    for trace in spans.traces.iter().filter(|trace| trace.is_story()) {
+    for trace in spans.traces.iter().filter(|trace| trace.is_summary()) {
         let attempts: Vec<_> = trace.spans.iter().filter(|span| span.name.ends_with("(attempt)")).collect();
         let parent = |id| trace.spans.iter().find(|span| span.id == id).and_then(|span| span.parent);
         // The span between the two is the client's request at n1.

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     File, Folder, LogError, Replay,
-    segment::{self, Damage, FRAMES, Position},
+    segment::{self, Damage, HEADER_BYTES, Position},
     snapshot_file,
 };
 
@@ -105,15 +105,16 @@ fn read_sealed(
             format!("it has records up to {}, and the next segment begins with {next_segment}", end.records);
         return Err(damage_error(dir, &name)(Damage { offset: end.offset, what }));
     }
-    Ok(end.offset - FRAMES)
+    Ok(end.offset - HEADER_BYTES)
 }
 
 /// Checks the header of the last segment, and returns how many records are known to be durable. Every segment is created with a header,
 /// so a blank one means that the file was emptied. A seal means that a later segment is missing.
 fn check_last_header(file: &dyn File) -> Result<u64, Damage> {
-    let is_blank =
-        file.read(0..FRAMES).is_ok_and(|header| header.len() < FRAMES || header.iter().all(|it| *it == 0));
-    let what = match segment::promised(file)? {
+    let is_blank = file
+        .read(0..HEADER_BYTES)
+        .is_ok_and(|header| header.len() < HEADER_BYTES || header.iter().all(|it| *it == 0));
+    let what = match segment::marked_records(file)? {
         SEALED => "the segment that follows it is missing",
         _ if is_blank => "its marks are gone",
         durable_records => return Ok(durable_records),

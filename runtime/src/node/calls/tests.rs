@@ -1,8 +1,8 @@
 //! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
 //!
-//! `Calls` is under test. It refuses a call if `MAX_CALLS` are open, or if its `Backlog` expects the wait to exceed the call's deadline.
-//! Once the node is full, the `Shedder` repeats a cached refusal, so that further calls do not reach the event loop. The event loop calls
-//! `expire` periodically, which ends old calls and clears that cache.
+//! `Calls` is under test. It refuses a call if `MAX_CALLS` are open, or if its `Backlog` expects a wait of over half the call's remaining
+//! time. Once the node is full, the `Shedder` repeats a cached refusal, so that further calls do not reach the event loop. The event loop
+//! calls `expire` periodically, which ends old calls and clears that cache.
 use std::collections::{HashSet, VecDeque};
 
 use super::*;

@@ -10,8 +10,8 @@ use tonic::{Request, metadata::MetadataValue, transport::Endpoint};
 use crate::{
     Config, Error,
     node::{
-        inbound::{ADDRESS, HELLO, NAMES, ORIGIN, REPORTS},
-        members::FIXED,
+        inbound::{ADDRESS, HELLO, ORIGIN, READS_FIELD_NAMES, SENDS_REPORTS},
+        members::FIXED_SETTINGS,
         peer_table::PeerTable,
         start::GreetingReply,
     },
@@ -43,16 +43,16 @@ impl Greeting {
         for (name, bytes) in [
             (HELLO, self.hello.encode_to_vec()),
             (ORIGIN, self.origin.encode_to_vec()),
-            (FIXED, self.fixed.clone()),
+            (FIXED_SETTINGS, self.fixed.clone()),
         ] {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
-        // This key announces that the node will send reports of its own state on the stream.
-        request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
+        // This key announces that the node will send reports of its own state beside the stream.
+        request.metadata_mut().insert(SENDS_REPORTS, MetadataValue::from_static("1"));
         // The profile describes the present state of this node's data folder, such as whether it has records.
         self.peer_table.profile_for(self.hello.to).write(request.metadata_mut());
         if self.encodes_field_names {
-            request.metadata_mut().insert(NAMES, MetadataValue::from_static("1"));
+            request.metadata_mut().insert(READS_FIELD_NAMES, MetadataValue::from_static("1"));
         }
         if let Some(address) = self.address.as_ref().and_then(|it| it.parse().ok()) {
             request.metadata_mut().insert(ADDRESS, address);

@@ -1,5 +1,5 @@
 //! The rules by which a node admits or refuses a peer's handshake, and decides whether a peer's refusal must stop this node. Both sides
-//! send a `Profile`, with their own disk and what they know of the other's.
+//! send a `DiskProfile`, with their own disk and what they know of the other's.
 //!
 //! Two processes can claim one id: a replaced machine that boots again, a copy of a data folder, or a node of another cluster with the
 //! same name. The rules tell them apart by `disk`, which counts a node's replacements, by the random id of each `folder`, and by the
@@ -17,7 +17,7 @@ use crate::{
     markers::WAS_REPLACED,
     node::{
         lineage::Lineage,
-        profile::{Profile, Refusal, disk_id},
+        profile::{DiskProfile, Refusal, disk_id},
     },
     proto::Hello,
 };
@@ -37,7 +37,8 @@ impl TableState {
         self.check_first_data(handshake)?;
         // With replicated membership, as in Raft, a replacement disk is empty until the cluster admits it. The operator may have started
         // it by mistake, and persisting its number would then lock out the node's real disk.
-        let awaits_admission = self.first_members.are_replicated() && disk > 0 && !handshake.has_records();
+        let awaits_admission =
+            self.first_members.changes_are_in_log() && disk > 0 && !handshake.has_records();
         // A probe only asks whether the peer would be admitted.
         if handshake.is_probe() || awaits_admission {
             return Ok(Changes::default());
@@ -56,7 +57,7 @@ impl TableState {
     /// Refuses a node of another cluster with the same name.
     fn check_cluster(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
-        let Some(Profile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
+        let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
         // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a peer is no second cluster.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
         let has_cluster = has_met_peers && (*has_records || *disk > 0);
@@ -181,7 +182,7 @@ impl TableState {
 
     /// Without replicated members, and before the boot, every node of the config counts as a member.
     fn is_member(&self, node: u32) -> bool {
-        let report = self.report.as_ref().filter(|_| self.first_members.are_replicated());
+        let report = self.report.as_ref().filter(|_| self.first_members.changes_are_in_log());
         report.is_none_or(|report| report.voters.iter().chain(&report.learners).any(|it| it.0 == node))
     }
 }
@@ -192,10 +193,10 @@ fn disk_of(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
 
 impl PeerTable {
     /// Returns what this node tells that peer.
-    pub(in crate::node) fn profile_for(&self, peer: u32) -> Profile {
+    pub(in crate::node) fn profile_for(&self, peer: u32) -> DiskProfile {
         let table = self.lock();
         let Hello { from, disk, folder, .. } = table.hello;
-        Profile {
+        DiskProfile {
             disk,
             folder,
             has_records: table.has_records,
@@ -230,8 +231,8 @@ impl PeerTable {
         &self,
         peer: u32,
         answer: &MetadataMap,
-    ) -> Result<Option<Profile>, Status> {
-        let Some(profile) = Profile::read(answer) else { return Ok(None) };
+    ) -> Result<Option<DiskProfile>, Status> {
+        let Some(profile) = DiskProfile::read(answer) else { return Ok(None) };
         let table = &mut *self.lock();
         if table.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
             return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
@@ -245,7 +246,7 @@ impl PeerTable {
 
     /// Says whether this error comes from a node of another cluster with the same name.
     pub(in crate::node) fn is_from_other_cluster(&self, error: &Status) -> bool {
-        Profile::read(error.metadata())
+        DiskProfile::read(error.metadata())
             .is_some_and(|it| it.has_records && it.lineage.is_foreign_to(&self.lock().lineage()))
     }
 
@@ -258,7 +259,7 @@ impl PeerTable {
             return None;
         }
         let table = self.lock();
-        let profile = Profile::read(error.metadata());
+        let profile = DiskProfile::read(error.metadata());
         let own_disk = disk_id(table.hello.disk, table.hello.folder);
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
         let is_genuine_peer = match &profile {

@@ -16,7 +16,8 @@ use synod_runtime_driver::Method;
 use tonic::{Code, Request, Status};
 
 use super::{
-    Control, Reason, RpcResult, Services, SessionRequest, Unanswered, ask, codes, done, shut_down_error,
+    Control, Reason, RpcResult, Services, SessionRequest, Unanswered, ask_event_loop, codes, done,
+    shut_down_error,
 };
 use crate::{
     Config,
@@ -120,11 +121,11 @@ fn denial_json(why: Json) -> String {
 impl Services {
     /// Asks the event loop for the algorithm's status, which includes the leader and the current members.
     pub(super) async fn report(&self) -> Result<Report, Status> {
-        Ok(ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
+        Ok(ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
     }
 
     pub(super) fn require_replicated_members(&self) -> Result<(), Status> {
-        match self.info.members.are_replicated() {
+        match self.info.members.changes_are_in_log() {
             true => Ok(()),
             false => Err(Status::unimplemented(format!(
                 "{} takes its nodes from the config file",
@@ -175,14 +176,14 @@ impl Services {
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
         let (report, connected_peers) =
-            ask(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+            ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
         let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
         let is_leader_based = report.needs.iter().any(|it| matches!(it, Need::Leader { .. }));
         if report.leader != Some(id) && is_leader_based {
             // The call is redirected here. If the algorithm saw it, this node could become the leader first, and apply it unchecked.
             let (new_session, _) =
-                ask(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
+                ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
             return Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader));
         }
         let involved: BTreeSet<_> = members(&report).chain(edit.added()).collect();
@@ -213,7 +214,7 @@ impl Services {
         }
 
         let no_live_majority = denial_json(json!("NoLiveMajority"));
-        let answer = if self.info.members.are_replicated() {
+        let answer = if self.info.members.changes_are_in_log() {
             if !is_forced {
                 self.check_new_addresses(&edit, &report, &connected_peers, &probe_replies)?;
                 edit.live = Some(live);
@@ -226,7 +227,7 @@ impl Services {
         } else if is_forced || report.voters.is_empty() || has_majority(&edit.voters, &live) {
             // Another algorithm takes only whole lists, and knows nothing of live nodes.
             let request = kv_json::Request::ChangeMembers { voters: &edit.voters, learners: &edit.learners };
-            self.call_in_any_form(method, rpc, request).await?
+            self.call_with_kv_request(method, rpc, request).await?
         } else {
             no_live_majority.clone()
         };

@@ -20,7 +20,7 @@ impl Services {
     /// Waits up to two seconds for the current log to be committed, and then asks Raft to compact it. Does nothing for other algorithms.
     pub(super) async fn compact_log(&self) -> Result<(), Status> {
         // Only Raft keeps the list of members in its log.
-        let is_raft = self.info.members.are_replicated();
+        let is_raft = self.info.members.changes_are_in_log();
         if !is_raft {
             return Ok(());
         }
@@ -35,7 +35,7 @@ impl Services {
         let empty_rpc = Request::new(CallRequest::default());
         let request = kv_json::Request::CompactLog(last_index);
         let grpc_method: Method = ("synod.v1.Admin/Snapshot", codes::code_name_of_answer);
-        match self.call_in_any_form(grpc_method, &empty_rpc, request).await {
+        match self.call_with_kv_request(grpc_method, &empty_rpc, request).await {
             Ok(json) => kv_json::Response::read(&json).map(drop),
             Err(Unanswered::Failed(status)) => Err(status),
             Err(Unanswered::Elsewhere(..)) => {

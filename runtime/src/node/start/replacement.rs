@@ -3,7 +3,7 @@
 //! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out. So a folder is replaced
 //! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer.
 //!
-//! At startup the node greets its peers. Each replies with a `Profile`, which describes its own disk and what it knows of this node
+//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk and what it knows of this node
 //! (`your_last_disk`, `you_are_member`). A peer refuses a folder if it knows the node with a different or newer one.
 use std::{fs, io, path::Path};
 
@@ -36,7 +36,7 @@ impl Startup<'_> {
     /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have had its id, so
     /// even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
-        self.members.are_replicated() && !self.members.ids.contains(&self.options.id)
+        self.members.changes_are_in_log() && !self.members.ids.contains(&self.options.id)
     }
 
     /// Says whether the operator has passed `--replaced-disk`, with a number or without (`has_lost_disk`).
@@ -55,7 +55,7 @@ impl Startup<'_> {
     /// that those are out of use. Peers that know an earlier disk then refuse the node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
-        if let Some(disk) = given_disk.filter(|_| !self.members.are_replicated()) {
+        if let Some(disk) = given_disk.filter(|_| !self.members.changes_are_in_log()) {
             return Ok(Some(disk));
         }
         let records = 0;
@@ -80,7 +80,7 @@ impl Startup<'_> {
         // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
         let silent_peer =
             config.nodes.iter().find(|peer| peer.id != id && profiles.iter().all(|(it, _)| *it != peer.id));
-        if let Some(peer) = silent_peer.filter(|_| !self.members.are_replicated()) {
+        if let Some(peer) = silent_peer.filter(|_| !self.members.changes_are_in_log()) {
             return Err(Error::Setup(format!(
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
                  any that {id} has had. The peers that answer know none above {}",

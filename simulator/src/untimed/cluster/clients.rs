@@ -60,7 +60,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns the node at which the client last tried its open call.
     #[doc(hidden)]
-    pub fn asked_last(&self, name: ClientId) -> Option<NodeId> {
+    pub fn node_of_open_call(&self, name: ClientId) -> Option<NodeId> {
         self.clients.get(&name)?.open.map(|(_, via)| via)
     }
 

@@ -40,7 +40,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Returns whether the connection broke, and `to` has not been notified.
     fn has_pending_notice(&self, from: NodeId, to: NodeId) -> bool {
-        let first = self.flights.list.on((Place::Node(from), Place::Node(to))).first();
+        let first = self.flights.index.on((Place::Node(from), Place::Node(to))).first();
         first.zip(self.reconnect_notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
     }
 
@@ -50,8 +50,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let Action::Deliver(address) = action else { return None };
         self.connection(address)?;
         let is_behind =
-            self.failure.is_none() && self.is_enabled(action) && self.flights.list.ahead_of(address) > 0;
-        self.flights.list.oldest((address.from, address.to)).filter(|_| is_behind).map(Action::Deliver)
+            self.failure.is_none() && self.is_enabled(action) && self.flights.index.ahead_of(address) > 0;
+        self.flights.index.oldest((address.from, address.to)).filter(|_| is_behind).map(Action::Deliver)
     }
 
     #[cold]
@@ -61,14 +61,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.disconnect(from, to);
         }
         let link = (address.from, address.to);
-        for left in (0..=self.flights.list.ahead_of(address)).rev() {
-            let Some(oldest) = self.flights.list.oldest(link).filter(|_| self.failure.is_none()) else {
+        for left in (0..=self.flights.index.ahead_of(address)).rev() {
+            let Some(oldest) = self.flights.index.oldest(link).filter(|_| self.failure.is_none()) else {
                 return;
             };
             if !self.has_pending_notice(from, to) {
                 self.deliver(&oldest);
             } else if let Some((_, Content::Input(notice))) =
-                self.flights.take(link, self.flights.list.on(link)[0].ticket)
+                self.flights.take(link, self.flights.index.on(link)[0].ticket)
             {
                 self.handle(to, None, &notice);
             }
@@ -116,7 +116,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     fn lose_sent_from(&mut self, node: NodeId, is_lost: fn(&Flight) -> bool) {
         for peer in self.peers(node) {
             let notices = usize::from(self.has_pending_notice(node, peer));
-            let messages = &self.flights.list.on((Place::Node(node), Place::Node(peer)))[notices..];
+            let messages = &self.flights.index.on((Place::Node(node), Place::Node(peer)))[notices..];
             let is_broken = self.has_pending_notice(peer, node);
             if let Some(kept) = if is_broken { Some(0) } else { messages.iter().position(is_lost) } {
                 self.discard(node, peer, notices + kept);
@@ -133,7 +133,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Loses all but the first `kept` flights of a link. A message that waits for records is dropped when it leaves.
     fn discard(&mut self, from: NodeId, to: NodeId, kept: usize) {
         let link = (Place::Node(from), Place::Node(to));
-        while let Some(&Flight { ticket, packet, .. }) = self.flights.list.on(link).get(kept) {
+        while let Some(&Flight { ticket, packet, .. }) = self.flights.index.on(link).get(kept) {
             self.flights.take(link, ticket);
             if let Some(packet) = packet {
                 self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });

@@ -10,7 +10,7 @@ use synod_protocol::{
 };
 
 use super::{ArmedTimer, NodeHost, PendingOutput, UntimedCluster, node_index};
-use crate::assertion::{describe_input, inside_node};
+use crate::assertion::{catch_node_panic, describe_input};
 use crate::untimed::Address;
 use crate::untimed::flights::{Content, Flight, digest};
 use crate::{Draws, Site};
@@ -19,7 +19,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Removes a packet from the network, and returns its metadata and its content. If the packet still waits for the disk of its sender,
     /// that node syncs and sends it first.
     fn take_from_network(&mut self, address: &Address) -> Option<(Flight, Content<N>)> {
-        let Flight { ticket, packet, .. } = self.flights.list.find(address)?;
+        let Flight { ticket, packet, .. } = self.flights.index.find(address)?;
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
             // Tickets number the flights in ascending order, so all earlier outputs of the sender leave too.
@@ -72,8 +72,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let clock = self.hosts[node_index(id)].clock(id, self.now, N::clock_bound(&self.config));
         let effects = &mut self.effects;
         effects.set_place(id);
-        // `inside_node` catches a panic of the node, and returns its message as the error.
-        let view = inside_node(|| {
+        let view = catch_node_panic(|| {
             effects.step(clock, node, input);
             node.view()
         });
@@ -109,7 +108,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let config = &self.config;
         let clock = host.clock(id, self.now, bound);
         effects.set_disk(host.wipes);
-        let booted = inside_node(|| {
+        let booted = catch_node_panic(|| {
             let node = effects.boot(clock, id, config, durable.clone());
             let view = node.view();
             (node, view)
@@ -226,7 +225,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
             let PendingOutput { link, ticket, cause, effect, .. } = output;
-            if let Some(flight) = self.flights.list.get_mut(link, ticket) {
+            if let Some(flight) = self.flights.index.get_mut(link, ticket) {
                 flight.packet = Some(packet);
                 let flight = *flight;
                 // The client may have another name in the list of actions.

@@ -9,7 +9,7 @@ use synod_protocol::{
 };
 
 use super::{UntimedCluster, node_index};
-use crate::assertion::{describe_input, inside_node};
+use crate::assertion::{catch_node_panic, describe_input};
 use crate::untimed::flights::Link;
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
@@ -44,7 +44,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Notes the sender's disk on the message that was added last, because the message may outlast that disk.
     pub(super) fn set_sender_disk(&mut self, link: Link, disk_number: u64) {
-        let in_flight = &mut self.flights.list;
+        let in_flight = &mut self.flights.index;
         if disk_number > 0
             && let Some(flight) = in_flight.get_mut(link, in_flight.next_ticket - 1)
         {
@@ -59,9 +59,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         // The receiver sees the old process under the id of its node.
         let from = if self.nodes().old_disk() == Some(*from) { id } else { *from };
         // A panic in the algorithm's code is caught, and reported as a violation.
-        inside_node(|| node.fences(from, DiskId::new(disk_number), message)).unwrap_or_else(|panic_message| {
-            self.assertion_failed(to, Some(&describe_input(&self.observer, input)), &panic_message);
-            true
-        })
+        catch_node_panic(|| node.fences(from, DiskId::new(disk_number), message)).unwrap_or_else(
+            |panic_message| {
+                self.assertion_failed(to, Some(&describe_input(&self.observer, input)), &panic_message);
+                true
+            },
+        )
     }
 }

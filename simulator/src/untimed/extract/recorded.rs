@@ -1,11 +1,11 @@
-//! Feeds the lines of a trace file to [`Extract`], which turns a run into a list of actions. Only the fields that it needs are decoded to
-//! the algorithm's types.
+//! Feeds the lines of a trace file to [`ActionExtractor`], which turns a run into a list of actions. Only the fields that it needs are
+//! decoded to the algorithm's types.
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 use synod_protocol::{Answer, Caller, Choice, Input, Node, PacketId, Place};
 
-use super::Extract;
+use super::ActionExtractor;
 
 /// A line of a trace file.
 #[derive(Deserialize)]
@@ -37,7 +37,7 @@ enum Recorded<N: Node> {
     Chose { choices: Vec<Choice> },
 }
 
-impl<N: Node> Extract<N> {
+impl<N: Node> ActionExtractor<N> {
     /// Passes a recorded step to the same handler that a step of a live run would reach.
     pub fn read(&mut self, RecordedStep { place, what }: RecordedStep<N>) {
         let mut records_written = 0;

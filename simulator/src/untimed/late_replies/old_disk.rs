@@ -1,5 +1,4 @@
 //! Generates untimed runs in which a replaced disk boots again beside its replacement, so that two processes claim to be the same node.
-//! `Schedule` holds the cluster, the random numbers and the undelivered messages of such a run.
 //!
 //! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of that.
 //! 2. **Return.** The old disk boots as an extra process, which a cluster of three addresses as n4.
@@ -9,8 +8,8 @@
 //! A random walk may follow, in which the messages of both processes mix.
 use synod_protocol::{Node, NodeId, Observer, majority};
 
-use super::{LostDisks, Schedule, without};
-use crate::Repeat;
+use super::{LostDisks, RunGenerator, without};
+use crate::ReuseResponse;
 use crate::untimed::erased::{ActionRecorder, ErasedCluster};
 use crate::untimed::seeds::Purpose;
 use crate::untimed::{Action, UntimedCluster, WalkOptions, WalkSegment, Walker};
@@ -21,7 +20,7 @@ pub fn with_old_disk<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<Repeat<N>>,
+    repeats: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
     let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
@@ -33,27 +32,28 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let mut draws = Purpose::OldDisk.draws(seed);
     let (all_nodes, client) = (cluster.ids(), cluster.any_client(&mut draws));
     let old_process = NodeId(all_nodes.len() as u32 + 1);
-    let mut schedule = Schedule { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
-    schedule.collect_sent();
-    let Some(mut new_process) = schedule.replace_a_disk(None) else { return };
+    let mut generator =
+        RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
+    generator.collect_sent();
+    let Some(mut new_process) = generator.replace_a_disk(None) else { return };
     // The disk that returns need not be its node's first.
-    if schedule.draws.chance(0.2) {
-        new_process = schedule.replace_a_disk(Some(new_process)).unwrap_or(new_process);
+    if generator.draws.chance(0.2) {
+        new_process = generator.replace_a_disk(Some(new_process)).unwrap_or(new_process);
     }
-    schedule.cluster.boot(old_process);
-    if !schedule.cluster.is_up(old_process) {
+    generator.cluster.boot(old_process);
+    if !generator.cluster.is_up(old_process) {
         return;
     }
-    schedule.collect_sent();
-    for _ in 0..schedule.one_of(&[0, 1, 2, 3, 4]) {
-        schedule.split(old_process, new_process);
+    generator.collect_sent();
+    for _ in 0..generator.one_of(&[0, 1, 2, 3, 4]) {
+        generator.split(old_process, new_process);
     }
-    if schedule.draws.chance(0.4) {
-        Walker::default().walk_in(schedule.cluster, &WalkSegment::blind_walk(&mut schedule.draws));
+    if generator.draws.chance(0.4) {
+        Walker::default().walk_in(generator.cluster, &WalkSegment::blind_walk(&mut generator.draws));
     }
 }
 
-impl Schedule<'_> {
+impl RunGenerator<'_> {
     /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot spare the disk.
     fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
         let all_nodes = self.all_nodes.clone();

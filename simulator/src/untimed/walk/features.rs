@@ -60,7 +60,7 @@ struct StepFeature<C> {
 
 /// A feature that a segment of a walk has shown.
 #[derive(Clone, Copy)]
-pub(in crate::untimed) struct Sighting {
+pub(in crate::untimed) struct FeatureHit {
     /// The number of the move that showed it, counted from 1.
     pub(in crate::untimed) moves: u32,
     pub(in crate::untimed) feature: u64,
@@ -71,7 +71,7 @@ pub(in crate::untimed) struct Sighting {
 pub(super) struct Features {
     histories: Vec<NodeHistory>,
     /// The features of this segment of the walk, or `None` if the walk records none.
-    recorded: Option<Vec<Sighting>>,
+    recorded: Option<Vec<FeatureHit>>,
     moves: u32,
 }
 
@@ -80,7 +80,7 @@ impl Features {
         Features { recorded: Some(Vec::new()), ..Features::default() }
     }
 
-    pub(super) fn of_this_segment(&self) -> &[Sighting] {
+    pub(super) fn of_this_segment(&self) -> &[FeatureHit] {
         self.recorded.as_deref().unwrap_or_default()
     }
 
@@ -143,7 +143,7 @@ impl Features {
                     numbers_ever_fallen: history.fallen,
                     has_old_role: history.has_old_role,
                 };
-                recorded.push(Sighting { moves: self.moves + 1, feature: digest(&step) });
+                recorded.push(FeatureHit { moves: self.moves + 1, feature: digest(&step) });
             }
         }
         has_new_role
@@ -159,7 +159,7 @@ impl Features {
             .iter()
             .map(|history| digest(&(history.view.role(), history.view.numbers_below(&highest))));
         // A sum ignores the order of the nodes.
-        recorded.push(Sighting { moves: self.moves, feature: nodes.fold(0, u64::wrapping_add) });
+        recorded.push(FeatureHit { moves: self.moves, feature: nodes.fold(0, u64::wrapping_add) });
     }
 }
 

@@ -11,7 +11,7 @@ use synod_protocol::{Answer, Effect, Event as _, Input, NodeId, link};
 use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Request, Response, View};
 
 use super::{Cargo, Example, Kind, Packet, Snapshot, SnapshotNode};
-use crate::conform::{Conforms, Done, are_all, names};
+use crate::conform::{Conforms, Done, are_all_nodes, names};
 
 /// The action for effects that belong to no spec action: acknowledgements, packets that are sent again, and answers that change nothing.
 const TELL: &str = "Tell";
@@ -26,7 +26,9 @@ impl Conforms for Snapshot {
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config<Kind>, nodes: u32) -> Option<&'static str> {
         match config.marks {
-            _ if !are_all(&config.members, nodes) => Some("its members are not its nodes in their order"),
+            _ if !are_all_nodes(&config.members, nodes) => {
+                Some("its members are not its nodes in their order")
+            }
             Marks::Markers if !config.ordered => Some("its markers travel on channels without order"),
             _ => None,
         }

@@ -1,12 +1,12 @@
 //! Assigns the steps and messages of snapshots to Jaeger traces. Each snapshot is a trace, with a span for each channel from the recording
 //! at its sender to the arrival of its marker. A message of the application belongs to the call that sent it.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on its root span. A part is the state and the incoming channels that
-//! one process records. The collector, which is the first member, assembles the parts into a cut (a global snapshot). `kept_by` lists the
-//! snapshots in which a message was in flight.
+//! A `Milestone` records an event on a trace's root span. A part is the state and the incoming channels that one process records. The
+//! collector, which is the first member, assembles the parts into a cut (a global snapshot). `kept_by` lists the snapshots in which a
+//! message was in flight.
 use synod_protocol::NodeId;
 use synod_snapshot::{Body, Pay, Request, Response};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::{Event, Example, Packet, SnapshotNode, display};
 
@@ -14,17 +14,17 @@ use super::{Event, Example, Packet, SnapshotNode, display};
 pub(super) struct SnapshotNarrator;
 
 /// Returns a snapshot's trace. It belongs to the collector, whichever process began the snapshot.
-fn story(snapshot: u64) -> Story {
-    Story::attempt(NodeId(1), format!("snapshot {snapshot}"))
+fn trace_key(snapshot: u64) -> TraceKey {
+    TraceKey::attempt(NodeId(1), format!("snapshot {snapshot}"))
 }
 
 impl Narrator<SnapshotNode> for SnapshotNarrator {
     crate::narrates!(super::Snapshot);
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, packet: &Packet) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, packet: &Packet) -> Vec<TraceKey> {
         match packet {
             Packet::Data { body: Body::Marker { snapshot, .. } | Body::Part { snapshot, .. }, .. } => {
-                vec![story(*snapshot)]
+                vec![trace_key(*snapshot)]
             }
             _ => Vec::new(),
         }
@@ -33,10 +33,12 @@ impl Narrator<SnapshotNode> for SnapshotNarrator {
     fn milestones(&mut self, _: NodeId, event: &Event) -> Vec<Milestone> {
         match event {
             Event::Began { snapshot, .. } | Event::Recorded { snapshot, .. } => {
-                vec![Milestone::of(story(*snapshot))]
+                vec![Milestone::of(trace_key(*snapshot))]
             }
-            Event::Received { kept_by, .. } => kept_by.iter().map(|it| Milestone::of(story(*it))).collect(),
-            Event::Complete { cut } => vec![Milestone::end(story(cut.snapshot), "complete")],
+            Event::Received { kept_by, .. } => {
+                kept_by.iter().map(|it| Milestone::of(trace_key(*it))).collect()
+            }
+            Event::Complete { cut } => vec![Milestone::end(trace_key(cut.snapshot), "complete")],
             _ => Vec::new(),
         }
     }

@@ -14,7 +14,7 @@ use synod_snapshot::stream::{
 };
 
 use super::{Stream, StreamNode};
-use crate::conform::{Conforms, Done, are_all};
+use crate::conform::{Conforms, Done, are_all_nodes};
 
 /// The action for effects that belong to no spec action: packets that the link sends later or again, and answers that change nothing.
 const TELL: &str = "Tell";
@@ -28,7 +28,7 @@ impl Conforms for Stream {
 
     /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
-        (!are_all(&config.members, nodes)).then_some("its members are not its nodes in their order")
+        (!are_all_nodes(&config.members, nodes)).then_some("its members are not its nodes in their order")
     }
 
     fn constants(config: &Config, nodes: u32) -> Vec<(&'static str, Json)> {

@@ -1,12 +1,11 @@
 //! Assigns the steps and messages of a stream to Jaeger traces. Each checkpoint is a trace, with a span for each barrier and each copy, and
 //! so is each recovery. An entry belongs to the call that appended it, until a queue delays it.
 //!
-//! A `Story` identifies one trace. A `Milestone` records an event on its root span. An epoch is the number of a checkpoint, and a copy is
-//! the state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its `base`) to the next crash. n1
-//! is the source.
+//! A `Milestone` records an event on a trace's root span. An epoch is the number of a checkpoint, and a copy is the state that one operator
+//! saves for it. An attempt is one run of the pipeline, from a checkpoint (its `base`) to the next crash. n1 is the source.
 use synod_protocol::{Effect, NodeId, link::Packet};
 use synod_snapshot::stream::{Body, Request, StreamEvent, StreamMessage, Timer, View};
-use synod_telemetry::{Milestone, Narrator, Story};
+use synod_telemetry::{Milestone, Narrator, TraceKey};
 
 use super::{StreamNode, display};
 
@@ -15,15 +14,15 @@ use super::{StreamNode, display};
 pub(super) struct StreamNarrator {
     attempt: u64,
     /// The checkpoint in progress.
-    pending: Option<Story>,
+    pending: Option<TraceKey>,
 }
 
-fn checkpoint(epoch: u64, attempt: u64) -> Story {
-    Story::attempt(NodeId(1), format!("checkpoint {epoch} attempt={attempt}"))
+fn checkpoint(epoch: u64, attempt: u64) -> TraceKey {
+    TraceKey::attempt(NodeId(1), format!("checkpoint {epoch} attempt={attempt}"))
 }
 
-fn recovery(attempt: u64) -> Story {
-    Story::attempt(NodeId(1), format!("start attempt={attempt}"))
+fn recovery(attempt: u64) -> TraceKey {
+    TraceKey::attempt(NodeId(1), format!("start attempt={attempt}"))
 }
 
 impl Narrator<StreamNode> for StreamNarrator {
@@ -35,15 +34,15 @@ impl Narrator<StreamNode> for StreamNarrator {
         timer: Timer,
         _: &[Effect<StreamNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         Some(match timer {
             Timer::Trigger => checkpoint(view.epoch, view.attempt),
-            Timer::Work => Story::background(node, format!("mapping by {node}")),
-            Timer::Lost | Timer::Link(_) => Story::background(node, format!("repetitions by {node}")),
+            Timer::Work => TraceKey::background(node, format!("mapping by {node}")),
+            Timer::Lost | Timer::Link(_) => TraceKey::background(node, format!("repetitions by {node}")),
         })
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &StreamMessage) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &StreamMessage) -> Vec<TraceKey> {
         match message {
             StreamMessage::Link(
                 attempt,
@@ -60,11 +59,11 @@ impl Narrator<StreamNode> for StreamNarrator {
         match event {
             StreamEvent::Began { attempt, .. } => {
                 self.attempt = attempt.number;
-                let given_up = self.pending.take().map(|story| Milestone::end(story, "given up"));
-                let story = recovery(attempt.number);
+                let given_up = self.pending.take().map(|trace_key| Milestone::end(trace_key, "given up"));
+                let trace_key = recovery(attempt.number);
                 given_up
                     .into_iter()
-                    .chain([Milestone::of(story.clone()), Milestone::end(story, "begun")])
+                    .chain([Milestone::of(trace_key.clone()), Milestone::end(trace_key, "begun")])
                     .collect()
             }
             StreamEvent::Triggered { epoch, .. } => {
@@ -74,7 +73,7 @@ impl Narrator<StreamNode> for StreamNarrator {
                 Vec::from_iter(self.pending.clone().map(Milestone::of))
             }
             StreamEvent::Complete(_) => {
-                Vec::from_iter(self.pending.take().map(|story| Milestone::end(story, "complete")))
+                Vec::from_iter(self.pending.take().map(|trace_key| Milestone::end(trace_key, "complete")))
             }
             _ => Vec::new(),
         }

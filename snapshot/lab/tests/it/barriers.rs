@@ -1,12 +1,12 @@
 //! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and unaligned ones store.
 //!
 //! The skew is the time that the slow mapper takes for an entry. An aligned checkpoint barrier blocks an input until the others have
-//! theirs. An unaligned one overtakes queued entries, which the checkpoint must store. `Storyteller` collects the run's summary, which
+//! theirs. An unaligned one overtakes queued entries, which the checkpoint must store. `SummaryCollector` collects the run's summary, which
 //! has the means.
 use std::{cell::RefCell, time::Duration};
 
 use synod_lab_checks::config;
-use synod_lab_core::{Algorithm, RunDefaults, Simulated, simulation, summary::Storyteller};
+use synod_lab_core::{Algorithm, RunDefaults, Simulated, simulation, summary::SummaryCollector};
 use synod_snapshot_lab::stream::Stream;
 
 /// Returns the means of a checkpoint when each mapper gets about 50 entries a second: how long it takes and blocks, and what it stores.
@@ -20,7 +20,7 @@ fn cost(barriers: &str, skew_ms: u64) -> [f64; 3] {
     let mut node = Stream::config(size.nodes);
     node.barriers = serde_json::from_value(barriers.into()).expect("there are such barriers");
     node.skew = Duration::from_millis(skew_ms);
-    let collector = RefCell::new(Storyteller::new(Stream::summary(), false));
+    let collector = RefCell::new(SummaryCollector::new(Stream::summary(), false));
     let run = simulation::<Stream>(&config::<Stream>(1, &size, &[]), node, &collector)
         .expect("the knobs make sense");
     assert_eq!(run.run().violation, None);

@@ -3,7 +3,7 @@ use insta::assert_snapshot;
 use serde_json::json;
 use synod::{
     Counterexample, Subject,
-    counterexample::{Schedule, actions::Line, nothing, replay::Until},
+    counterexample::{Schedule, actions::Line, no_violation, replay::Until},
     simulator::{Config, Site, deviations::Draw},
 };
 
@@ -13,8 +13,13 @@ use crate::assert_says;
 const SUBJECT: Subject = Subject::of::<Journal>();
 
 fn failure(nodes: u32, at_boot: &[Do], course: Schedule) -> Counterexample {
-    let run =
-        Counterexample { seed: None, nodes, node: json!(at_boot), violation: nothing("scripted"), course };
+    let run = Counterexample {
+        seed: None,
+        nodes,
+        node: json!(at_boot),
+        violation: no_violation("scripted"),
+        course,
+    };
     let replayed = (SUBJECT.replay)(&run, Until::default()).expect("the run is valid");
     assert_eq!(replayed.skipped, None);
     Counterexample { violation: replayed.violation.expect("the run fails"), ..run }

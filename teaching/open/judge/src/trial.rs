@@ -125,7 +125,7 @@ impl Trial {
             folder: self.folder.clone(),
         };
         if self.folder.is_some() {
-            test.follow_up(&mut report, Mode::Stepped.driver(), &|_| {})
+            test.repeat_and_shrink(&mut report, Mode::Stepped.driver(), &|_| {})
                 .map_err(|error| error.to_string())?;
         }
         Ok(report)

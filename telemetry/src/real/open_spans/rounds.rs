@@ -57,7 +57,7 @@ impl OpenSpans {
             let round_span =
                 writer.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
             for (voter, text, at) in round.vote_rows(synod_protocol::Time(now - epoch)) {
-                let name = format!("{voter}: {text} ({})", round.what);
+                let name = format!("{voter}: {text} ({})", round.phase);
                 writer.row(round_span, Service::Peer(voter), &name, (began, epoch + at.0), |_| {});
             }
         }

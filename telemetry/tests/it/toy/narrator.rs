@@ -2,7 +2,7 @@
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId};
-use synod_telemetry::{Milestone, Narrator, Story as TraceKey, Turn, Verdict};
+use synod_telemetry::{LeadershipChange, Milestone, Narrator, TraceKey, Verdict};
 
 use super::node::{Add, Event, Message, Role, Timer, ToyNode, View};
 
@@ -91,16 +91,17 @@ impl Narrator<ToyNode> for ToyNarrator {
     }
 
     /// Reports a change of role: the node campaigns, wins or steps down. `reign` is the trace of the new leader's heartbeats.
-    fn turn(&mut self, node: NodeId, event: &Event) -> Option<Turn> {
+    fn turn(&mut self, node: NodeId, event: &Event) -> Option<LeadershipChange> {
         match *event {
             Event::BecameCandidate { term } => {
-                Some(Turn::Asks { question: "vote", election: Some(format!("term {term}")) })
+                Some(LeadershipChange::Asks { question: "vote", election: Some(format!("term {term}")) })
             }
-            Event::BecameLeader { term } => {
-                Some(Turn::Leads { term: format!("term {term:02}"), reign: Some(heartbeats(node, term)) })
-            }
+            Event::BecameLeader { term } => Some(LeadershipChange::Leads {
+                term: format!("term {term:02}"),
+                reign: Some(heartbeats(node, term)),
+            }),
             Event::SteppedDown { role: Role::Leader, .. } => {
-                Some(Turn::Resigns { why: "hears of a later term" })
+                Some(LeadershipChange::Resigns { why: "hears of a later term" })
             }
             _ => None,
         }

@@ -1,9 +1,9 @@
 //! The rows of a node in the timeline, and the traces in Jaeger. A saga is one trace: that of the call which asked for it.
 //!
-//! A `Story` identifies one trace. A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has
-//! no `index` once the saga has ended. A mark is a semantic lock that a step holds on its key until its saga ends.
+//! A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has no `index` once the saga has ended.
+//! A mark is a semantic lock that a step holds on its key until its saga ends.
 use synod_protocol::{Effect, Message as _, NodeId, link::Packet};
-use synod_telemetry::{Milestone, Narrator, Story, Verdict};
+use synod_telemetry::{Milestone, Narrator, TraceKey, Verdict};
 use synod_transactions::saga::{
     Plan, Progress, Response, SagaEvent, SagaId, SagaMessage, Server, Task, Timer, View,
 };
@@ -46,8 +46,8 @@ pub(super) fn rows(server: &Server) -> Vec<Row> {
 #[derive(Debug)]
 pub(super) struct Traces;
 
-fn story(saga: SagaId) -> Story {
-    Story::call(saga.client, saga.number)
+fn trace_key(saga: SagaId) -> TraceKey {
+    TraceKey::call(saga.client, saga.number)
 }
 
 fn saga_of(message: &SagaMessage) -> Option<SagaId> {
@@ -61,16 +61,16 @@ fn saga_of(message: &SagaMessage) -> Option<SagaId> {
 impl Narrator<Server> for Traces {
     crate::narrates!(super::Saga);
 
-    fn timer_story(&mut self, _: NodeId, _: Timer, effects: &[Effect<Server>], _: &View) -> Option<Story> {
+    fn timer_story(&mut self, _: NodeId, _: Timer, effects: &[Effect<Server>], _: &View) -> Option<TraceKey> {
         effects.iter().find_map(|effect| match effect {
-            Effect::Send(_, message) => saga_of(message).map(story),
-            Effect::Event(SagaEvent::Stuck { id, .. }) => Some(story(id.saga)),
+            Effect::Send(_, message) => saga_of(message).map(trace_key),
+            Effect::Event(SagaEvent::Stuck { id, .. }) => Some(trace_key(id.saga)),
             _ => None,
         })
     }
 
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &SagaMessage) -> Vec<Story> {
-        saga_of(message).map(story).into_iter().collect()
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &SagaMessage) -> Vec<TraceKey> {
+        saga_of(message).map(trace_key).into_iter().collect()
     }
 
     fn milestones(&mut self, _: NodeId, event: &SagaEvent) -> Vec<Milestone> {
@@ -78,7 +78,7 @@ impl Narrator<Server> for Traces {
             SagaEvent::TimedOut { saga, .. } => Some(saga),
             _ => event.ending().map(|(saga, _)| saga),
         };
-        saga.map(|saga| Milestone::of(story(saga))).into_iter().collect()
+        saga.map(|saga| Milestone::of(trace_key(saga))).into_iter().collect()
     }
 
     /// Names the span of a request between nodes. `None` omits the span.
@@ -95,7 +95,7 @@ impl Narrator<Server> for Traces {
     fn verdict(&mut self, _: NodeId, event: &SagaEvent) -> Option<Verdict> {
         let verdict = Verdict::of(event.describe())?;
         Some(match *event {
-            SagaEvent::Refused { marked_by: Some(saga), .. } => verdict.because_of(story(saga)),
+            SagaEvent::Refused { marked_by: Some(saga), .. } => verdict.because_of(trace_key(saga)),
             _ => verdict,
         })
     }

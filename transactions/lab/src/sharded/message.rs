@@ -69,7 +69,7 @@ impl Event {
                 // The terms of different groups have nothing to do with each other, so the note keeps only its text.
                 let note = event.describe();
                 let is_important = note.importance != Importance::Minor;
-                note.explained().filter(|_| is_important).map_or_else(Note::silent, Note::new)
+                note.text_with_reason().filter(|_| is_important).map_or_else(Note::silent, Note::new)
             }
         }
     }

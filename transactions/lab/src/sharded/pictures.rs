@@ -1,12 +1,11 @@
 //! The rows of a node in the timeline, and the traces in Jaeger.
 //!
-//! A `Story` identifies one trace. Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a
-//! shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group answers each with a
-//! report.
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it at
+//! the old group, install it at the new one, and delete the old copy. A group answers each with a report.
 use synod_kv::Command;
 use synod_protocol::{Effect, NodeId};
 use synod_raft::{Body, Payload, RaftMessage};
-use synod_telemetry::{Milestone, Narrator, Story, first_word};
+use synod_telemetry::{Milestone, Narrator, TraceKey, first_word};
 use synod_transactions::sharded::{Configuration, Entry, Holding, Machine, Request, ShardEvent};
 
 use super::{Event, Message, ShardedNode, Timer, View};
@@ -49,8 +48,8 @@ pub(super) fn rows(node: &ShardedNode) -> Vec<Row> {
 #[derive(Debug)]
 pub(super) struct ShardedNarrator;
 
-fn change(controller: NodeId, number: u64) -> Story {
-    Story::attempt(controller, format!("reconfiguration {number} {controller}"))
+fn change(controller: NodeId, number: u64) -> TraceKey {
+    TraceKey::attempt(controller, format!("reconfiguration {number} {controller}"))
 }
 
 impl Narrator<ShardedNode> for ShardedNarrator {
@@ -62,15 +61,15 @@ impl Narrator<ShardedNode> for ShardedNarrator {
         timer: Timer,
         _: &[Effect<ShardedNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         let what = self.timer_title(timer).to_lowercase();
-        Some(Story::background(node, format!("{what} term={} {node}", view.current_term)))
+        Some(TraceKey::background(node, format!("{what} term={} {node}", view.current_term)))
     }
 
-    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &Message) -> Vec<Story> {
+    fn message_stories(&mut self, from: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         let of_entry = |entry: &Entry<super::Data>| match entry {
             Entry::Call { caller, .. } | Entry::Change { caller, .. } | Entry::Query { caller } => {
-                Some(Story::call(caller.client, caller.number))
+                Some(TraceKey::call(caller.client, caller.number))
             }
             Entry::Order { controller, order } => Some(change(*controller, order.number)),
             Entry::Finish { .. } | Entry::Begin { .. } => None,
@@ -78,11 +77,11 @@ impl Narrator<ShardedNode> for ShardedNarrator {
         match message {
             Message::Order(order) => vec![change(from, order.number)],
             Message::Raft(RaftMessage { body: Body::AppendEntries(append), .. }) => {
-                let stories = append.entries.iter().filter_map(|entry| match &entry.payload {
+                let trace_keys = append.entries.iter().filter_map(|entry| match &entry.payload {
                     Payload::Command { command, .. } => of_entry(command),
                     _ => None,
                 });
-                stories.collect()
+                trace_keys.collect()
             }
             _ => Vec::new(),
         }

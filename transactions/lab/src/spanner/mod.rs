@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use synod_protocol::{Algorithm, ClientId, Message as _, Note, deployment::Deployment};
-use synod_simulator::{Draws, Fault, Group, KnobError, Repeat, Tolerance};
+use synod_simulator::{Draws, Fault, Group, KnobError, ReuseResponse, Tolerance};
 use synod_transactions::spanner::{Clock, Config, Request, Response, Watch};
 
 use crate::{
@@ -101,7 +101,7 @@ impl Simulated for Spanner {
     }
 
     /// A snapshot read names the timestamp of an earlier answer.
-    fn repeats() -> Option<Repeat<SpannerNode>> {
+    fn repeats() -> Option<ReuseResponse<SpannerNode>> {
         Some(|request, earlier| match (request, &earlier.returned) {
             (Request::Snapshot { reads, .. }, Some((_, Response::Done { at, .. }))) => {
                 Some(Request::Snapshot { reads: reads.clone(), at: *at })

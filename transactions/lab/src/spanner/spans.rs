@@ -1,9 +1,9 @@
 //! The spans of Spanner. A transaction is one trace with all its attempts, and its commit wait is a span of its own.
 //!
-//! A `Story` identifies one trace. A `Task` begins or ends a span, matched by its title. The timer `Again` retransmits a call's requests.
+//! A `Task` begins or ends a span, matched by its title. The timer `Again` retransmits a call's requests.
 use synod_protocol::{Effect, NodeId};
 use synod_raft::Timer as RaftTimer;
-use synod_telemetry::{Narrator, Story, Task};
+use synod_telemetry::{Narrator, Task, TraceKey};
 use synod_transactions::spanner::{self, Request, Response, SpannerEvent, SpannerMessage, TxnId, View};
 
 use super::{Event, Message, SpannerNode, Timer};
@@ -11,8 +11,8 @@ use super::{Event, Message, SpannerNode, Timer};
 #[derive(Debug)]
 pub(super) struct Transactions;
 
-fn story(txn: TxnId) -> Story {
-    Story::call(txn.call.client, txn.call.number)
+fn trace_key(txn: TxnId) -> TraceKey {
+    TraceKey::call(txn.call.client, txn.call.number)
 }
 
 impl Narrator<SpannerNode> for Transactions {
@@ -24,26 +24,26 @@ impl Narrator<SpannerNode> for Transactions {
         timer: Timer,
         effects: &[Effect<SpannerNode>],
         view: &View,
-    ) -> Option<Story> {
+    ) -> Option<TraceKey> {
         use spanner::Timer::{Abandon, Again, CommitWait, Vote};
         match timer {
             Timer::Spanner(spanner::Timer::INHERITED) => None,
-            Timer::Spanner(Abandon(txn) | Vote(txn) | CommitWait(txn)) => Some(story(txn)),
+            Timer::Spanner(Abandon(txn) | Vote(txn) | CommitWait(txn)) => Some(trace_key(txn)),
             Timer::Spanner(Again(_)) => effects.iter().find_map(|effect| match effect {
-                Effect::Send(_, Message::Spanner(message)) => Some(story(message.txn())),
+                Effect::Send(_, Message::Spanner(message)) => Some(trace_key(message.txn())),
                 _ => None,
             }),
             Timer::Raft(RaftTimer::Heartbeat | RaftTimer::CheckQuorum) => {
-                Some(Story::heartbeats(node, "group", &view.group))
+                Some(TraceKey::heartbeats(node, "group", &view.group))
             }
             Timer::Raft(_) => None,
         }
     }
 
     /// One transaction's step may free the locks of another, or commit its record.
-    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<Story> {
+    fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
-            Message::Spanner(message) => vec![story(message.txn())],
+            Message::Spanner(message) => vec![trace_key(message.txn())],
             Message::Raft(_) => Vec::new(),
         }
     }
@@ -62,7 +62,7 @@ impl Narrator<SpannerNode> for Transactions {
         let title = |txn: TxnId| format!("commit wait {txn}");
         match *event {
             Event::Spanner(SpannerEvent::Waits { txn, .. }) => {
-                vec![Task::Begins { title: title(txn), node, part_of: story(txn) }]
+                vec![Task::Begins { title: title(txn), node, part_of: trace_key(txn) }]
             }
             Event::Spanner(SpannerEvent::Released { txn, .. }) => {
                 vec![Task::Ends { title: title(txn), how: "passed", is_failure: false }]

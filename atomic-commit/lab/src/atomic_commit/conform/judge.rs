@@ -13,7 +13,7 @@ use synod_protocol::{Answer, Caller, ClientId, Effect, NodeId};
 
 use crate::conform::{
     Context, Judge,
-    audit::{call, is_among, shown},
+    audit::{format_call, is_among, short_json},
 };
 
 /// Checks replies against the decisions, which the trace spec has validated, and against what the participants had stored when they voted.
@@ -51,7 +51,7 @@ impl<P: Protocol> CommitJudge<P> {
         let is_here = |op: &&MicroOp| branch.ops.iter().any(|own| own.key() == op.key());
         let is_part_of = |asked: &Transaction| asked.0.iter().filter(is_here).eq(&branch.ops);
         if !at.asked(txn.client, txn.number).iter().any(is_part_of) {
-            return Err(format!("prepares {} for {txn}, which no client requested", shown(&branch.ops)));
+            return Err(format!("prepares {} for {txn}, which no client requested", short_json(&branch.ops)));
         }
         // A branch is prepared again if a crash lost its record. The new reads replace the earlier ones.
         branch.ops.iter().for_each(|op| drop(self.reads.remove(&(txn, op.key()))));
@@ -75,18 +75,20 @@ impl<P: Protocol> CommitJudge<P> {
                 Ok(())
             }
             (Response::Committed { .. }, None) => {
-                Err(format!("tells {} \"committed\", which no node has decided", call(caller)))
+                Err(format!("tells {} \"committed\", which no node has decided", format_call(caller)))
             }
             (Response::Committed { reads }, Some(commit)) => {
                 // The reported reads must be the expected ones for some request under this call number.
                 is_among(caller, reads, asked.iter().map(|asked| self.reads_of(commit.txn, asked)))
             }
             // A client that requested two transactions under one number may receive the outcome of either.
-            (Response::Aborted { .. }, Some(commit)) if asked.len() == 1 => {
-                Err(format!("tells {} \"aborted\", but {} has decided to commit it", call(caller), commit.by))
-            }
+            (Response::Aborted { .. }, Some(commit)) if asked.len() == 1 => Err(format!(
+                "tells {} \"aborted\", but {} has decided to commit it",
+                format_call(caller),
+                commit.by
+            )),
             (Response::Aborted { why: Why::NotUnanimous }, None) if decisions.is_empty() => {
-                Err(format!("tells {} \"aborted\", which no node has decided", call(caller)))
+                Err(format!("tells {} \"aborted\", which no node has decided", format_call(caller)))
             }
             (Response::Aborted { .. }, _) => Ok(()),
         }

@@ -10,7 +10,7 @@ use std::{fs, time::Duration};
 
 use insta::assert_snapshot;
 use synod_runtime::Operation;
-use synod_tests_child::{labelled, redacted};
+use synod_tests_child::{lines_labelled, redacted};
 
 use super::{Nodes, SLOW_FAILURE_DETECTION, has, is_chain_complete, until};
 
@@ -91,7 +91,7 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
         ("dynamo", 4, "collects = true"),
     ] {
         let mut nodes = Nodes::new("cannot", algorithm, count, settings);
-        errors.push(redacted(&labelled(&nodes.is_refused(1, "--replaced-disk 1"), "error:")));
+        errors.push(redacted(&lines_labelled(&nodes.is_refused(1, "--replaced-disk 1"), "error:")));
     }
     assert_snapshot!(errors.join("\n"), @"
     error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config

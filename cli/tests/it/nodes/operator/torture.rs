@@ -1,6 +1,6 @@
 //! `synod torture` runs a cluster of real processes under faults. These tests cover its operator mistakes and machine failures.
 use insta::assert_snapshot;
-use synod_tests_child::labelled;
+use synod_tests_child::lines_labelled;
 
 use crate::{folder, prints, stderr, synod};
 
@@ -64,7 +64,7 @@ fn torture_keeps_to_its_ports() {
     let run = |last| {
         synod(&dir, &format!("torture raft --for 0s --nodes 2 --clients 1 --out out --ports {first}-{last}"))
     };
-    assert_snapshot!(labelled(&stderr(&run(first + 8)), "error:").replace(&format!("{first}-{}", first + 8), "[ports]"), @"error: --ports: 2 nodes need 10 ports, and the range has 9");
+    assert_snapshot!(lines_labelled(&stderr(&run(first + 8)), "error:").replace(&format!("{first}-{}", first + 8), "[ports]"), @"error: --ports: 2 nodes need 10 ports, and the range has 9");
     assert!(run(first + 9).status.success());
     let config = synod_runtime::Config::read(&dir.join("out/cluster.toml")).expect("it is a config");
     let addresses = config.nodes.iter().flat_map(|node| node.routes.values().chain([&node.address]));

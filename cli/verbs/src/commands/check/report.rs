@@ -8,7 +8,7 @@ use std::{path::PathBuf, time::Duration};
 use serde_json::{Value, json};
 use synod_lab_core::{
     Subject,
-    commands::{program, word},
+    commands::{program, shell_quote},
     counterexample::MOST_ROWS,
     explore::{CheckReport, Found, Listed},
     protocol::verdicts::{Verdict, Verdicts},
@@ -190,7 +190,7 @@ impl Report {
     fn add_replay_hint(&self, index: usize, lines: &mut Vec<String>) {
         if let Some([file, film]) = self.files.get(index..index + 2) {
             lines.push(String::new());
-            lines.push(format!("  {} replay {}", program(), word(&file.display().to_string())));
+            lines.push(format!("  {} replay {}", program(), shell_quote(&file.display().to_string())));
             lines.push(format!("  film: {}", film.display()));
         }
     }

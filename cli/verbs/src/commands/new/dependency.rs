@@ -4,7 +4,7 @@
 //! a repository's URL with a commit, and a `Library` is the set of crates to copy.
 use anyhow::anyhow;
 use serde_json::Value;
-use synod_lab_core::commands::word;
+use synod_lab_core::commands::shell_quote;
 use synod_teaching_sources::{Library, Origin, Revision, Tree, Workspace, without_credentials};
 
 use super::{COPY, NewArgs};
@@ -80,7 +80,7 @@ impl Dependency {
         let copy = Library::of(&workspace, &[synod.with_features(features)])?;
         let note = format!(
             "{}: a copy of Synod's library; commit it with the project. With --git URL, a project needs none",
-            word(&args.folder.join(COPY).display().to_string())
+            shell_quote(&args.folder.join(COPY).display().to_string())
         );
         Ok(Dependency { line, copy: Some(copy), note })
     }

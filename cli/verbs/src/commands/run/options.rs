@@ -52,14 +52,14 @@ impl Options {
             args.nodes.map(|nodes| nodes.to_string()),
             args.clients.map(|clients| clients.to_string()),
             args.ops.map(|operations| operations.to_string()),
-            args.sim_time.map(commands::span),
+            args.sim_time.map(commands::format_duration),
         ];
         let flags = values.iter().flatten().count();
         let set =
             FLAGS.iter().zip(values).filter_map(|((name, _), value)| Some(((*name).to_owned(), value?)));
         let fault_settings = args.faults.iter().flat_map(|faults| faults.settings.clone());
         let explicit = args.set.iter().map(|setting| setting.0.clone());
-        let set = node_knobs::named(
+        let set = node_knobs::with_corrected_names(
             &entry.subject,
             set.chain(args.liars.knobs()).chain(fault_settings).chain(explicit),
         );
@@ -167,7 +167,7 @@ impl Options {
         let Options { faults, set, flags, .. } = if is_the_same(&shorter) { shorter } else { short };
         let mut command = format!("{} run {} --seed {}", commands::program(), self.entry.name(), self.seed);
         if let Some((file, _)) = &self.scenario {
-            command += &format!(" --scenario {}", commands::word(&file.display().to_string()));
+            command += &format!(" --scenario {}", commands::shell_quote(&file.display().to_string()));
         }
         if self.swarm {
             command += " --swarm";

@@ -59,7 +59,7 @@ impl Report {
         let promise = &self.run.promise.1;
         if self.run.violation.is_some() || liveness.is_stuck() || matches!(promise, Judged::Broken(_)) {
             Exit::Violated
-        } else if self.config.has_stopped(&self.run.counts, self.run.end) {
+        } else if self.config.reached_step_limit(&self.run.counts, self.run.end) {
             Exit::Inconclusive
         } else if matches!(promise, Judged::Kept(_)) && !matches!(liveness, Liveness::TooFewLeft { .. }) {
             Exit::Holds
@@ -256,7 +256,7 @@ impl Report {
 
     fn file(&self, name: &str) -> Option<String> {
         let file = self.written.iter().flatten().find(|file| file.path.ends_with(name))?;
-        Some(commands::word(&file.path.display().to_string()).into_owned())
+        Some(commands::shell_quote(&file.path.display().to_string()).into_owned())
     }
 
     /// Returns the report as JSON, as one document.

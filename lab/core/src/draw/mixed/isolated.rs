@@ -9,7 +9,7 @@ use synod_simulator::{Action, Config, Draws, Fault, Moment, Scenario, Shape};
 use crate::{
     byzantine,
     draw::{MS, Overrides, one_of},
-    load::{MIXED, OLD_DISK, SEARCH},
+    load::{MIXED_PREFIX, OLD_DISK_PREFIX, SEARCH_PREFIX},
     node_knobs,
 };
 
@@ -17,7 +17,7 @@ use crate::{
 pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
     let is_left_unchanged = |name: &str| {
         name == "nodes"
-            || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH, MIXED, OLD_DISK]
+            || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
                 .iter()
                 .any(|it| name.starts_with(it))
     };

@@ -11,7 +11,7 @@ use crate::{
     data::{AutoSteps, Counterexample, Found, Line, Replayed, Scene, Shrunk, Until},
     load::WorkloadParams,
     subject::{Sample, Subject},
-    verdict::Ended,
+    verdict::RunResult,
 };
 
 impl Subject {
@@ -66,7 +66,7 @@ impl Subject {
     }
 
     /// Makes a timed run, and checks it.
-    pub(crate) fn simulate(&self, config: &Config, settings: &Json) -> Result<Ended, ConfigError> {
+    pub(crate) fn simulate(&self, config: &Config, settings: &Json) -> Result<RunResult, ConfigError> {
         (self.run)(config, settings)
     }
 

@@ -3,7 +3,7 @@
 //! The first pass learns what stands at each offset from all sends and polls. The second one checks each poll against that.
 //!
 //! The logs are those of Maelstrom's `kafka` workload. Calls are named by their index, and only a `send` has a `key`. Final polls come
-//! after all faults are healed. `violate` fails the test, `doubt` and `warn_of_schema` warn, and `unknown` says why there is no verdict.
+//! after all faults are healed. `violate` fails the test, `warn` and `warn_of_schema` do not, and `unknown` says why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,
@@ -246,7 +246,7 @@ fn check_committed(
         // A node may name the next offset to read, and 0 for a log without a commit.
         if offset > begun.map(|(_, offset)| offset.saturating_add(1)).max().unwrap_or(0) {
             let text = || format!("no client had committed offset {offset} of log {key}");
-            findings.doubt(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
+            findings.warn(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
         }
     }
     let list = &calls[call];
@@ -273,7 +273,7 @@ fn check_committed(
         if integer(&offsets[key]).unwrap_or(0) < min {
             let text =
                 || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);
-            findings.doubt(finding_kind::LOST_COMMIT, &[expected, call], &text);
+            findings.warn(finding_kind::LOST_COMMIT, &[expected, call], &text);
         }
     }
 }

@@ -83,9 +83,9 @@ impl TracedProgram {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
-        // `attempts` holds the calls that `repeat` has postponed. A call from the same site continues with their progress.
-        let progress = match state.attempts.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
-            Some(index) => state.attempts.swap_remove(index),
+        // `calls_to_retry` holds the calls that `repeat` has postponed. A call from the same site continues with their progress.
+        let progress = match state.calls_to_retry.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
+            Some(index) => state.calls_to_retry.swap_remove(index),
             None => Progress { call_site: (rip, rsp), ..Progress::default() },
         };
         let process = state.process;
@@ -133,7 +133,7 @@ impl TracedProgram {
     /// Arranges that the driver decides about this call again when its thread next runs.
     pub(super) fn repeat(&mut self, call: &Syscall) -> TraceResult<()> {
         let state = self.thread(call.thread)?;
-        state.attempts.push(call.progress);
+        state.calls_to_retry.push(call.progress);
         // A thread whose call was not executed is still stopped at it. Otherwise it is moved back to its `syscall` instruction.
         state.is_at_call = !call.is_executed;
         if call.is_executed {

@@ -36,7 +36,7 @@ pub(super) struct Thread {
     /// Whether the thread is stopped at a call about which the driver has yet to decide.
     pub(super) is_at_call: bool,
     /// The calls that the thread is about to make again.
-    pub(super) attempts: Vec<Progress>,
+    pub(super) calls_to_retry: Vec<Progress>,
     /// The number of polls since the thread last waited or printed.
     pub(super) polls: u64,
     /// The CPU core to which the driver last pinned the thread, if any.
@@ -66,7 +66,7 @@ impl TracedProgram {
     }
 
     pub(super) fn add_thread(&mut self, thread: Pid, process: Pid) {
-        let state = Thread { process, is_at_call: false, attempts: Vec::new(), polls: 0, core: None };
+        let state = Thread { process, is_at_call: false, calls_to_retry: Vec::new(), polls: 0, core: None };
         self.threads.insert(thread, state);
         self.ready.push_back(thread);
     }

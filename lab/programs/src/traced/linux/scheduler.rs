@@ -86,8 +86,8 @@ impl TracedProgram {
         let state = self.thread(thread)?;
         let process = state.process;
         let is_at_call = mem::take(&mut state.is_at_call);
-        // `attempts` has the calls that the thread will retry. Other threads may have run since, so their files may no longer be ready.
-        state.attempts.iter_mut().for_each(|attempt| attempt.is_ready = false);
+        // Other threads may have run since these calls were tried, so their files may no longer be ready.
+        state.calls_to_retry.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.write_clock(&memory);
         // The thread may still be stopped at a system call that has not been handled.

@@ -12,7 +12,7 @@ use synod_protocol::{Answer, Caller, Effect, NodeId};
 use crate::{
     conform::{
         Context, Judge,
-        audit::call,
+        audit::format_call,
         executed::{Entry, Executed, unconfirmed, was_asked},
     },
     multi_paxos::MultiPaxosNode,
@@ -77,7 +77,7 @@ impl MultiPaxosJudge {
             Response::Reconfigured { epoch, from } if !self.epochs.contains(&(*epoch, *from)) => {
                 Err(format!(
                     "answers {} with an epoch {epoch} from slot {from}, which no server began",
-                    call(caller)
+                    format_call(caller)
                 ))
             }
             Response::Reconfigured { .. } => self.executed.answers_write(at.node, caller, None),

@@ -24,7 +24,7 @@ use super::{
     judge::RaftJudge,
 };
 use crate::{
-    conform::{Conforms, Done, Judge, names, tell_reads, with_first_calls},
+    conform::{Conforms, Done, Judge, add_answered_reads, names, with_first_calls},
     raft::{FullNode, FullRaft, Raft},
 };
 
@@ -95,7 +95,7 @@ impl Conforms for FullRaft {
                     let reads =
                         done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
                     // If the action answers reads, list their calls in it.
-                    tell_reads(&mut action, reads.map(|(caller, _)| id_of(caller)));
+                    add_answered_reads(&mut action, reads.map(|(caller, _)| id_of(caller)));
                     action
                 }),
                 Effect::Persist(record) if record.is_promise() => Some(json!({ "action": "StorePromise" })),

@@ -84,7 +84,7 @@ impl RaftJudge {
                 self.0.answers_read(at.node, caller, asked, value)
             }
             Response::Output(result) => self.0.answers_write(at.node, caller, Some(result)),
-            Response::Denied(Denial::SessionExpired { .. }) => self.0.denies(caller),
+            Response::Denied(Denial::SessionExpired { .. }) => self.0.check_session_expired(caller),
             // The answers to changes of members and to transfers are not checked.
             _ => Ok(()),
         }

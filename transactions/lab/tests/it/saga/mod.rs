@@ -1,7 +1,7 @@
 //! Sagas under the simulator and the model checker.
 //!
 //! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `swept` takes the number of seeds,
+//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `run_sweep` takes the number of seeds,
 //! the faults and the settings.
 //!
 //! A mark is a semantic lock that a step holds on its key until its saga ends. G1a is a read of an aborted write, and G-single is read
@@ -44,7 +44,7 @@ fn marks_remove_the_anomalies() {
     let anomalies = |marks| {
         let set =
             [("node.marks", marks), ("clients", "8"), ("operations", "100"), ("client.think", "0ms..0ms")];
-        let tally = checks::swept::<Saga>(4, &[], &set);
+        let tally = checks::run_sweep::<Saga>(4, &[], &set);
         assert_eq!(tally.violated, []);
         let names = tally.sometimes.reached().filter_map(|(name, _)| name.strip_prefix("anomaly_"));
         names.map(str::to_owned).collect::<Vec<_>>()
@@ -56,7 +56,7 @@ fn marks_remove_the_anomalies() {
 
 #[test]
 fn marks_isolate_under_faults() {
-    let tally = checks::swept::<Saga>(20, Saga::FAULTS, &[("node.marks", "all")]);
+    let tally = checks::run_sweep::<Saga>(20, Saga::FAULTS, &[("node.marks", "all")]);
     assert_eq!(tally.violated, []);
     let has = |prefix: &str| tally.sometimes.reached().any(|(name, _)| name.starts_with(prefix));
     assert!(has("mark"), "no mark has refused a step");

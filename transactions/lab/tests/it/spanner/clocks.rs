@@ -1,8 +1,8 @@
 //! Tests the guarantees of each kind of clock, and what clients see when a clock exceeds its bound.
 //!
 //! With TrueTime, writers wait out the clock uncertainty `EPSILON`. With hybrid clocks, readers restart instead, and plain clocks ignore
-//! it. `Fault::Clock` makes clocks drift within the bound, and `Fault::ClockJump` breaks it. `config` takes a seed, a `size(nodes, calls,
-//! seconds)` and the faults to inject.
+//! it. `Fault::Clock` makes clocks drift within the bound, and `Fault::ClockJump` breaks it. `config` takes a seed, a `run_size(nodes,
+//! calls, seconds)` and the faults to inject.
 use std::time::Duration;
 
 use synod_lab_checks as checks;
@@ -35,7 +35,7 @@ impl Observer<SpannerNode> for ClockErrors {
 /// Counts the runs of eight seeds that are not strictly serializable. Each must be serializable, and keep its invariants.
 fn stale_runs(node: &Config, faults: &[Fault], errors: &mut ClockErrors) -> usize {
     let is_stale = |seed: &u64| {
-        let mut config = checks::config::<Spanner>(*seed, &checks::size(node.servers, 100, 2), faults);
+        let mut config = checks::config::<Spanner>(*seed, &checks::run_size(node.servers, 100, 2), faults);
         config.clock.drift_ppm = 400_000;
         config.clock.jump = 10 * EPSILON;
         // This sets the pause between two injected jumps.

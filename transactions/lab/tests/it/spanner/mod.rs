@@ -1,8 +1,8 @@
 //! Spanner under the simulator and the model checker.
 //!
 //! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
-//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `size` takes nodes, calls and
-//! seconds, and `covered` takes a number of seeds. `is_story` selects the summary traces.
+//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `run_size` takes nodes, calls and
+//! seconds, and `run_sweep_with_coverage` takes a number of seeds.
 use synod_lab_checks as checks;
 use synod_lab_core::{Fault, Simulated};
 use synod_transactions_lab::spanner::Spanner;
@@ -35,11 +35,11 @@ fn the_smallest_scope_of_spanner_holds() {
 
 #[test]
 fn commit_wait_is_a_span_in_the_trace_of_its_transaction() {
-    let (spans, _) = checks::spans::<Spanner>(1, &checks::size(3, 20, 2), &[Fault::Clock]);
+    let (spans, _) = checks::spans::<Spanner>(1, &checks::run_size(3, 20, 2), &[Fault::Clock]);
     let writes: Vec<_> = spans
         .traces
         .iter()
-        .filter(|it| it.is_story() && it.spans[0].name.starts_with("read-write"))
+        .filter(|it| it.is_summary() && it.spans[0].name.starts_with("read-write"))
         .collect();
     assert!(!writes.is_empty());
     for trace in writes {
@@ -67,7 +67,7 @@ fn a_typed_request_reads_as_it_is_displayed() {
 #[test]
 fn a_sweep_with_hybrid_clocks_checks_for_stale_reads() {
     let faults = <Spanner as synod_lab_core::Simulated>::FAULTS;
-    let (_, coverage) = checks::covered::<Spanner>(3, faults, &[("node.clock", "hybrid")]);
+    let (_, coverage) = checks::run_sweep_with_coverage::<Spanner>(3, faults, &[("node.clock", "hybrid")]);
     assert!(coverage.iter().any(|it| it.property == "No Stale Reads" && it.holds == 3), "{coverage:?}");
 }
 

@@ -7,14 +7,14 @@ use crate::{Film, interpreter::FindInterpreter, read::Reading};
 
 /// Takes the bytes of a trace file, in pieces of any length.
 #[derive(Debug, Default)]
-pub struct Camera {
+pub struct FilmBuilder {
     reading: Reading,
     /// The line that is being written.
     line: Vec<u8>,
     error: Option<TraceFileError>,
 }
 
-impl Write for Camera {
+impl Write for FilmBuilder {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
             self.line.extend_from_slice(piece);
@@ -33,10 +33,10 @@ impl Write for Camera {
     }
 }
 
-impl Camera {
+impl FilmBuilder {
     /// Creates a sink that uses an interpreter, as [`Film::interpreted`] does.
-    pub fn interpreted(find: FindInterpreter) -> Camera {
-        Camera { reading: Reading::new(find), ..Camera::default() }
+    pub fn interpreted(find: FindInterpreter) -> FilmBuilder {
+        FilmBuilder { reading: Reading::new(find), ..FilmBuilder::default() }
     }
 
     /// Returns the timeline of the complete lines so far, or `None` if they are not a trace. Writing can continue afterwards.
