@@ -5,8 +5,8 @@
 //!
 //! 1. The adapter gets the input: a message, a request, a tick, or a periodic action of an operator (`chore`).
 //! 2. The node flushes the library, which hands its queued writes and messages to `Io`. They become the step's effects. With
-//! `batch_inputs`, the flush may wait for a timer. 3. The node copies the library's role, members or value into `Observed`, where the
-//! invariants read them.
+//!    `batch_inputs`, the flush may wait for a timer.
+//! 3. The node copies the library's role, members or value into `Observed`, where the invariants read them.
 use std::{
     collections::BTreeMap,
     fmt,

@@ -17,6 +17,7 @@ use synod_xtask::command::{self, Missing, cargo};
 mod manifests;
 mod paths;
 mod programs;
+mod renames;
 mod signatures;
 mod build_dir;
 

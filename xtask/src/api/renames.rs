@@ -1,7 +1,7 @@
 //! Lists the renamed types, functions, constants and modules, so that their signatures are still compared with the released ones.
 
 /// Maps the name of an item to its first released one. That name is a re-export, which the check of the paths compiles.
-pub(super) fn released_name(name: &str) -> &str {
+pub(crate) fn released_name(name: &str) -> &str {
     match name {
         "ActionExtractor" => "Extract",
         "ActionPath" => "Way",

@@ -9,8 +9,7 @@ use std::{
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::renames::released_name;
-use crate::read;
+use crate::{read, renames::released_name};
 
 /// For each public item's path, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
 type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
