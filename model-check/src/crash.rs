@@ -1,8 +1,11 @@
 //! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract in [`synod_protocol`]).
 //!
 //! An output, that is, a message or a reply, may leave only when the disk records written before it are durable.
-//! With `CrashModel::Records`, a crash chooses only how many
-//! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
+//! The `CrashModel` in `scope.cursors` says which crashes the model checker tries:
+//!
+//! * `Records` chooses only how many unsynced records are lost.
+//! * `Both` also chooses how many outputs stay unsent.
+//! * `One` cuts the node's sequence of records and outputs at a single point.
 use synod_protocol::{Node, NodeId, Place, Shared};
 
 use crate::{
@@ -35,6 +38,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is impossible in this state.
+    /// If `lose` is `WHOLE_DISK`, the node restarts with an empty disk.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         if lose == WHOLE_DISK {
             // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.
@@ -47,15 +51,17 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let index = node.0 as usize - 1;
         let server = &state.servers[index];
         let unsynced_records = server.unsynced.len() as u32;
-        let Some(kept) = unsynced_records.checked_sub(lose).filter(|_| server.is_up()) else { return false };
+        let Some(kept_records) = unsynced_records.checked_sub(lose).filter(|_| server.is_up()) else {
+            return false;
+        };
         let Some(crashes_left) = state.budget_left.crashes.checked_sub(1) else { return false };
         let mut crashed = Server::down(server.disk.clone(), server.wipes);
-        crashed.unsynced = server.unsynced[..kept as usize].to_vec();
-        crashed.sync(kept as usize);
+        crashed.unsynced = server.unsynced[..kept_records as usize].to_vec();
+        crashed.sync(kept_records as usize);
         state.servers[index] = Shared::new(crashed);
         let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == CrashModel::Records {
-            state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept);
+            state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept_records);
         } else {
             let outputs = state.network.unsent(node);
             let first_unsent = outputs.len().checked_sub(unsent as usize).and_then(|sent| outputs.get(sent));
@@ -80,6 +86,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         for server in state.servers.iter_mut().filter(|server| server.is_up()) {
             let mut diskless = Server::clone(server);
             diskless.unsynced.clear();
+            // No node boots from these disks again, so they all share one dummy value.
             diskless.disk = self.placeholder_disk.clone();
             *server = Shared::new(diskless);
         }
@@ -88,16 +95,18 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// Lists the possible crashes as pairs of lost records and unsent outputs. The node has `unsynced_records` to lose. `outputs` holds the
 /// position of each pending output, and the number of records that it waits for.
-fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], cursors: CrashModel) -> Vec<(u32, u32)> {
+fn crash_choices(unsynced_records: u32, outputs: &[(u32, u32)], crash_model: CrashModel) -> Vec<(u32, u32)> {
     let mut crash_choices = Vec::new();
     for lose in 0..=unsynced_records {
-        let kept = unsynced_records - lose;
+        let kept_records = unsynced_records - lose;
         // Outputs that wait for a lost record are never sent. The others form a prefix, of which any prefix may be sent.
-        let max_sent = outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept).count();
+        let max_sent =
+            outputs.iter().take_while(|(_, awaited_records)| *awaited_records <= kept_records).count();
         for sent in 0..=max_sent {
-            // With one cursor, no record survives that was written after an output that never left.
-            let is_one_cut = outputs.get(sent).is_none_or(|(_, awaited_records)| kept <= *awaited_records);
-            if cursors == CrashModel::Both || is_one_cut {
+            // With a single cut, no record survives that was written after an output that never left.
+            let is_one_cut =
+                outputs.get(sent).is_none_or(|(_, awaited_records)| kept_records <= *awaited_records);
+            if crash_model == CrashModel::Both || is_one_cut {
                 crash_choices.push((lose, (outputs.len() - sent) as u32));
             }
         }

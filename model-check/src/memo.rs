@@ -1,4 +1,6 @@
-//! A cache. Nodes take the same few steps in millions of states of a cluster, so the results of steps are kept.
+//! `Memo`, a sharded cache that the model checker's threads share.
+//!
+//! Nodes take the same few steps in millions of states of a cluster, so the results of those steps are cached.
 use std::{
     collections::HashMap,
     fmt,
@@ -32,7 +34,7 @@ pub(crate) struct Memo<T> {
     shards: Vec<Mutex<Shard<T>>>,
 }
 
-/// The table holds indices, so that it is compiled once for all value types.
+/// The hash table holds indices into `values`, so that its code is compiled once for all value types.
 struct Shard<T> {
     indices: Indices,
     values: Vec<T>,
@@ -42,11 +44,11 @@ struct Shard<T> {
 struct Indices(ByDigest<u32>);
 
 const SHARDS: usize = 64;
-/// The capacity of one shard. All shards together hold a quarter of a million, each a server and its outputs.
+/// The capacity of one shard. All shards together hold a quarter of a million results, such as a node's next state and outputs.
 const MAX_PER_SHARD: usize = 4_096;
 
 impl Indices {
-    fn of(&self, key: u64) -> Option<usize> {
+    fn get(&self, key: u64) -> Option<usize> {
         self.0.get(&key).map(|index| *index as usize)
     }
 
@@ -68,16 +70,16 @@ impl<T: Clone> Memo<T> {
         Memo { shards }
     }
 
-    pub(crate) fn get_or_insert_with(&self, key: u64, make: impl FnOnce() -> T) -> T {
+    pub(crate) fn get_or_insert_with(&self, key: u64, compute: impl FnOnce() -> T) -> T {
         // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the middle.
         let shard = &self.shards[(key >> 32) as usize % SHARDS];
-        let known = lock(shard);
-        if let Some(index) = known.indices.of(key) {
-            return known.values[index].clone();
+        let guard = lock(shard);
+        if let Some(index) = guard.indices.get(key) {
+            return guard.values[index].clone();
         }
-        drop(known);
+        drop(guard);
         // Compute the value outside the lock, so that a panic cannot poison it.
-        let made = make();
+        let value = compute();
         let mut shard = lock(shard);
         if shard.values.len() >= MAX_PER_SHARD {
             shard.indices.clear();
@@ -85,8 +87,8 @@ impl<T: Clone> Memo<T> {
         }
         let index = shard.values.len();
         shard.indices.insert(key, index);
-        shard.values.push(made.clone());
-        made
+        shard.values.push(value.clone());
+        value
     }
 }
 

@@ -1,4 +1,7 @@
-//! Requests that reuse an earlier response, such as a lock's token.
+//! Lets simulated clients make requests that quote an earlier response.
+//!
+//! For example, a workload cannot draw a lock's token at random. It draws a request that needs one, and the algorithm's `ReuseResponse`
+//! fills in the token that an earlier call returned. Different responses give different variants of the request.
 use synod_protocol::{ClientCall, ClientId, Node};
 
 use crate::Draws;
@@ -9,19 +12,19 @@ pub type ReuseResponse<N> = fn(&<N as Node>::Request, &ClientCall<N>) -> Option<
 /// Chooses the earlier response that a request reuses. This is usually the client's own latest one, as for a correct client, and any other
 /// in one call of three. Without such a response, the request is unchanged. Only the latest 1,024 calls are considered.
 pub fn repeating<N: Node>(
-    repeat: ReuseResponse<N>,
+    reuse_response: ReuseResponse<N>,
     request: N::Request,
     client: ClientId,
     calls: &[ClientCall<N>],
     draws: &mut Draws,
 ) -> N::Request {
-    let mut own = recent(calls).filter(|call| call.client == client);
-    let latest = own.find_map(|call| repeat(&request, call));
-    let is_any = draws.chance(1.0 / 3.0);
-    match latest {
-        Some(latest) if !is_any => latest,
+    let mut own_calls = recent_answered_calls(calls).filter(|call| call.client == client);
+    let with_own_latest = own_calls.find_map(|call| reuse_response(&request, call));
+    let picks_at_random = draws.chance(1.0 / 3.0);
+    match with_own_latest {
+        Some(with_own_latest) if !picks_at_random => with_own_latest,
         _ => {
-            let mut variants = with_each_response(repeat, &request, calls);
+            let mut variants = with_each_response(reuse_response, &request, calls);
             let index = draws.below(variants.len().max(1) as u64) as usize;
             if variants.is_empty() { request } else { variants.swap_remove(index) }
         }
@@ -30,13 +33,13 @@ pub fn repeating<N: Node>(
 
 /// Returns the request's variants for earlier responses, the latest first. An index thus stays valid when older calls are removed.
 pub(crate) fn with_each_response<N: Node>(
-    repeat: ReuseResponse<N>,
+    reuse_response: ReuseResponse<N>,
     request: &N::Request,
     calls: &[ClientCall<N>],
 ) -> Vec<N::Request> {
     let mut variants = Vec::new();
-    for call in recent(calls) {
-        let variant = repeat(request, call);
+    for call in recent_answered_calls(calls) {
+        let variant = reuse_response(request, call);
         variants.extend(variant.filter(|variant| !variants.contains(variant)));
         if variants.len() == MAX_VARIANTS {
             break;
@@ -46,7 +49,7 @@ pub(crate) fn with_each_response<N: Node>(
 }
 
 /// Returns the recent calls that have a response, the latest first.
-fn recent<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
+fn recent_answered_calls<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
     calls.iter().rev().take(MAX_CALLS).filter(|call| call.returned.is_some())
 }
 

@@ -21,12 +21,13 @@ use crate::{
 
 /// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
 const FIRST_ROUND_WORK_FACTOR: u64 = 4;
+const UNLIMITED_WORK: u64 = u64::MAX;
 
 /// The result of checking a mutant. Each variant has a sentence with the details.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Fate {
-    /// A model has told the mutant from the spec.
+    /// A model has a different verdict for the mutant than for the spec.
     Caught(String),
     /// No model has noticed the edit: it is harmless, or the properties or bounds are too weak.
     Survived(String),
@@ -44,7 +45,7 @@ pub struct Mutation {
     /// The reasons in the files `….harmless.toml`, by the file of the module and the name of the mutant.
     pub harmless: BTreeMap<(Arc<str>, String), String>,
     parsed: ParsedModules,
-    /// The cheapest comes first, and the witnesses last.
+    /// The models in ascending order of work, except that those with `is_witness` come last.
     models: Vec<Baseline>,
     memory: usize,
 }
@@ -65,12 +66,12 @@ impl Baseline {
     fn with_steps_of(&self, mut mutant: TranslatedModel) -> TranslatedModel {
         let spec = &mut mutant.spec;
         let original = &self.translated;
-        let stays = |(name, _): &(Arc<str>, _)| !original.properties_using_actions.contains(name);
+        let keeps_original = |(name, _): &(Arc<str>, _)| !original.properties_using_actions.contains(name);
         spec.init.clone_from(&original.spec.init);
-        restore(&mut spec.invariants, &original.spec.invariants, stays);
-        restore(&mut spec.initial_properties, &original.spec.initial_properties, stays);
-        restore(&mut spec.action_properties, &original.spec.action_properties, stays);
-        restore(&mut spec.liveness, &original.spec.liveness, stays);
+        restore(&mut spec.invariants, &original.spec.invariants, keeps_original);
+        restore(&mut spec.initial_properties, &original.spec.initial_properties, keeps_original);
+        restore(&mut spec.action_properties, &original.spec.action_properties, keeps_original);
+        restore(&mut spec.liveness, &original.spec.liveness, keeps_original);
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
         mutant.assumptions.clear();
@@ -80,10 +81,10 @@ impl Baseline {
     }
 }
 
-/// Replaces the items for which `stays` is true with their unmutated versions.
-fn restore<T: Clone>(mutated: &mut Vec<T>, original: &[T], stays: impl Fn(&T) -> bool) {
-    mutated.retain(|it| !stays(it));
-    mutated.splice(..0, original.iter().filter(|it| stays(it)).cloned());
+/// Replaces the items for which `keeps_original` is true with their unmutated versions.
+fn restore<T: Clone>(mutated: &mut Vec<T>, original: &[T], keeps_original: impl Fn(&T) -> bool) {
+    mutated.retain(|it| !keeps_original(it));
+    mutated.splice(..0, original.iter().filter(|it| keeps_original(it)).cloned());
 }
 
 #[derive(Default, Deserialize)]
@@ -163,10 +164,11 @@ impl Mutation {
                 );
             }
             for mutant in found {
+                // A mutant is kept only if some model's actions use the definition that it edits.
                 if models.iter().any(|model| model.translated.used.contains(&mutant.definition)) {
                     mutants.push(mutant);
                 } else {
-                    // Other models may use it, so its entry is not stale.
+                    // Other models may use it, so its entry in the file of harmless mutants is not stale.
                     harmless.remove(&(mutant.file, mutant.name));
                 }
             }
@@ -182,23 +184,23 @@ impl Mutation {
 
     fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, SpecError> {
         let began = Instant::now();
-        let parsed = self.parsed.with(mutant)?;
+        let mutated_modules = self.parsed.with(mutant)?;
         let affected_models = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
         let mut queue: Vec<_> =
             affected_models.map(|it| (it, FIRST_ROUND_WORK_FACTOR * it.report.work)).collect();
         let mut error = None;
         let mut limit = None;
         let mut size_changes = Vec::new();
-        let mut keeps_witness = false;
+        let mut witness_is_reachable = false;
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
             // A model that ran out of work in the first round is queued again without that limit. Those models share the remaining time
             // equally.
-            let models_sharing_time = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
+            let models_sharing_time = if work == UNLIMITED_WORK { queue.len() as u32 + 1 } else { 1 };
             let time = time.saturating_sub(began.elapsed()) / models_sharing_time;
             let limits = Limits { work, time, ..Limits::of_memory(self.memory) };
-            let report = match parsed.translate(&model.module) {
+            let report = match mutated_modules.translate(&model.module) {
                 // The edit does not change this model's next-state relation.
                 Ok(it) if it.spec.next == model.translated.spec.next => continue,
                 Ok(it) => search(&model.with_steps_of(it), model.checks_deadlock, limits),
@@ -206,7 +208,7 @@ impl Mutation {
             };
             match report {
                 Ok(Report { outcome, steps, .. }) => match outcome.verdict {
-                    Verdict::Violated(_) if model.is_witness => keeps_witness = true,
+                    Verdict::Violated(_) if model.is_witness => witness_is_reachable = true,
                     Verdict::Holds if model.is_witness => {
                         return Ok(Some(Fate::Caught(format!("the witness {name} is no longer reachable"))));
                     }
@@ -216,7 +218,7 @@ impl Mutation {
                         size_changes.push((outcome.distinct, steps).cmp(&before));
                     }
                 },
-                Err(Unfinished::Limit(Limit::Work, ..)) => queue.push((model, u64::MAX)),
+                Err(Unfinished::Limit(Limit::Work, ..)) => queue.push((model, UNLIMITED_WORK)),
                 Err(Unfinished::Limit(it, ..)) => {
                     limit = limit.or(Some(format!("{name} reached the limit of {}", it.name())))
                 }
@@ -229,7 +231,8 @@ impl Mutation {
             None if size_changes.is_empty() => "only witnesses use it, and they are still reachable",
             None => "all models have as many states and steps as before",
         };
-        let survived = (keeps_witness || !size_changes.is_empty()).then(|| Fate::Survived(hint.into()));
+        let survived =
+            (witness_is_reachable || !size_changes.is_empty()).then(|| Fate::Survived(hint.into()));
         Ok(error.map(Fate::Error).or(limit.map(Fate::Limit)).or(survived))
     }
 }

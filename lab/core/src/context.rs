@@ -1,6 +1,7 @@
-//! A value that follows a test onto the threads of its sweep.
+//! A thread-local value that a sweep passes on to its worker threads.
 //!
-//! The members of `Simulated` take no `self`. An algorithm that is described by a value, as a hosted library is, finds that value here.
+//! The functions of the trait `Simulated`, which describes an algorithm to the simulator, take no `self`. A test of a third-party
+//! library builds its description at run time, so it installs that value by `with`, and those functions read it by `current`.
 use std::{any::Any, cell::RefCell, sync::Arc};
 
 /// Any value that threads can share.

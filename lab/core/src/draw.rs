@@ -100,10 +100,10 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
     if has_valid_size
         && config.tolerance.needed.is_none()
-        && let Ok(node) = overrides.node(subject, &config)
+        && let Ok(node_config) = overrides.node(subject, &config)
     {
-        config.tolerance.needed =
-            subject.nodes_needed_to_serve(&node.unwrap_or_else(|| subject.random_node_settings(&config)));
+        config.tolerance.needed = subject
+            .nodes_needed_to_serve(&node_config.unwrap_or_else(|| subject.random_node_settings(&config)));
     }
     if has_valid_size {
         // The seed may add Byzantine nodes of its own accord only if the user has not changed the algorithm's list of faults.
@@ -126,15 +126,15 @@ pub fn try_draw(
     check_size(subject, &config)?;
     subject.validate_workload(&config.workload()).map_err(|error| error.to_string())?;
     // The user's `node.*` overrides apply on top of the drawn settings.
-    let node = node_knobs::with_overrides(
+    let node_config = node_knobs::with_overrides(
         subject,
         overrides.drawn_node(subject, &config),
         config.nodes,
         &overrides.node_overrides(),
     )?;
     // Some nodes may boot with other settings (`mixed.node.*`), which must be valid too.
-    subject.table().mixing.new_settings(&config, &node)?;
-    Ok((config, node))
+    subject.table().mixing.new_settings(&config, &node_config)?;
+    Ok((config, node_config))
 }
 
 /// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes before it is asked anything.
@@ -190,6 +190,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         liveness: LivenessGoal { operations: 5, within: subject.serves_within },
         client: Client {
             think: MS(0)..MS(one_of(&mut draws, &[2, 50, 400])),
+            // This is the timeout of one attempt.
             try_for: MS(one_of(&mut draws, &[100, 400])),
             ..base.client.clone()
         },
@@ -198,9 +199,11 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     // This enables a random subset of the fault classes, each with a random intensity.
     .swarm(&faults);
     // Packets that travel as long as an election takes may arrive when another node leads.
-    if let Delay::Bimodal { far, far_probability, .. } = &mut config.network.delay {
-        *far = MS(10)..MS(one_of(&mut draws, &[50, 150, 500, 1_500]));
-        *far_probability = one_of(&mut draws, &[0.02, 0.1, 0.3, 0.6]);
+    if let Delay::Bimodal { far: long_delay, far_probability: long_delay_probability, .. } =
+        &mut config.network.delay
+    {
+        *long_delay = MS(10)..MS(one_of(&mut draws, &[50, 150, 500, 1_500]));
+        *long_delay_probability = one_of(&mut draws, &[0.02, 0.1, 0.3, 0.6]);
     }
     config.nemesis.at_favourite = one_of(&mut draws, &[0.0, 0.5, 0.9, 1.0]);
     for (fault, strikes) in &mut config.nemesis.strikes {
@@ -264,10 +267,10 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         // The names and values were validated when they were parsed.
         let _ = config.set_knob(name, value);
     }
-    let given: Vec<&str> = overrides.settings().map(|(name, _)| name.as_str()).collect();
+    let overridden_names: Vec<&str> = overrides.settings().map(|(name, _)| name.as_str()).collect();
     let changes_pace =
-        ["clients", "client.think", "liveness.operations"].iter().any(|name| given.contains(name));
-    if changes_pace && !given.contains(&"liveness.within") {
+        ["clients", "client.think", "liveness.operations"].iter().any(|name| overridden_names.contains(name));
+    if changes_pace && !overridden_names.contains(&"liveness.within") {
         make_time_for_liveness(&mut config);
     }
     config
@@ -305,14 +308,15 @@ fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) 
     }
 }
 
-/// Adds small values for the algorithm's size thresholds. One seed in three gets some, because most runs should be like real ones.
+/// Lowers some of the algorithm's size thresholds, so that a short run crosses them. `thresholds` pairs each name with a small value.
+/// Only one seed in three does this, because most runs should be like real ones.
 pub(crate) fn with_thresholds(
     mut params: WorkloadParams,
     thresholds: &[(&str, usize)],
     draws: &mut Draws,
 ) -> WorkloadParams {
-    let has_some = draws.below(3) == 0;
-    for (name, small) in thresholds.iter().filter(|_| has_some && draws.chance(0.6)) {
+    let lowers_thresholds = draws.below(3) == 0;
+    for (name, small) in thresholds.iter().filter(|_| lowers_thresholds && draws.chance(0.6)) {
         set_threshold(&mut params, name, *small);
     }
     params
@@ -323,10 +327,10 @@ fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
     among[draws.below(among.len() as u64) as usize]
 }
 
-/// Draws a range of times. It ends at `min` milliseconds, or at twice, four times, … as many, up to `max`. It begins at an eighth of
+/// Draws a range of times. It ends at `min_ms` milliseconds, or at twice, four times, … as many, up to `max_ms`. It begins at an eighth of
 /// its end.
-fn duration_range(draws: &mut Draws, min: u64, max: u64) -> Range<Duration> {
-    let doublings = u64::from((max / min).max(1).ilog2());
-    let longest = min << draws.below(doublings + 1);
+fn duration_range(draws: &mut Draws, min_ms: u64, max_ms: u64) -> Range<Duration> {
+    let doublings = u64::from((max_ms / min_ms).max(1).ilog2());
+    let longest = min_ms << draws.below(doublings + 1);
     MS(longest / 8)..MS(longest)
 }

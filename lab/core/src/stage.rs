@@ -43,11 +43,12 @@ pub(crate) fn play<A: Simulated>(
     auto_steps: &AutoSteps,
     trace: &mut dyn Write,
 ) -> (Scene, Vec<Line>) {
-    let node_config = node_config_from_json::<A>(&session.node);
-    let checker = UntimedChecker::<A>::of(session.nodes, node_config, &session.node);
-    let sink = TraceSink(Writer::new(trace, &header(A::NAME, session)).ok());
+    let Counterexample { node: node_config_json, course: schedule, .. } = session;
+    let node_config = node_config_from_json::<A>(node_config_json);
+    let checker = UntimedChecker::<A>::of(session.nodes, node_config, node_config_json);
+    let sink = TraceSink(Writer::new(trace, &trace_header(A::NAME, session)).ok());
     let observers = RefCell::new((sink, safety_checks::<A>()));
-    if let Schedule::Timed(config) = &session.course {
+    if let Schedule::Timed(config) = schedule {
         // The debugger cannot steer a timed run, so it is simulated as it was found.
         if let Ok(run) = simulation::<A>(config, checker.config(session.nodes), &observers) {
             run.run();
@@ -63,6 +64,7 @@ pub(crate) fn play<A: Simulated>(
     let skipped = (0..actions.len()).filter(|index| !actions[*index].execute(&mut cluster)).collect();
     // The cluster then takes up to `most` steps by itself, without the nodes that are cut off.
     let further_actions = cluster.auto_step(&auto_steps.cut_off, auto_steps.most);
+    // If no step has violated an invariant, the history of the clients' calls is checked.
     let violation = cluster.violation().cloned().or_else(|| checker.verdict(cluster.calls()));
     let choices = if cluster.violation().is_some() { Vec::new() } else { choices::<A, _>(&cluster) };
     // After a violation, the user is offered the messages that never arrived.
@@ -70,12 +72,13 @@ pub(crate) fn play<A: Simulated>(
     (Scene { violation, choices, skipped, missing }, actions::to_lines(&further_actions))
 }
 
-fn header(algorithm: &str, session: &Counterexample) -> Header {
+fn trace_header(algorithm: &str, session: &Counterexample) -> Header {
     // Only a timed run has a configuration, which is how readers of the trace recognize it.
     let config = match &session.course {
         Schedule::Timed(config) => serde_json::to_value(config).unwrap_or_default(),
         Schedule::Actions(_) => serde_json::Value::Null,
     };
+    // A session stores the plan of its Byzantine nodes (`liars`) inside the node settings. The header keeps the two apart.
     let mut header = Header::new(algorithm, session.seed.unwrap_or(0), session.nodes, config)
         .with_node_config(crate::byzantine::without_plan(&session.node).clone())
         .with_liars(&session.liars());
@@ -90,7 +93,7 @@ struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);
 impl<N: Node> Observer<N> for TraceSink<'_> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         let Some(writer) = &mut self.0 else { return Ok(()) };
-        // A sink that has seen enough refuses the next step, and an observer can end a run only by a violation.
+        // The output fails a write once it needs no more steps. An observer can stop the run only by returning a violation.
         let written = writer.step_with_fault(step, step.fault_event(nodes).as_deref());
         written.map_err(|_| Violation::new("Recording", "no further step is needed"))
     }

@@ -143,6 +143,7 @@ pub fn sweep_with_coverage(
         &mut |seed, run| {
             let (run, verdicts) = match run {
                 Ok(Some(run)) => run,
+                // The seed's guided search was interrupted.
                 Ok(None) => return ControlFlow::Break(()),
                 Err(error) => {
                     refused = Some((seed, error));
@@ -152,19 +153,20 @@ pub fn sweep_with_coverage(
             };
             // Only the first of the seeds with the same failure is reported.
             let is_new = run.violation.as_ref().is_some_and(|violation| {
-                let kind = (&*violation.property, panic_place(&violation.story));
+                let message = &violation.story;
+                let kind = (&*violation.property, panic_place(message));
                 tally.violated.iter().all(|other| other.kind() != kind)
             });
-            let ends = run.violation.is_some() && !options.keep_going;
+            let should_stop = run.violation.is_some() && !options.keep_going;
             coverage.add(seed, &verdicts);
             tally.add(run);
             progress.done(tally.runs, tally.violated.last().filter(|_| is_new));
-            has_ended.store(ends, Ordering::Relaxed);
-            if ends { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+            has_ended.store(should_stop, Ordering::Relaxed);
+            if should_stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         },
     );
     if tally.runs > 0 && options.overrides.set.is_empty() && options.overrides.scenario.is_none() {
-        // A property of the default settings must show in the counts even if no seed draws settings that promise it.
+        // Each property that the default settings guarantee gets an entry, so that the report also lists one that no seed has checked.
         let default = Config { nodes: (subject.least_nodes).max(5), ..Config::new(0) };
         let default_node_config = subject.default_node_settings(&default);
         for property in subject.property_names(&default_node_config) {
@@ -182,21 +184,23 @@ fn run_seed(
     monitor: &SearchMonitor,
 ) -> Result<Option<(Run, Verdicts)>, ConfigError> {
     let config = draw(subject, seed, &options.faults, &options.overrides);
+    // This is `None` unless the user's overrides change the node settings that the seed draws.
     let node_config = options.overrides.node(subject, &config)?;
-    let TimedRun { ended, mut verdicts, mut goals } =
+    let TimedRun { ended: result, mut verdicts, mut goals } =
         logged(Some(seed), "timed", || subject.timed_run(&config, node_config.as_ref()))?;
-    ended.anomalies.tally(&mut goals);
+    // Anomalies that the algorithm permits are counted as coverage goals.
+    result.anomalies.tally(&mut goals);
     if let Some((_, scenario)) = &options.overrides.scenario {
-        goals += &rules_that_fired(scenario.rules.len(), &ended.idle_rules);
+        goals += &rules_that_fired(scenario.rules.len(), &result.idle_rules);
     }
-    let mut counts = match serde_json::to_value(ended.counts) {
+    let mut counts = match serde_json::to_value(result.counts) {
         Ok(Value::Object(counts)) => counts,
         _ => Map::new(),
     };
-    let trace_hash = ended.trace_hash;
-    let virtual_ns = ended.end.0;
-    let mut violation = ended.violation;
-    let mut is_undecided = ended.is_undecided;
+    let trace_hash = result.trace_hash;
+    let virtual_ns = result.end.0;
+    let mut violation = result.violation;
+    let mut is_undecided = result.is_undecided;
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
         && subject.timed_run(&config, node_config.as_ref())?.ended.trace_hash != trace_hash
@@ -206,20 +210,20 @@ fn run_seed(
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
-        let result = searches::run_and_count(seed, monitor, &mut counts, |progress| {
+        let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });
-        let Ok(found) = result else { return Ok(None) };
+        let Ok(found) = searched else { return Ok(None) };
         violation = found;
     }
     if violation.is_none()
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
         let old_node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
-        let TimedRun { ended, .. } =
+        let TimedRun { ended: result, .. } =
             logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
-        violation = ended.violation;
-        is_undecided |= ended.is_undecided;
+        violation = result.violation;
+        is_undecided |= result.is_undecided;
     }
     violation.iter().for_each(|violation| verdicts.violate(violation));
     Ok(Some((
@@ -229,11 +233,11 @@ fn run_seed(
 }
 
 /// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests nothing.
-fn rules_that_fired(rules: usize, idle: &[usize]) -> GoalCounts {
+fn rules_that_fired(rules: usize, never_fired: &[usize]) -> GoalCounts {
     let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
     let names: Vec<String> = (1..=rules).map(name).collect();
     let mut tally = GoalCounts::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
-    (1..=rules).filter(|rule| !idle.contains(rule)).for_each(|rule| tally.reach(&name(rule)));
+    (1..=rules).filter(|rule| !never_fired.contains(rule)).for_each(|rule| tally.reach(&name(rule)));
     tally
 }
 
@@ -266,22 +270,22 @@ pub fn reports(
     interrupted: &AtomicBool,
     on_progress: &mut dyn FnMut(Shrinking),
 ) {
-    let mut done = BTreeSet::new();
+    let mut reported_kinds = BTreeSet::new();
     for violated in violated {
         let seed = violated.seed;
         let kind = violated.kind();
-        if done.contains(&kind) || done.len() == MAX_REPORTS {
+        if reported_kinds.contains(&kind) || reported_kinds.len() == MAX_REPORTS {
             continue;
         }
         if interrupted.load(Ordering::Relaxed) {
             on_progress(Shrinking::Unshrunk { seed });
-            done.insert(kind);
+            reported_kinds.insert(kind);
             continue;
         }
         on_progress(Shrinking::Begins { seed });
         if let Some(report) = Report::of(subject, options, folder, seed) {
             on_progress(Shrinking::Done(Box::new(report)));
-            done.insert(kind);
+            reported_kinds.insert(kind);
         }
     }
 }

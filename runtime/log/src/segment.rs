@@ -1,14 +1,14 @@
-//! One file of a log, and its recovery. The simulator and real nodes both run this code.
+//! One segment file of a write-ahead log, and its recovery. The simulator and real nodes both run this code.
 //!
 //! ```text
 //! sector 0   sector 1   sector 2 …
 //! mark       mark       frame, frame, frame, …             one per record: length, checksum, number, content
 //! ```
 //!
-//! 1. An fsync makes frames durable. Then the *mark* is written twice. It says how many records are durable, and so were promised to the
-//!    node.
+//! 1. An fsync makes frames durable. Then the *mark* is written twice. It counts the *promised* records: those that the node was told
+//!    are durable.
 //! 2. At boot the bytes are read back. If a promised frame is missing or broken, the disk is damaged, and the node does not boot. Frames
-//!    behind the promised ones count up to the first broken one, and the rest is cut off.
+//!    after the promised ones are kept up to the first broken one, and the rest is cut off.
 //!
 //! There are two marks, because a crash may tear one, and then the other says what was promised before. Without marks, a damaged last
 //! record would look like a torn one, and would be cut off although it was promised.
@@ -70,10 +70,10 @@ pub fn recover(
     file: &mut dyn File,
     from: Position,
     verified: bool,
-    take: Take<'_>,
+    on_record: Take<'_>,
 ) -> Result<Scanned, Damage> {
     let promised = if verified { marked_records(file)? } else { 0 };
-    let scanned = scan(file, from, promised, verified, take)?;
+    let scanned = scan(file, from, promised, verified, on_record)?;
     let Position { records, offset } = scanned.end;
     // A process that was killed may have left frames in the cache of the operating system. They are durable before a mark says so.
     let repaired = file.cut(offset).and_then(|()| file.sync()).and_then(|()| mark(file, records));
@@ -81,7 +81,7 @@ pub fn recover(
     Ok(scanned)
 }
 
-/// Returns the frames behind the promised ones, with their offset. `first` is the number of the file's first record.
+/// Returns the frames after the promised ones, with their offset. `first` is the number of the file's first record.
 pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>), Damage> {
     let promised = marked_records(file)?;
     let bytes = file.read(HEADER_BYTES..usize::MAX);
@@ -89,7 +89,8 @@ pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec
     let mut start = 0;
     let mut end = 0;
     let mut number = first;
-    while let Some(frame) = frame::read(&bytes, end, number, true) {
+    let verifies_checksums = true;
+    while let Some(frame) = frame::read(&bytes, end, number, verifies_checksums) {
         end = frame.end;
         number += 1;
         if number <= promised {
@@ -99,16 +100,16 @@ pub(crate) fn unmarked_frames(file: &dyn File, first: u64) -> Result<(usize, Vec
     Ok((HEADER_BYTES + start, bytes[start..end].to_vec()))
 }
 
-/// Reads the records from a position on, and changes nothing.
+/// Passes the records from a position on to `on_record`, and changes nothing. `verified` says whether to check their checksums.
 ///
 /// # Errors
-/// The records end before the `promised` one.
+/// The log has fewer than `promised` intact records.
 pub fn scan(
     file: &dyn File,
     from: Position,
     promised: u64,
     verified: bool,
-    take: Take<'_>,
+    on_record: Take<'_>,
 ) -> Result<Scanned, Damage> {
     let bytes = file.read(HEADER_BYTES..usize::MAX);
     let bytes = bytes.map_err(|error| Damage { offset: HEADER_BYTES, what: error.to_string() })?;
@@ -116,7 +117,7 @@ pub fn scan(
     let mut end = from.offset - HEADER_BYTES;
     let damage = |end, what| Err(Damage { offset: HEADER_BYTES + end, what });
     while let Some(frame) = frame::read(&bytes, end, number, verified) {
-        match take(frame.payload) {
+        match on_record(frame.payload) {
             Ok(()) => {}
             Err(error) if verified => {
                 return damage(end, format!("record {number} cannot be decoded: {error}"));

@@ -14,7 +14,7 @@ use crate::{
 /// The first round finds the members that the config lacks, and the second asks them too, because one of them may lead.
 const ROUNDS: usize = 2;
 
-/// What the nodes of a config say about the members.
+/// The cluster's members, as the nodes of a config report them.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Discovery {
@@ -51,7 +51,11 @@ impl Discovery {
         crate::block_on::BlockingRuntime::new()?.block_on(async {
             for _ in 0..ROUNDS {
                 let asked = found.config.clone();
-                found.merge_answers(Connections::with_tls(&asked, None, tls.clone())?.member_lists().await);
+                let only_node = None;
+                found.merge_answers(
+                    Connections::with_tls(&asked, only_node, tls.clone())?.member_lists().await,
+                );
+                // The search ends if no address is new, or the list comes from the leader.
                 if found.config == asked || found.members.as_ref().is_some_and(|list| list.leads) {
                     break;
                 }
@@ -60,6 +64,7 @@ impl Discovery {
         })
     }
 
+    /// Keeps the list with the highest term, preferring a leader's. That list supplies the address of each unknown or failed node.
     fn merge_answers(&mut self, answers: Vec<(NodeId, Result<MemberList, Status>)>) {
         self.failures.clear();
         for (id, answer) in answers {
@@ -87,10 +92,12 @@ impl Discovery {
 }
 
 impl Connections {
+    /// Asks all nodes for their lists concurrently.
     pub(crate) async fn member_lists(&self) -> Vec<(NodeId, Result<MemberList, Status>)> {
         let mut calls = JoinSet::new();
         for (index, id) in self.channels.iter().map(|target| target.id).enumerate() {
-            let mut admin = AdminClient::new(self.channel(index, None));
+            let grpc_timeout = None;
+            let mut admin = AdminClient::new(self.channel(index, grpc_timeout));
             calls.spawn(async move {
                 let answer = timeout(ATTEMPT_TIMEOUT, admin.list_members(StatusRequest {})).await;
                 let answer = answer.unwrap_or_else(|_| Err(Status::unavailable(NO_ANSWER)));

@@ -1,12 +1,15 @@
 //! `DiskProfile`: the facts about data folders that two peers exchange with each call and answer, in order to notice a lost or replaced
 //! folder. `Refusal` records that a peer has rejected this node's folder. A node of an earlier release sends no profile.
+//!
+//! A node's disks are numbered from 0, and each replacement of its data folder gets a higher number. The cluster must admit a
+//! replacement before it counts as that node.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{DiskId, NodeId};
 use tonic::metadata::{MetadataMap, MetadataValue};
 
 use super::lineage::Lineage;
 
-const PROFILE: &str = "synod-profile-bin";
+const METADATA_KEY: &str = "synod-profile-bin";
 
 /// The sender's own disk, and what it knows of the receiver's. It travels as JSON in gRPC metadata.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -16,13 +19,13 @@ pub(crate) struct DiskProfile {
     pub(super) disk: u64,
     /// The random id of the sender's data folder.
     pub(super) folder: u64,
-    /// A Raft node with a new disk writes its first record when it is admitted.
+    /// Whether the sender's log has any record. A Raft node with a new disk writes its first record when it is admitted.
     pub(super) has_records: bool,
-    /// Whether the sender is a member by its own log.
+    /// Whether the sender is a member according to its own log.
     pub(super) is_member: bool,
-    /// The earliest known folder of each node, by which two clusters of one name differ.
+    /// The earliest known folder of each node, which distinguishes two clusters with the same name.
     pub(super) lineage: Lineage,
-    /// Whether the receiver is a member by the sender's log.
+    /// Whether the receiver is a member according to the sender's log.
     pub(super) you_are_member: bool,
     /// The receiver's disk that the sender knows to be admitted.
     pub(super) your_disk: DiskId,
@@ -32,12 +35,12 @@ pub(crate) struct DiskProfile {
 
 impl DiskProfile {
     pub(super) fn read(metadata: &MetadataMap) -> Option<DiskProfile> {
-        serde_json::from_slice(&metadata.get_bin(PROFILE)?.to_bytes().ok()?).ok()
+        serde_json::from_slice(&metadata.get_bin(METADATA_KEY)?.to_bytes().ok()?).ok()
     }
 
     pub(super) fn write(&self, metadata: &mut MetadataMap) {
         let json = serde_json::to_vec(self).unwrap_or_default();
-        metadata.insert_bin(PROFILE, MetadataValue::from_bytes(&json));
+        metadata.insert_bin(METADATA_KEY, MetadataValue::from_bytes(&json));
     }
 }
 
@@ -52,9 +55,9 @@ pub(super) struct Refusal {
     #[serde(skip)]
     pub(super) why: String,
     pub(super) peer: NodeId,
-    /// The peer's own disk and folder at that time, if it has told them.
+    /// The peer's own disk number and folder id at that time, if it sent a profile.
     pub(super) peer_folder: Option<(u64, u64)>,
-    /// The number of the disk that has taken the place of this one, if this one has taken part.
+    /// The number of the disk that has replaced the refused one. This is `None` if the refused disk has no records.
     pub(super) replaced_by: Option<u64>,
     /// How many records this node had at its boot.
     pub(super) records: u64,

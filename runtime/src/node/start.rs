@@ -3,6 +3,8 @@
 //! A folder is *bound* to the cluster's first members once its file `meta` stores them. Before it takes part, the node greets its peers
 //! with the folder's identity. A peer answers `Aborted` if their members, settings or initial data differ, and `DataLoss` if it knows a
 //! different or newer folder of this node.
+//!
+//! The disk number in the identity is 0 for a node's original folder, and rises when a lost folder is replaced.
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 use synod_protocol::NodeId;
@@ -65,7 +67,7 @@ pub(super) struct OpenedFolder {
     pub(super) opened: Opened,
     pub(super) meta: Meta,
     pub(super) greeting: Greeting,
-    /// The first numbers for sessions.
+    /// The range of numbers that this boot has reserved for client sessions.
     pub(super) session_numbers: Range<u64>,
 }
 
@@ -102,7 +104,8 @@ impl Startup<'_> {
         let existing_folder = self.read_folder(self.data, id.0).transpose()?;
         self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = existing_folder else {
-            return self.join(self.disk_of_empty_folder()?, replay);
+            let new_disk_number = self.disk_of_empty_folder()?;
+            return self.join(new_disk_number, replay);
         };
         if let Some(stored) = &meta.settings {
             let warnings =
@@ -117,8 +120,9 @@ impl Startup<'_> {
         }
         // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the wrong one.
         self.review_refusal(&identity, &mut meta)?;
-        let new_disk = self.replace_if_unsound(&identity, meta)?;
-        self.join(new_disk, replay)
+        // This is `None` if the existing log stays in use.
+        let new_disk_number = self.replace_if_unsound(&identity, meta)?;
+        self.join(new_disk_number, replay)
     }
 
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
@@ -160,6 +164,7 @@ impl Startup<'_> {
         let id = self.options.id;
         let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
+        // A node that is not among the first members must be added by the operator, unless it was started with `--replaced-disk`.
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty
@@ -233,6 +238,7 @@ impl Startup<'_> {
                 is_probe: false,
                 began_with,
             },
+            // These settings never change, and must be equal on all nodes.
             fixed: serde_json::to_vec(&self.members.fixed).unwrap_or_default(),
             address: config
                 .member(*id)

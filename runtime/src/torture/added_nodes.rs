@@ -1,5 +1,7 @@
-//! A fault of the torture test: an operator adds `[[node]]` entries to a config by mistake, and starts those nodes. They are a majority
-//! of that config, and must not begin a second cluster. The test judges them by phrases in their logs.
+//! A fault for the torture test of real processes: an operator adds `[[node]]` entries to a config by mistake, and starts those nodes.
+//!
+//! The new nodes are a majority of that config, and must not begin a second cluster. The test judges them by phrases in their logs,
+//! which are the constants of `markers`.
 use std::{
     fs::{self, File},
     io,
@@ -37,61 +39,69 @@ impl Drop for ExtraNode {
 
 /// Starts the new nodes as on other machines: they see no old folder, and they reach the old nodes only if `reach_old_nodes`. Returns how
 /// many they were, and a message about each one that takes part. Returns `None` if the cluster cannot grow that much.
+/// The nodes listen on `ports`, or on any free ports without that range.
 pub(super) async fn add_nodes(
-    old: &Config,
+    old_config: &Config,
     launch: &Launch,
     reach_old_nodes: bool,
     ports: Option<std::ops::Range<u16>>,
 ) -> Result<Option<(usize, Vec<String>)>, Error> {
     let folder = launch.logs.join("added");
-    let count = old.nodes.len() + 1;
+    let count = old_config.nodes.len() + 1;
     let port =
         ports.map_or_else(|| free_ports(count as u16 + 1), |it| (it.len() > count).then_some(it.start));
-    let Some(port) = port.filter(|_| old.nodes.len() + count <= MOST_NODES as usize) else {
+    let Some(port) = port.filter(|_| old_config.nodes.len() + count <= MOST_NODES as usize) else {
         return Ok(None);
     };
-    let failed = Error::file(&folder);
+    let io_error = Error::file(&folder);
     // A connection to this port is never answered, like one to a machine that is off.
-    let silent = TcpListener::bind(("127.0.0.1", port + count as u16)).map_err(&failed)?;
-    let nowhere = silent.local_addr().map_err(&failed)?.to_string();
-    let mut config = Config { certs: old.certs.as_ref().map(|_| "certs".into()), ..old.clone() };
+    let silent_listener = TcpListener::bind(("127.0.0.1", port + count as u16)).map_err(&io_error)?;
+    let silent_address = silent_listener.local_addr().map_err(&io_error)?.to_string();
+    let mut config =
+        Config { certs: old_config.certs.as_ref().map(|_| "certs".into()), ..old_config.clone() };
     // Without settings, all nodes of the config are its first members, which is the mistake.
     config.settings.clear();
     for member in &mut config.nodes {
         member.data = "elsewhere".into();
         member.routes = Default::default();
     }
-    for (port, id) in (port..).zip(old.nodes.len() as u32 + 1..).take(count) {
+    for (port, id) in (port..).zip(old_config.nodes.len() as u32 + 1..).take(count) {
         let id = NodeId(id);
         let address = format!("127.0.0.1:{port}");
-        let routes =
-            old.nodes.iter().filter(|_| !reach_old_nodes).map(|it| (it.id, nowhere.clone())).collect();
+        // A route replaces the address by which this node reaches a peer.
+        let routes = old_config
+            .nodes
+            .iter()
+            .filter(|_| !reach_old_nodes)
+            .map(|it| (it.id, silent_address.clone()))
+            .collect();
         let listen = address.clone();
         let data = id.to_string().into();
         config.nodes.push(Member { id, address, listen, metrics: None, data, routes });
     }
     let path = folder.join("cluster.toml");
-    fs::create_dir_all(&folder).map_err(&failed)?;
-    fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&failed)?;
-    if let Some(authority) = &old.certs {
-        fs::create_dir_all(folder.join("certs")).map_err(&failed)?;
+    fs::create_dir_all(&folder).map_err(&io_error)?;
+    fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&io_error)?;
+    if let Some(authority) = &old_config.certs {
+        fs::create_dir_all(folder.join("certs")).map_err(&io_error)?;
         for name in ["ca.pem", "ca.key"] {
-            fs::copy(authority.join(name), folder.join("certs").join(name)).map_err(&failed)?;
+            fs::copy(authority.join(name), folder.join("certs").join(name)).map_err(&io_error)?;
         }
         certs::write(&Config::read(&path)?, SystemTime::now() + Duration::from_secs(24 * 3600))?;
     }
     // A node that signs would end for lack of keys, before it meets the mistake.
     signing::write(&signing::folder(&Config::read(&path)?, &path), config.nodes.len() as u32)?;
 
-    let start = |member: &Member| ExtraNode::start(member.id, launch, &path).map_err(&failed);
-    let mut added: Vec<_> = config.nodes[old.nodes.len()..].iter().map(start).collect::<Result<_, _>>()?;
+    let start = |member: &Member| ExtraNode::start(member.id, launch, &path).map_err(&io_error);
+    let mut added: Vec<_> =
+        config.nodes[old_config.nodes.len()..].iter().map(start).collect::<Result<_, _>>()?;
     let mut failures = Vec::new();
     for node in &mut added {
         failures.extend(node.failure_message().await);
     }
     drop(added);
     if failures.is_empty() {
-        fs::remove_dir_all(&folder).map_err(&failed)?;
+        fs::remove_dir_all(&folder).map_err(&io_error)?;
     }
     Ok(Some((count, failures)))
 }
@@ -113,13 +123,14 @@ impl ExtraNode {
         Ok(ExtraNode { id, child: command.spawn()?, log })
     }
 
-    /// The node must be refused for its first members, or must say that it waits. Any other bad config has the same exit code.
+    /// Returns `None` if the node says that it waits, or exits because its initial members differ from the cluster's.
+    /// The reason for an exit is read from the log, because any other bad config has the same exit code.
     async fn failure_message(&mut self) -> Option<String> {
         let began = Instant::now();
         let what = loop {
-            let end = self.child.try_wait();
+            let exit_status = self.child.try_wait();
             let log = fs::read_to_string(&self.log).unwrap_or_default();
-            match end.ok().flatten() {
+            match exit_status.ok().flatten() {
                 None if log.contains(AWAITS_ADDITION) => return None,
                 _ if log.contains(LISTENS_ON) => break "takes part".to_owned(),
                 Some(status) if status.code() == Some(EXIT_REFUSED) && log.contains(MEMBERS_DIFFER) => {

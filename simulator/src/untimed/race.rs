@@ -1,7 +1,7 @@
-//! Races: short runs in which rivals take turns to complete one round trip with the same voters.
+//! Generates races: short untimed runs in which competing coordinators take turns to complete one round trip with the same voters.
 //!
-//! Two majorities overlap, and a quorum protocol is safe only if the nodes in the overlap remember what they told each side. A walk rarely
-//! tests that memory in a protocol of several phases: one coordinator soon finishes or hears of the other, which ends the conflict.
+//! Two majorities overlap, and a quorum protocol is safe only if the nodes in the overlap remember what they told each side. A random order
+//! of actions rarely tests that in a protocol of several phases: one coordinator soon finishes or hears of the other, ending the conflict.
 //!
 //! So a race divides the cluster. The *voters* are one node short of a majority, and all other nodes are *rivals*. Each rival has a quorum
 //! with the voters, and hardly hears the other rivals. Its next phase waits for its next turn, and the voters may restart in between.
@@ -19,9 +19,10 @@ pub fn with_race<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
 ) -> Vec<Action<N>> {
-    let mut recorder = ActionRecorder::new(cluster, options, repeats, None);
+    let lost_disks = None;
+    let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
     run(&mut recorder, seed);
     recorder.into_actions()
 }
@@ -90,7 +91,7 @@ impl Race<'_> {
         if !requests.is_empty() && self.draws.chance(0.9) {
             return requests;
         }
-        // Calls are rare, because a timer returns to the contested work and a call adds other work.
+        // Calls are rare, because a timer retries the contested decision, whereas a call starts another one.
         match self.draws.pick(&self.cluster.timers(rival)) {
             Some(timer) if self.draws.chance(0.9) => self.cluster.fire(rival, &|it| it == *timer),
             _ => {
@@ -122,7 +123,7 @@ impl Race<'_> {
         self.held.extract_if(first_new.., |it| it.to == Place::Node(rival)).collect()
     }
 
-    /// Restarts the voters one after the other, so that at most one is down.
+    /// Restarts the voters one after the other, so that at most one is down. A spared node is one that must never crash.
     fn restart_voters(&mut self) {
         for voter in self.voters.clone() {
             if !self.cluster.is_spared(voter) {

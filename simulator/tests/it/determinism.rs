@@ -16,10 +16,10 @@ fn the_same_seed_twice_gives_the_same_steps_and_the_same_outcome() {
             let outcome = run(short_config(seed).swarm(&Fault::DEFAULT), &mut recording);
             (recording.into_steps(), outcome)
         };
-        let first = run();
-        let again = run();
-        assert_eq!(first.0, again.0, "seed {seed}");
-        assert_eq!(first.1, again.1, "seed {seed}");
+        let (steps, outcome) = run();
+        let (steps_again, outcome_again) = run();
+        assert_eq!(steps, steps_again, "seed {seed}");
+        assert_eq!(outcome, outcome_again, "seed {seed}");
     }
 }
 
@@ -53,7 +53,7 @@ fn one_event_at_a_time_is_the_same_run() {
 
 /// The two queues share no code, so that a mistake in one of them changes a run.
 #[test]
-fn it_makes_no_difference_what_the_events_wait_in() {
+fn both_event_queues_give_the_same_run() {
     for seed in 0..60 {
         let config = short_config(seed).swarm(&Fault::DEFAULT);
         let outcomes = QueueKind::ALL.map(|kind| simulation(config.clone(), ()).on(kind).run());
@@ -61,7 +61,7 @@ fn it_makes_no_difference_what_the_events_wait_in() {
     }
 }
 
-/// Each alarm must find its event in the new queue.
+/// Timers that were set before the move must still work in the new queue.
 #[test]
 fn the_events_may_move_to_another_queue_in_the_middle() {
     for seed in 0..20 {

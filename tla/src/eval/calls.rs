@@ -63,6 +63,7 @@ enum Body {
 pub(crate) struct RecursiveCall {
     operator: Weak<OnceCell<CompiledOperator>>,
     arguments: Vec<Code>,
+    /// Whether the call stands outside the operator's own body.
     is_outermost: bool,
     /// Arguments are passed as values, so an `ENABLED` in the body could not rebind their primes.
     may_rebind_argument: bool,
@@ -170,9 +171,9 @@ impl RecursiveCall {
         let value = self.enter(m, |operator, m| match &operator.body {
             Body::Value(code) => code.run(m),
             Body::Function(code, memo) if self.is_outermost => {
-                let outer = memo.take();
+                let outer_memo = memo.take();
                 let result = m.with_memory_scope(|m| code.run(m));
-                memo.replace(outer);
+                memo.replace(outer_memo);
                 result
             }
             Body::Function(code, memo) => {
@@ -226,6 +227,7 @@ impl RecursiveCall {
         if m.depth >= MAX_CALL_DEPTH {
             return fail(operator.at.unsupported(format!("a recursion more than {MAX_CALL_DEPTH} deep")));
         }
+        // The call counts towards the limit on the evaluator's work.
         m.meter.spend(2 + self.arguments.len())?;
         let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
         let mut values = Vec::with_capacity(parameters.len());
@@ -239,16 +241,17 @@ impl RecursiveCall {
                 }
             });
         }
-        // The caller may be the same operator, and have a mistake of its own in one of these slots.
-        let outer = (!argument_errors.is_empty()).then(|| m.deferred.clone());
+        // `m.deferred` keeps an argument's error until its parameter is read. The caller may be the same operator, with errors in the
+        // same slots, so those are restored afterwards.
+        let caller_errors = (!argument_errors.is_empty()).then(|| m.deferred.clone());
         m.deferred.extend(argument_errors);
         m.slots[parameters.clone()].swap_with_slice(&mut values);
         m.depth += 1;
         let result = body(operator, m);
         m.depth -= 1;
         m.slots[parameters].swap_with_slice(&mut values);
-        if let Some(outer) = outer {
-            m.deferred = outer;
+        if let Some(caller_errors) = caller_errors {
+            m.deferred = caller_errors;
         }
         result
     }
@@ -263,11 +266,11 @@ impl Machine {
         body: impl FnOnce(&mut Self) -> T,
     ) -> T {
         let is_in_use = self.slots[slots.clone()].iter().any(Option::is_some);
-        let outer =
+        let saved_slots =
             is_in_use.then(|| self.slots[slots.clone()].iter_mut().map(Option::take).collect::<Vec<_>>());
         let result = body(self);
-        match outer {
-            Some(mut outer) => self.slots[slots].swap_with_slice(&mut outer),
+        match saved_slots {
+            Some(mut saved_slots) => self.slots[slots].swap_with_slice(&mut saved_slots),
             None => self.slots[slots].fill(None),
         }
         result

@@ -1,4 +1,4 @@
-//! Streams the JSON objects of a log, each with the line in which it begins.
+//! Streams the JSON objects of a program's log for validation against a spec, each with the number of the line in which it begins.
 //!
 //! An object may span lines, and the log may be one array. The text is UTF-8 or UTF-16, with any line endings.
 use std::io::{self, BufReader, Cursor, Read};
@@ -16,7 +16,8 @@ pub(super) type Object = Map<String, Json>;
 pub(super) struct Objects<'a> {
     /// The log in UTF-8.
     bytes: Bytes<'a>,
-    last: u8,
+    /// The reader remembers this byte so that CR LF counts as one line break.
+    previous_byte: u8,
     line: u64,
     is_in_array: bool,
 }
@@ -26,6 +27,7 @@ impl<'a> Objects<'a> {
         let mut head = Vec::new();
         log.by_ref().take(2).read_to_end(&mut head)?;
         let bytes: Bytes<'a> = Box::new(BufReader::new(Cursor::new(head.clone()).chain(log)).bytes());
+        // UTF-16 begins with a byte order mark, or with an ASCII character whose other byte is zero.
         let bytes = match head[..] {
             [0xff, 0xfe] | [1..=0x7f, 0] => from_utf16(bytes, u16::from_le_bytes),
             [0xfe, 0xff] | [0, 1..=0x7f] => from_utf16(bytes, u16::from_be_bytes),
@@ -34,12 +36,12 @@ impl<'a> Objects<'a> {
             }
             _ => bytes,
         };
-        Ok(Objects { bytes, last: 0, line: 1, is_in_array: false })
+        Ok(Objects { bytes, previous_byte: 0, line: 1, is_in_array: false })
     }
 
     pub(super) fn next(&mut self) -> Result<Option<(u64, Object)>, LogError> {
         loop {
-            match self.byte()? {
+            match self.next_byte()? {
                 None if self.is_in_array => {
                     return Err(bad_line(self.line, "the array is cut off; end it with `]`"));
                 }
@@ -47,7 +49,7 @@ impl<'a> Objects<'a> {
                 Some(b'{') => return self.object().map(Some),
                 Some(b' ' | b'\t' | b'\r' | b'\n' | b',') => {}
                 // Logs that were joined have a byte order mark at the head of each part.
-                Some(0xef) if [self.byte()?, self.byte()?] == [Some(0xbb), Some(0xbf)] => {}
+                Some(0xef) if [self.next_byte()?, self.next_byte()?] == [Some(0xbb), Some(0xbf)] => {}
                 Some(b'[') if !self.is_in_array => self.is_in_array = true,
                 Some(b']') if self.is_in_array => self.is_in_array = false,
                 Some(_) => {
@@ -87,20 +89,21 @@ impl<'a> Objects<'a> {
         }
     }
 
-    fn byte(&mut self) -> io::Result<Option<u8>> {
+    fn next_byte(&mut self) -> io::Result<Option<u8>> {
         let byte = self.bytes.next().transpose()?;
         if let Some(byte) = byte {
-            self.line += u64::from(byte == b'\r' || byte == b'\n' && self.last != b'\r');
-            self.last = byte;
+            self.line += u64::from(byte == b'\r' || byte == b'\n' && self.previous_byte != b'\r');
+            self.previous_byte = byte;
         }
         Ok(byte)
     }
 }
 
+/// The JSON parser reads through this, one byte at a time, so that the line count stays right.
 impl Read for Objects<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let Some(first) = buffer.first_mut() else { return Ok(0) };
-        let Some(byte) = self.byte()? else { return Ok(0) };
+        let Some(byte) = self.next_byte()? else { return Ok(0) };
         *first = byte;
         Ok(1)
     }
@@ -110,11 +113,11 @@ fn bad_line(line: u64, why: impl Into<String>) -> LogError {
     LogError::BadLine { line, why: why.into() }
 }
 
-/// Converts UTF-16 to UTF-8. JSON has other letters than ASCII only in strings, so a surrogate becomes an escape, which the parser checks.
-fn from_utf16(mut bytes: Bytes<'_>, unit: fn([u8; 2]) -> u16) -> Bytes<'_> {
+/// Converts UTF-16 to UTF-8. JSON has non-ASCII characters only in strings, so a surrogate becomes an escape, which the parser checks.
+fn from_utf16(mut bytes: Bytes<'_>, decode_unit: fn([u8; 2]) -> u16) -> Bytes<'_> {
     let units = std::iter::from_fn(move || {
         let first = bytes.next()?;
-        Some(first.and_then(|first| Ok(unit([first, bytes.next().unwrap_or(Ok(0))?]))))
+        Some(first.and_then(|first| Ok(decode_unit([first, bytes.next().unwrap_or(Ok(0))?]))))
     });
     Box::new(units.flat_map(|unit| match unit {
         Ok(unit) => {

@@ -9,19 +9,22 @@ use crate::expr::{Expr, Name, Quote};
 
 /// The `x \in S` of a quantifier.
 pub(crate) struct Bound {
+    /// The membership test `x \in S`.
     pub(crate) test: Expr,
     /// The source text of `S`.
     pub(crate) quote: Option<Quote>,
+    /// Whether `S` is the same in every state.
     pub(crate) is_constant: bool,
 }
 
 impl<'a> Lowering<'a> {
-    /// Translates the set of a bound name, and returns the inferred type of its elements.
+    /// Lowers `node`, the `S` of `name \in S`. Returns its expression and the inferred type of its elements.
     pub(super) fn bounding_set(&mut self, name: &Name, node: &'a Node, cx: Context) -> Lowered {
+        // A bound is recorded only when a log is validated, and only in the parts of `Init` and `Next` that generate states.
         if !self.purpose.is_log() || cx.role == Role::Value {
             return self.lower_set(node, cx);
         }
-        // `self.level` is the highest TLA+ level met so far. It is reset here to find the level of `S` alone.
+        // `self.level` is the highest TLA+ level (constant, state, …) met so far. It is reset here to find the level of `S` alone.
         let outer_level = std::mem::take(&mut self.level);
         let (set, element_type) = self.lower_set(node, cx)?;
         let is_constant = self.level == Level::Constant;

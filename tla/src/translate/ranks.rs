@@ -87,6 +87,7 @@ struct ModuleWords<'a> {
 }
 
 impl Ranks {
+    /// Ranks the words of the cfg, of the module `root` and of its imports by their first occurrence.
     pub(super) fn of(modules: &Modules, root: &str, cfg_words: &[String]) -> Ranks {
         let standard = STANDARD.into_iter().map(|StandardModule { name, extended, instantiated, names }| {
             let [extended, instantiated] = [extended, instantiated].map(|it| it.split_whitespace().collect());
@@ -101,26 +102,27 @@ impl Ranks {
             )
         });
         // Synod's own text of `Bags` is not the one that TLC reads.
-        let own =
+        let parsed =
             modules.values().filter(|it| *it.at.file != *"Bags").map(|it| (&*it.name, ModuleWords::of(it)));
-        let all = standard.chain(own).collect();
+        let by_module = standard.chain(parsed).collect();
         let mut analysed = Vec::new();
-        analysis_order(&all, root, &mut analysed);
+        analysis_order(&by_module, root, &mut analysed);
         let built_in = RESERVED.split(' ').chain(BUILT_IN.split(' ')).map(Word::uncertain);
-        let names =
-            reading_order(&all, root).into_iter().flat_map(|module| all[module].names.iter().copied());
-        let strings = analysed.into_iter().flat_map(|module| all[module].strings.iter().copied());
-        let up_to_root = built_in.clone().count() + cfg_words.len() + all[root].names.len();
+        let names = reading_order(&by_module, root)
+            .into_iter()
+            .flat_map(|module| by_module[module].names.iter().copied());
+        let strings = analysed.into_iter().flat_map(|module| by_module[module].strings.iter().copied());
+        let words_through_root = built_in.clone().count() + cfg_words.len() + by_module[root].names.len();
         let words =
             built_in.chain(cfg_words.iter().map(|word| Word::certain(word))).chain(names).chain(strings);
-        // A skipped definition may instantiate a module, which TLC reads at some point after the root.
+        // A definition that Synod's parser has skipped may instantiate a module, which TLC reads at some point after the root.
         let has_skipped_instance = modules.values().any(|module| {
-            let written =
+            let instance_keywords =
                 module.tokens.iter().filter(|it| it.kind == TokenKind::Sign && it.text == "INSTANCE").count();
-            written
+            instance_keywords
                 > module.units.iter().filter(|unit| matches!(unit.what, UnitKind::Instance { .. })).count()
         });
-        let ranked_words = if has_skipped_instance { up_to_root } else { usize::MAX };
+        let ranked_words = if has_skipped_instance { words_through_root } else { usize::MAX };
         let mut ranks = HashMap::new();
         for (rank, Word { text: word, is_certain }) in words.enumerate().take(ranked_words) {
             if !ranks.contains_key(word) {
@@ -175,21 +177,21 @@ impl<'a> ModuleWords<'a> {
     }
 }
 
-fn strings_of_unit<'a>(unit: &'a UnitKind, all: &mut Vec<(&'a str, usize)>) {
+fn strings_of_unit<'a>(unit: &'a UnitKind, strings: &mut Vec<(&'a str, usize)>) {
     match unit {
-        UnitKind::Definition(it) => strings_of(&it.body, all),
-        UnitKind::Assumption(node) | UnitKind::Theorem(node) => strings_of(node, all),
-        UnitKind::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, all)),
+        UnitKind::Definition(it) => strings_of(&it.body, strings),
+        UnitKind::Assumption(node) | UnitKind::Theorem(node) => strings_of(node, strings),
+        UnitKind::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, strings)),
         _ => {}
     }
 }
 
 /// Adds the strings of a formula with their lines. Their order is that of the text, except that `S` comes first in `{e : x \in S}`.
-fn strings_of<'a>(node: &'a Node, all: &mut Vec<(&'a str, usize)>) {
+fn strings_of<'a>(node: &'a Node, strings: &mut Vec<(&'a str, usize)>) {
     let mut parts = node.parts();
     match &node.form {
-        Form::Text(text) => all.push((text, node.at.line)),
-        Form::Let(units, _) => units.iter().for_each(|unit| strings_of_unit(&unit.what, all)),
+        Form::Text(text) => strings.push((text, node.at.line)),
+        Form::Let(units, _) => units.iter().for_each(|unit| strings_of_unit(&unit.what, strings)),
         Form::Builtin("WF_" | "SF_", _) => parts.reverse(),
         Form::Except(_, updates) => {
             parts.truncate(1);
@@ -197,11 +199,12 @@ fn strings_of<'a>(node: &'a Node, all: &mut Vec<(&'a str, usize)>) {
         }
         _ => {}
     }
-    parts.into_iter().for_each(|part| strings_of(part, all));
+    parts.into_iter().for_each(|part| strings_of(part, strings));
 }
 
-/// SANY searches the modules that it has read depth first for one that is missing. It reads an instance only when no `EXTENDS` is open.
-fn reading_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec<&'a str> {
+/// Returns the modules in the order in which SANY parses them.
+/// SANY searches the modules that it has read depth first for one that is missing. It reads an instance only after all extended modules.
+fn reading_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec<&'a str> {
     let mut read = vec![root];
     loop {
         let mut visited = Vec::new();
@@ -209,11 +212,11 @@ fn reading_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec
         while let Some(name) = stack.pop() {
             if read.contains(&name) && !visited.contains(&name) {
                 visited.push(name);
-                stack.extend(all[name].imports().into_iter().rev());
+                stack.extend(by_module[name].imports().into_iter().rev());
             }
         }
-        let extended = visited.iter().flat_map(|name| &all[name].extended);
-        let instantiated = visited.iter().flat_map(|name| &all[name].instantiated);
+        let extended = visited.iter().flat_map(|name| &by_module[name].extended);
+        let instantiated = visited.iter().flat_map(|name| &by_module[name].instantiated);
         match extended.chain(instantiated).find(|name| !read.contains(name)) {
             Some(next) => read.push(next),
             None => return read,
@@ -222,9 +225,9 @@ fn reading_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, root: &'a str) -> Vec
 }
 
 /// Appends the modules to `done` in the order of their analysis: each after those that it imports.
-fn analysis_order<'a>(all: &HashMap<&str, ModuleWords<'a>>, module: &'a str, done: &mut Vec<&'a str>) {
+fn analysis_order<'a>(by_module: &HashMap<&str, ModuleWords<'a>>, module: &'a str, done: &mut Vec<&'a str>) {
     if !done.contains(&module) {
-        all[module].imports().into_iter().for_each(|other| analysis_order(all, other, done));
+        by_module[module].imports().into_iter().for_each(|other| analysis_order(by_module, other, done));
         done.push(module);
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A call is a client's
 //! transaction.
+//!
+//! `Corruptions` damages a trace in three ways. It drops an action, or moves the receipt of a message before its sending, given pairs of
+//! message type and sending action. Or a `custom` function corrupts an event from the index `start` on, and returns `None` if none fits.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -139,6 +142,7 @@ fn opposite_decision(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     event["commits"] = json!(commits);
     let state = if commits { "committed" } else { "aborted" };
     // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the trace.
+    // `rm` is a participant's state, and `told` is the decision that the coordinator has recorded.
     for field in ["rm", "told"] {
         if event["post"][field].is_string() {
             event["post"][field] = json!(state);

@@ -9,24 +9,28 @@ use crate::{
 };
 
 impl Counterexample {
+    /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed settings.
     fn mixed_config(&self) -> Option<&Config> {
         let Schedule::Timed(config) = &self.course else { return None };
         config.is_mixed().then_some(config)
     }
 
-    /// Says which node had which values.
+    /// Returns the lines of a report that say which settings change, and when each node gets the new values.
     pub(super) fn mixed_settings(&self) -> Vec<String> {
         let Some(config) = self.mixed_config() else { return Vec::new() };
-        let mut node = self.node.clone();
+        let mut old_settings = self.node.clone();
         let mut lines = Vec::new();
         for (setting, new) in config.new_values() {
-            let old = field(&mut node, setting).map(|old| format_value(old)).unwrap_or_default();
+            let old = field(&mut old_settings, setting).map(|old| format_value(old)).unwrap_or_default();
             lines.push(format!("    · node.{setting} changes from {old} to {new}"));
         }
         let old_or_new = |is_new: bool| if is_new { "new" } else { "old" };
         for id in (1..=config.nodes).map(NodeId) {
-            let mut line =
-                format!("    · {id} starts with the {} values", old_or_new(config.has_new_values(id, 0)));
+            let restarts = 0;
+            let mut line = format!(
+                "    · {id} starts with the {} values",
+                old_or_new(config.has_new_values(id, restarts))
+            );
             // `mixed_boots` says for each boot of the node whether it has the new values.
             for (boots, restart) in config.mixed_boots(id).windows(2).zip(1..) {
                 if boots[0] != boots[1] {
@@ -50,29 +54,30 @@ impl Counterexample {
     }
 }
 
-/// Lists the configurations that have fewer new values, or fewer boots with them.
+/// Lists the shrinker's candidates: the configurations that have fewer new values, or fewer boots with them.
 pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
     if !config.is_mixed() {
         return Vec::new();
     }
     let mut candidates = Vec::new();
-    let mut with = |edit: &dyn Fn(&mut Config)| {
+    let mut add_candidate = |edit: &dyn Fn(&mut Config)| {
         let mut candidate = config.clone();
         edit(&mut candidate);
         candidates.push(candidate);
     };
-    with(&clear_mixing);
+    add_candidate(&clear_mixing);
+    // Each of these candidates leaves one setting at its old value.
     for (setting, _) in config.new_values() {
-        with(&|it| it.set_new_value(setting, None));
+        add_candidate(&|it| it.set_new_value(setting, None));
     }
     for id in (1..=config.nodes).map(NodeId) {
         let boots = config.mixed_boots(id);
         for length in 0..boots.len() {
-            with(&|it| it.set_mixed_boots(id, &boots[..length]));
+            add_candidate(&|it| it.set_mixed_boots(id, &boots[..length]));
         }
         // A node that starts with its later values may not need its restart.
         for skipped in 1..boots.len() {
-            with(&|it| it.set_mixed_boots(id, &boots[skipped..]));
+            add_candidate(&|it| it.set_mixed_boots(id, &boots[skipped..]));
         }
     }
     candidates

@@ -1,4 +1,7 @@
-//! Describes a counterexample in which a replaced disk boots again. The actions give that process the id after the last node's.
+//! Adds lines to the report of a counterexample in which a node's disk is replaced, and the old disk later boots as a second process.
+//!
+//! The actions give that process the id after the last node's. In a cluster of three, a `Wipe` of n2 and then a `Boot` of n4 mean that
+//! the old disk of n2 has booted.
 use serde::Deserialize;
 use synod_protocol::NodeId;
 
@@ -13,12 +16,12 @@ impl Counterexample {
             Wipe { node: NodeId },
             Boot { node: NodeId },
         }
-        let mut replaced = None;
+        let mut last_wiped = None;
         for line in self.actions() {
             match serde_json::from_str(&line.json) {
-                Ok(Action::Wipe { node }) => replaced = Some(node),
-                Ok(Action::Boot { node }) if node.0 == self.nodes + 1 && replaced.is_some() => {
-                    return replaced;
+                Ok(Action::Wipe { node }) => last_wiped = Some(node),
+                Ok(Action::Boot { node }) if node.0 == self.nodes + 1 && last_wiped.is_some() => {
+                    return last_wiped;
                 }
                 _ => {}
             }
@@ -26,6 +29,7 @@ impl Counterexample {
         None
     }
 
+    /// Returns the line that describes this fault, if the run has it.
     pub(super) fn old_disk_cause(&self) -> Option<String> {
         let (id, extra_id) = (self.old_disk_of()?, NodeId(self.nodes + 1));
         Some(format!(

@@ -1,19 +1,21 @@
-//! The default label of a message in diagrams.
+//! Builds the default label of a message in diagrams, for `Simulated::label`. The label begins with the kind of the message.
 
-/// Makes the text of a message begin with its kind. A message inside an envelope comes first: `Prepare(op=1) in Msg(view=2)`.
+/// Makes the text of a message begin with its kind. If a wrapper, or envelope, encloses the value of that kind, the value is moved out:
+/// `Msg(view=2, body=Prepare(op=1))` becomes `Prepare(op=1) in Msg(view=2)`.
 pub(super) fn kind_first(text: String, kind: &str) -> String {
-    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-    if letters(&text).starts_with(&letters(kind)) {
+    let normalized = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    if normalized(&text).starts_with(&normalized(kind)) {
         return text;
     }
     inner_message_first(&text, kind).unwrap_or_else(|| format!("{kind}: {text}"))
 }
 
+/// Rewrites the text as `INNER in ENVELOPE`. Returns `None` if no nested value is named `kind`.
 fn inner_message_first(text: &str, kind: &str) -> Option<String> {
-    let is_word = |at: &usize| {
+    let is_whole_name = |at: &usize| {
         text[..*at].ends_with(['=', '(', ' ']) && text[at + kind.len()..].starts_with(['(', ',', ')'])
     };
-    let start = text.match_indices(kind).map(|(at, _)| at).find(is_word)?;
+    let start = text.match_indices(kind).map(|(at, _)| at).find(is_whole_name)?;
     let (before, rest) = text.split_at(start);
     let (inner, after) = rest.split_at(value_length(rest)?);
     // The envelope loses the name of the field too, and one of the commas around it.

@@ -15,6 +15,7 @@ pub(crate) struct Mixing {
     /// Returns which settings the algorithm declares as fixed, and which as free to change at a restart.
     pub(crate) declared: fn() -> Settings,
     pub(crate) has_leader: bool,
+    /// The names of the free settings that may change only while all nodes are stopped, separated by spaces.
     same_on_all_nodes: &'static str,
     /// Checks that settings can be read as the algorithm's own type.
     read: fn(&Json) -> Result<(), String>,
@@ -30,20 +31,20 @@ impl Mixing {
             declared: || A::deployment().settings,
             has_leader: A::HAS_LEADER,
             same_on_all_nodes: A::SAME_ON_ALL_NODES,
-            read: |node| read::<A>(node).map(drop),
+            read: |settings| parse_settings::<A>(settings).map(drop),
             has_same_model: has_same_model::<A>,
-            adapted_to_faults: |config, node| {
-                to_json(&adapted_to_faults::<A>(config, read::<A>(node).ok()?)).ok()
+            adapted_to_faults: |config, settings| {
+                to_json(&adapted_to_faults::<A>(config, parse_settings::<A>(settings).ok()?)).ok()
             },
         }
     }
 
-    /// Returns whether nodes may differ in this setting, and in all of its parts.
+    /// Returns whether nodes may differ in this setting, and in all of its parts: `link.window` is a part of `link`.
     pub(crate) fn may_differ(&self, setting: &str) -> bool {
         let declared = (self.declared)();
-        let mut shared = declared.fixed().chain(self.same_on_all_nodes.split_whitespace());
+        let mut must_be_equal = declared.fixed().chain(self.same_on_all_nodes.split_whitespace());
         declared.may_change(setting) == Some(true)
-            && !shared.any(|name| is_within(name, setting) || is_within(setting, name))
+            && !must_be_equal.any(|name| is_within(name, setting) || is_within(setting, name))
     }
 
     /// Returns the new settings of a run, or `None` if it changes no value.
@@ -80,16 +81,18 @@ pub(crate) fn new_config<A: Simulated>(
         return Ok(None);
     }
     let old = to_json(old).map_err(|error| error.to_string())?;
-    Mixing::of::<A>().new_settings(config, &old)?.as_ref().map(read::<A>).transpose()
+    Mixing::of::<A>().new_settings(config, &old)?.as_ref().map(parse_settings::<A>).transpose()
 }
 
-fn read<A: Simulated>(node: &Json) -> Result<ConfigOf<A>, String> {
-    from_json(node).map_err(|error| error.to_string())
+fn parse_settings<A: Simulated>(settings: &Json) -> Result<ConfigOf<A>, String> {
+    from_json(settings).map_err(|error| error.to_string())
 }
 
+/// Validates the new settings. Returns whether both settings promise the same properties, need the same nodes for progress, and make
+/// the same assumptions about crashes, clocks and connections.
 fn has_same_model<A: Simulated>(old: &Json, new: &Json, nodes: u32) -> Result<bool, String> {
-    let old = &read::<A>(old)?;
-    let new = &read::<A>(new)?;
+    let old = &parse_settings::<A>(old)?;
+    let new = &parse_settings::<A>(new)?;
     A::validate(new, nodes)?;
     Ok(A::properties(old) == A::properties(new)
         && A::needed(old) == A::needed(new)

@@ -1,4 +1,4 @@
-//! `kafka`: clients append to logs, poll them from an offset, and commit what they have read.
+//! Maelstrom's `kafka` workload: clients append to logs, poll them from an offset, and commit what they have read.
 //!
 //! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain is to poll logs to their ends
 //! after all faults are healed. The engine calls `follow_up` after each reply, and `retry` periodically after the final polls.
@@ -34,6 +34,7 @@ impl Workload for Kafka {
             let choice = random.below(8);
             let mut chosen_keys = Vec::new();
             if choice < 4 {
+                // The messages of each log are 1, 2, 3, …
                 let (key, message) = keys.draw_and_count(random);
                 return json!({"type": "send", "key": key.to_string(), "msg": message});
             }
@@ -58,9 +59,9 @@ impl Workload for Kafka {
     /// The clients share out all logs, and read them from the start to the highest acknowledged offset, or further.
     fn final_read(&self, client: usize, clients: usize, calls: &[Call]) -> Option<Value> {
         let mut seen = HashSet::new();
-        let all =
+        let all_keys =
             calls.iter().filter_map(|call| call.request["key"].as_str()).filter(|key| seen.insert(*key));
-        let keys: Vec<&str> = all.skip(client).step_by(clients).collect();
+        let keys: Vec<&str> = all_keys.skip(client).step_by(clients).collect();
         let mut ends: HashMap<&str, Option<i64>> = keys.iter().map(|key| (*key, None)).collect();
         for send in calls.iter().filter(|call| call.is_ok("send")) {
             if let Some(end) = send.request["key"].as_str().and_then(|key| ends.get_mut(key)) {
@@ -92,14 +93,15 @@ struct Consumer {
     offsets: Map<String, Value>,
     /// The logs that the final polls have yet to read, and how many more polls may be spent on that.
     draining: Option<(Vec<String>, usize)>,
-    /// The highest acknowledged offset of each log in which the final polls have not come that far.
-    ends: Map<String, Value>,
+    /// The highest acknowledged offset of each log, kept until a final poll has read that offset.
+    unread_ends: Map<String, Value>,
     /// How many immediate retries are left for the current batch of logs.
     retries_left: usize,
     retries_per_batch: usize,
 }
 
 impl Consumer {
+    /// Makes these logs the ones that the client polls.
     /// As Maelstrom's client does, this one keeps its own offsets, and reads other logs from 0 whatever is committed.
     fn assign(&mut self, keys: &[String]) {
         self.offsets.retain(|key, _| keys.contains(key));
@@ -120,6 +122,7 @@ impl Consumer {
         self.drain_next()
     }
 
+    /// Returns the first poll of the next batch of logs, or `None` if no log is left.
     fn drain_next(&mut self) -> Option<Value> {
         let (unread_keys, _) = self.draining.as_mut().filter(|(unread_keys, _)| !unread_keys.is_empty())?;
         let keys = unread_keys.split_off(unread_keys.len().saturating_sub(LOGS_PER_POLL));
@@ -146,8 +149,8 @@ impl Session for Consumer {
                 self.poll()
             }
             Some("drain") => {
-                self.ends = operation["ends"].as_object().cloned().unwrap_or_default();
-                self.ends.retain(|_, end| !end.is_null());
+                self.unread_ends = operation["ends"].as_object().cloned().unwrap_or_default();
+                self.unread_ends.retain(|_, end| !end.is_null());
                 self.drain(keys, RETRIES).unwrap_or_else(|| self.poll())
             }
             _ => operation.clone(),
@@ -156,7 +159,8 @@ impl Session for Consumer {
 
     /// Drains the logs whose ends are still unread. It needs no immediate retries, because the engine calls it again.
     fn retry(&mut self) -> Option<Value> {
-        self.drain(self.ends.keys().cloned().collect(), 0)
+        let retries_per_batch = 0;
+        self.drain(self.unread_ends.keys().cloned().collect(), retries_per_batch)
     }
 
     /// Advances the offsets past what a poll returned. A normal poll is followed by a commit. A final poll is followed by another, until
@@ -166,24 +170,25 @@ impl Session for Consumer {
             return None;
         }
         let body = if call.is_ok("poll") { call.body() } else { Value::Null };
-        let mut read = Map::new();
+        let mut last_read_offsets = Map::new();
         for (key, next) in &mut self.offsets {
             let pairs = body["msgs"][key].as_array().into_iter().flatten();
             let last = pairs.filter_map(|pair| integer(&pair[0])).max();
             if let Some(last) = last.filter(|last| Some(*last) >= next.as_i64()) {
                 *next = last.saturating_add(1).into();
-                read.insert(key.clone(), last.into());
+                last_read_offsets.insert(key.clone(), last.into());
             }
-            if self.ends.get(key).is_some_and(|end| next.as_i64() > end.as_i64()) {
-                self.ends.remove(key);
+            if self.unread_ends.get(key).is_some_and(|end| next.as_i64() > end.as_i64()) {
+                self.unread_ends.remove(key);
             }
         }
         match &mut self.draining {
-            None => (!read.is_empty()).then(|| json!({"type": "commit_offsets", "offsets": read})),
+            None => (!last_read_offsets.is_empty())
+                .then(|| json!({"type": "commit_offsets", "offsets": last_read_offsets})),
             Some((_, polls_left)) => {
                 *polls_left = polls_left.checked_sub(1)?;
-                if read.is_empty() {
-                    let is_behind = self.offsets.iter().any(|(key, _)| self.ends.contains_key(key));
+                if last_read_offsets.is_empty() {
+                    let is_behind = self.offsets.iter().any(|(key, _)| self.unread_ends.contains_key(key));
                     if !is_behind || self.retries_left == 0 {
                         return self.drain_next();
                     }

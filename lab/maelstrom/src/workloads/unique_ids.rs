@@ -1,4 +1,4 @@
-//! `unique-ids`: no id is generated twice.
+//! Maelstrom's `unique-ids` workload: clients ask nodes to generate ids, and no id may be returned twice.
 use std::collections::HashMap;
 
 use serde::Deserialize;
@@ -27,10 +27,10 @@ impl Workload for UniqueIds {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        let mut seen = HashMap::new();
+        let mut call_by_id = HashMap::new();
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.is_ok("generate")) {
-            let id = id(call);
-            if let Some(earlier) = seen.insert(id.clone(), index) {
+            let id = id_text(call);
+            if let Some(earlier) = call_by_id.insert(id.clone(), index) {
                 findings.violate("duplicate id", &[earlier, index], &|| {
                     format!("the id {id} was generated twice")
                 });
@@ -45,18 +45,19 @@ struct Reply<'a> {
     id: &'a RawValue,
 }
 
-/// Returns the id as text. Parsing would round a number of more than 64 bits, so an id with one is taken as it was printed.
-fn id(call: &Call) -> String {
+/// Returns the id as text. Parsing would round a number of more than 64 bits to a float,
+/// so an id with one is taken from the reply's raw text.
+fn id_text(call: &Call) -> String {
     let id = call.body()["id"].take();
-    let printed = call.reply.as_deref().filter(|_| is_rounded(&id));
-    let printed = printed.and_then(|text| serde_json::from_str::<Reply<'_>>(text).ok());
-    printed.map_or_else(|| id.to_string(), |reply| reply.id.get().to_owned())
+    let raw_reply = call.reply.as_deref().filter(|_| contains_float(&id));
+    let raw_reply = raw_reply.and_then(|text| serde_json::from_str::<Reply<'_>>(text).ok());
+    raw_reply.map_or_else(|| id.to_string(), |reply| reply.id.get().to_owned())
 }
 
-fn is_rounded(value: &Value) -> bool {
+fn contains_float(value: &Value) -> bool {
     match value {
-        Value::Array(parts) => parts.iter().any(is_rounded),
-        Value::Object(parts) => parts.values().any(is_rounded),
+        Value::Array(parts) => parts.iter().any(contains_float),
+        Value::Object(parts) => parts.values().any(contains_float),
         _ => value.is_f64(),
     }
 }

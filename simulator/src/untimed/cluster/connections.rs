@@ -1,4 +1,5 @@
-//! Links like TCP in an untimed cluster ([`Node::reconnected`]). No list of actions can reorder them:
+//! Models TCP-like connections ([`Node::reconnected`]) in a cluster that executes a list of actions without times.
+//! No list can reorder the messages of a connection:
 //!
 //! - Delivering a message delivers all earlier ones of its connection first.
 //! - Dropping a message breaks its connection.
@@ -6,7 +7,8 @@
 //!   connection first, so a break needs no action of its own.
 //!
 //! A notice is the message that tells a node of a new connection to its peer. A flight is a message that has not arrived. It has no
-//! `packet` while it waits for its sender's disk records to be synced, which an early send need not do.
+//! `packet` while it waits for its sender's disk records to be synced, which an early send need not do. `flights.index.on(link)` lists a
+//! link's flights, oldest first, and a flight's `ticket` is its id.
 use synod_protocol::{Input, Loss, Message, Node, NodeId, Observer, Place, StepKind};
 
 use super::UntimedCluster;
@@ -44,8 +46,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         first.zip(self.reconnect_notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
     }
 
-    /// Returns the delivery of the oldest message of the connection, if this action would deliver that message before the one that it
-    /// names.
+    /// If the action delivers a message that has older ones ahead of it on its connection, returns the delivery of the oldest.
     pub(in crate::untimed) fn delivered_before(&self, action: &Action<N>) -> Option<Action<N>> {
         let Action::Deliver(address) = action else { return None };
         self.connection(address)?;
@@ -54,6 +55,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.flights.index.oldest((address.from, address.to)).filter(|_| is_behind).map(Action::Deliver)
     }
 
+    /// Delivers all older messages of the connection, and then the one at this address.
     #[cold]
     pub(super) fn deliver_in_order(&mut self, address: &Address) {
         let Some((from, to)) = self.connection(address) else { return };
@@ -61,7 +63,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.disconnect(from, to);
         }
         let link = (address.from, address.to);
-        for left in (0..=self.flights.index.ahead_of(address)).rev() {
+        let older_messages = self.flights.index.ahead_of(address);
+        for deliveries_left in (0..=older_messages).rev() {
             let Some(oldest) = self.flights.index.oldest(link).filter(|_| self.failure.is_none()) else {
                 return;
             };
@@ -70,9 +73,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             } else if let Some((_, Content::Input(notice))) =
                 self.flights.take(link, self.flights.index.on(link)[0].ticket)
             {
-                self.handle(to, None, &notice);
+                // No node has sent the notice, so it has no packet id.
+                let packet = None;
+                self.handle(to, packet, &notice);
             }
-            if left > 0 {
+            if deliveries_left > 0 {
                 self.now = self.now.after(self.action_duration);
             }
         }
@@ -82,7 +87,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     #[cold]
     pub(super) fn disconnect(&mut self, one: NodeId, other: NodeId) {
         for (from, to) in [(one, other), (other, one)] {
-            self.discard(from, to, 0);
+            self.truncate_link(from, to, 0);
             let Some(notice) = self.reconnect_notice.clone() else { return };
             let kind = notice.kind();
             let content = Content::Input(Input::Message(from, notice));
@@ -96,7 +101,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         for peer in self.peers(node) {
             self.disconnect(node, peer);
             // Remove the notice that `disconnect` has just queued for the booting node.
-            self.discard(peer, node, 0);
+            self.truncate_link(peer, node, 0);
         }
     }
 
@@ -119,7 +124,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             let messages = &self.flights.index.on((Place::Node(node), Place::Node(peer)))[notices..];
             let is_broken = self.has_pending_notice(peer, node);
             if let Some(kept) = if is_broken { Some(0) } else { messages.iter().position(is_lost) } {
-                self.discard(node, peer, notices + kept);
+                self.truncate_link(node, peer, notices + kept);
             }
         }
     }
@@ -131,7 +136,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 
     /// Loses all but the first `kept` flights of a link. A message that waits for records is dropped when it leaves.
-    fn discard(&mut self, from: NodeId, to: NodeId, kept: usize) {
+    fn truncate_link(&mut self, from: NodeId, to: NodeId, kept: usize) {
         let link = (Place::Node(from), Place::Node(to));
         while let Some(&Flight { ticket, packet, .. }) = self.flights.index.on(link).get(kept) {
             self.flights.take(link, ticket);

@@ -1,8 +1,9 @@
-//! Checks logs, in time that is nearly linear in the size of the history. Offsets may have gaps.
+//! Checks the history of Maelstrom's `kafka` workload, in nearly linear time. Offsets may have gaps.
 //!
-//! The first pass learns what stands at each offset from all sends and polls. The second one checks each poll against that.
+//! `check` first indexes the requests by log. From the replies, it then reconstructs the message at each offset. Finally it checks
+//! each poll against those logs, and looks for messages that no poll returned.
 //!
-//! The logs are those of Maelstrom's `kafka` workload. Calls are named by their index, and only a `send` has a `key`. Final polls come
+//! Calls are identified by their index in the history, and only a `send` has a `key`. Final polls come
 //! after all faults are healed. `violate` fails the test, `warn` and `warn_of_schema` do not, and `unknown` says why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
@@ -25,7 +26,7 @@ struct Log {
     /// The calls that committed an offset, with that offset.
     commits: Vec<(usize, i64)>,
     /// The last of the final polls of this log, and whether it succeeded and found no more messages.
-    last_poll: usize,
+    last_final_poll: usize,
     is_drained: bool,
 }
 
@@ -37,14 +38,15 @@ struct Sent {
 
 struct Entry {
     message: String,
-    reported_by: usize,
+    first_reporting_call: usize,
     is_polled: bool,
 }
 
 /// The part of a poll's reply that is about one log.
-struct Polled {
+struct PolledLog {
     call: usize,
     key: String,
+    /// The offset from which the client asked to read.
     from: i64,
     offsets: Vec<i64>,
 }
@@ -61,7 +63,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
             }
         } else if call.is_final {
             for key in call.request["offsets"].as_object().into_iter().flat_map(Map::keys) {
-                logs.entry(key.clone()).or_default().last_poll = index;
+                logs.entry(key.clone()).or_default().last_final_poll = index;
             }
         } else if call.kind() == "commit_offsets" {
             for (key, offset) in call.request["offsets"].as_object().into_iter().flatten() {
@@ -79,7 +81,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
             let Some(offset) = integer(&body["offset"]) else {
                 return findings.malformed(index, "an integer `offset`");
             };
-            logs.entry(key.into()).or_default().learn(
+            logs.entry(key.into()).or_default().record_message(
                 key,
                 offset,
                 &call.request["msg"],
@@ -102,17 +104,17 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
             {
                 let has_more = parts.iter().any(|(other, pairs)| other == key && !pairs.is_empty());
                 let log = logs.entry(key.clone()).or_default();
-                log.is_drained = log.last_poll == index && !has_more;
+                log.is_drained = log.last_final_poll == index && !has_more;
             }
             for (key, pairs) in parts {
                 let log = logs.entry(key.into()).or_default();
-                pairs
-                    .iter()
-                    .for_each(|(offset, message)| log.learn(key, *offset, message, index, calls, findings));
+                pairs.iter().for_each(|(offset, message)| {
+                    log.record_message(key, *offset, message, index, calls, findings)
+                });
                 let offsets: Vec<i64> = pairs.iter().map(|(offset, _)| *offset).collect();
                 // A log that the client did not ask for may begin anywhere.
                 let from = integer(&call.request["offsets"][key]).or(offsets.first().copied()).unwrap_or(0);
-                polls.push(Polled { call: index, key: key.into(), from, offsets });
+                polls.push(PolledLog { call: index, key: key.into(), from, offsets });
             }
         } else if call.kind() == "list_committed_offsets" {
             check_committed(index, &body["offsets"], &logs, calls, findings);
@@ -121,16 +123,16 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     polls.iter().for_each(|poll| check_poll(poll, &logs[&poll.key], findings));
     let entries = || logs.iter().flat_map(|(key, log)| log.entries.iter().map(move |entry| (key, entry)));
     // A message that no poll returned is lost only if its log was read to the end. Otherwise there is no verdict.
-    let mut unread = None;
+    let mut undrained_key = None;
     for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
         if logs[key].is_drained {
             let text = || format!("no poll returned offset {offset} of log {key}, not even at the end");
-            findings.violate("unseen message", &[entry.reported_by], &text);
+            findings.violate("unseen message", &[entry.first_reporting_call], &text);
         } else {
-            unread = unread.or(Some(key));
+            undrained_key = undrained_key.or(Some(key));
         }
     }
-    if let Some(key) = unread.filter(|_| calls.iter().any(|call| call.is_final)) {
+    if let Some(key) = undrained_key.filter(|_| calls.iter().any(|call| call.is_final)) {
         findings.unknown.push(format!("the final polls failed before the end of log {key}"));
     }
     if !entries().any(|(_, (_, entry))| entry.is_polled) {
@@ -174,7 +176,7 @@ fn parse_polled_logs(messages: &Value) -> Option<Vec<(&str, Pairs<'_>)>> {
 
 impl Log {
     /// Notes that a send or a poll showed a message at an offset.
-    fn learn(
+    fn record_message(
         &mut self,
         key: &str,
         offset: i64,
@@ -184,12 +186,12 @@ impl Log {
         findings: &mut Findings,
     ) {
         let message = message_text(message);
-        let new = || Entry { message: message.clone(), reported_by: call, is_polled: false };
+        let new = || Entry { message: message.clone(), first_reporting_call: call, is_polled: false };
         let entry = self.entries.entry(offset).or_insert_with(new);
         entry.is_polled |= calls[call].kind() == "poll";
         if entry.message != message {
             let text = || format!("offset {offset} of log {key} holds both {} and {message}", entry.message);
-            findings.violate("two messages at one offset", &[entry.reported_by, call], &text);
+            findings.violate("two messages at one offset", &[entry.first_reporting_call, call], &text);
         }
         let sent = self.sends.get_mut(&message).filter(|sent| calls[sent.call].began < calls[call].ended);
         let Some(Sent { call: send, first_shown }) = sent else {
@@ -209,7 +211,7 @@ impl Log {
     }
 }
 
-fn check_poll(Polled { call, key, from, offsets }: &Polled, log: &Log, findings: &mut Findings) {
+fn check_poll(PolledLog { call, key, from, offsets }: &PolledLog, log: &Log, findings: &mut Findings) {
     let mut next = *from;
     for &offset in offsets {
         if offset < next {
@@ -221,12 +223,14 @@ fn check_poll(Polled { call, key, from, offsets }: &Polled, log: &Log, findings:
             let kind = if entry.is_polled { "skipped message" } else { "lost write" };
             let text =
                 || format!("a poll of log {key} passes over offset {skipped}, which holds {}", entry.message);
-            findings.violate(kind, &[entry.reported_by, *call], &text);
+            findings.violate(kind, &[entry.first_reporting_call, *call], &text);
         }
         next = offset.saturating_add(1);
     }
 }
 
+/// Warns if a reply to `list_committed_offsets` has an offset that is too high or too low.
+///
 /// Maelstrom does not look at committed offsets. A consumer that starts from one that is too high would miss messages,
 /// and one that starts too low would process them twice.
 fn check_committed(
@@ -249,31 +253,36 @@ fn check_committed(
             findings.warn(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
         }
     }
-    let list = &calls[call];
-    for key in list.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
+    let list_call = &calls[call];
+    for key in list_call.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
-        let begun = &commits[..commits.partition_point(|(commit, _)| calls[*commit].began < list.ended)];
+        let begun = &commits[..commits.partition_point(|(commit, _)| calls[*commit].began < list_call.ended)];
         // A commit must be visible at its own node as soon as it has ended, and at the others `COMMIT_PROPAGATION_TIME` later.
-        let is_expected = |commit: &Call| {
-            commit.ended + COMMIT_PROPAGATION_TIME * u32::from(commit.node != list.node) < list.began
+        let must_be_visible = |commit: &Call| {
+            commit.ended + COMMIT_PROPAGATION_TIME * u32::from(commit.node != list_call.node)
+                < list_call.began
         };
-        let expected = begun
+        let visible_commit = begun
             .iter()
-            .rfind(|(commit, _)| calls[*commit].outcome == Outcome::Ok && is_expected(&calls[*commit]));
-        let Some(&(expected, _)) = expected else { continue };
+            .rfind(|(commit, _)| calls[*commit].outcome == Outcome::Ok && must_be_visible(&calls[*commit]));
+        let Some(&(visible_commit, _)) = visible_commit else { continue };
         // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
-        let is_later =
-            |commit: &Call| commit.outcome == Outcome::Unknown || commit.ended >= calls[expected].began;
-        let min = begun
+        let may_be_later =
+            |commit: &Call| commit.outcome == Outcome::Unknown || commit.ended >= calls[visible_commit].began;
+        let lowest_allowed = begun
             .iter()
-            .filter(|(commit, _)| is_later(&calls[*commit]))
+            .filter(|(commit, _)| may_be_later(&calls[*commit]))
             .map(|(_, offset)| *offset)
             .min()
             .unwrap_or(0);
-        if integer(&offsets[key]).unwrap_or(0) < min {
-            let text =
-                || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);
-            findings.warn(finding_kind::LOST_COMMIT, &[expected, call], &text);
+        if integer(&offsets[key]).unwrap_or(0) < lowest_allowed {
+            let text = || {
+                format!(
+                    "offset {lowest_allowed} of log {key} was committed, and the list has {}",
+                    offsets[key]
+                )
+            };
+            findings.warn(finding_kind::LOST_COMMIT, &[visible_commit, call], &text);
         }
     }
 }

@@ -1,9 +1,10 @@
-//! Signals between the processes and threads of a program.
+//! Handles the system calls by which a traced program sends signals or waits for them.
 //!
 //! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver does that: after each `kill`
 //! and each end of a process, it looks in `/proc` for a parked thread that has a signal to handle.
 //!
 //! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. Sets of signals are bit masks.
+//! A handler's `Decision` either answers the call, parks the thread, or passes the call to the kernel.
 use std::fs;
 
 use nix::{errno::Errno, libc, unistd::Pid};
@@ -29,11 +30,12 @@ const IGNORED_BY_DEFAULT: u64 =
     bit(libc::SIGCHLD) | bit(libc::SIGCONT) | bit(libc::SIGURG) | bit(libc::SIGWINCH);
 
 impl TracedProgram {
-    /// Carries out a call whose first argument is a process id, which may have come from `getpid`.
+    /// Carries out a call whose first argument is a process id. The program's `getpid` returns a virtual id that is the same in
+    /// every run, so such an id is replaced with the kernel's.
     pub(super) fn call_with_real_id(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let named = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
-        let id = named.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
-        Ok(Decision::Answer(self.execute(call, call.number, call.arguments_with(0, id))?))
+        let target = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
+        let real_pid = target.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
+        Ok(Decision::Answer(self.execute(call, call.number, call.arguments_with(0, real_pid))?))
     }
 
     pub(super) fn send_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
@@ -51,22 +53,26 @@ impl TracedProgram {
             libc::SYS_pause => (None, 0),
             libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
             _ => {
-                // This is `rt_sigtimedwait`, whose timeout is relative.
-                call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, false);
+                // This is `rt_sigtimedwait`.
+                let is_absolute = false;
+                call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, is_absolute);
                 (None, call.memory.u64(set, 0)?)
             }
         };
-        // The signal may be pending already.
+        // The signal may be pending already, and this flag makes `interrupt_one` look for it.
         self.signals_sent = true;
         Ok(Decision::Park(Wait::Signal { blocked, accepted }))
     }
 
     /// A timer signal would come in real time, so a program may only switch one off.
     pub(super) fn set_timer_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let setting = call.arguments[if call.number == libc::SYS_setitimer { 1 } else { 2 }];
+        let new_value_address = call.arguments[if call.number == libc::SYS_setitimer { 1 } else { 2 }];
         let is_set = match call.number {
             libc::SYS_alarm => call.arguments[0] as u32 != 0,
-            _ => setting != 0 && call.memory.time(setting.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0),
+            _ => {
+                new_value_address != 0
+                    && call.memory.time(new_value_address.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0)
+            }
         };
         if is_set { unsupported("a timer signal") } else { Ok(Decision::Pass) }
     }
@@ -109,11 +115,11 @@ fn has_signal(parked: &Parked) -> Option<bool> {
     };
     let status = fs::read(format!("/proc/{}/status", parked.call.thread)).ok()?;
     let status = String::from_utf8_lossy(&status);
-    let set =
+    let mask =
         |name| u64::from_str_radix(status.lines().find_map(|line| line.strip_prefix(name))?.trim(), 16).ok();
-    let pending = set("SigPnd:")? | set("ShdPnd:")?;
+    let pending = mask("SigPnd:")? | mask("ShdPnd:")?;
     // The kernel queues even ignored signals for a traced thread.
-    let ignored = set("SigIgn:")? | (IGNORED_BY_DEFAULT & !set("SigCgt:")?);
-    let blocked = blocked.or(set("SigBlk:"))?;
+    let ignored = mask("SigIgn:")? | (IGNORED_BY_DEFAULT & !mask("SigCgt:")?);
+    let blocked = blocked.or(mask("SigBlk:"))?;
     Some(pending & (accepted | !(blocked | ignored)) != 0)
 }

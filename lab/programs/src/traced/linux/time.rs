@@ -20,7 +20,7 @@ pub(super) const EPOCH: u64 = 1_700_000_000 * SECOND;
 /// The units of the second field of a `timespec` and of a `timeval`.
 pub(super) const NANOS: u64 = 1;
 pub(super) const MICROS: u64 = 1000;
-/// A reading by system call advances the clock by about the real time that its stop takes.
+/// A system call that reads the clock advances it by this much, which is about the real duration of a ptrace stop.
 const CLOCK_READ_NS: u64 = 10 * MICROS;
 
 /// Converts a time since the start of the test to a reading of the virtual clock.
@@ -56,12 +56,13 @@ impl Memory {
 }
 
 impl TracedProgram {
-    /// Gives the time to a process that is about to run. This and the next method fail only for a dead process, which needs no clock.
+    /// Copies the virtual time into a process that is about to run, at the address `memory.clock()`.
+    /// This and the next method fail only for a dead process, which needs no clock.
     pub(super) fn write_clock(&self, memory: &Memory) {
         let _ = memory.write(memory.clock(), &self.now.to_le_bytes());
     }
 
-    /// Takes the time back from a process, whose readings have advanced it.
+    /// Catches up with a process's copy of the clock, which advances each time the process reads it.
     pub(super) fn read_clock(&mut self, memory: &Memory) {
         self.now = self.now.max(memory.u64(memory.clock(), 0).unwrap_or(0));
     }
@@ -76,12 +77,13 @@ impl TracedProgram {
     pub(super) fn get_time(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         self.now = self.now.saturating_add(CLOCK_READ_NS);
         self.write_clock(&call.memory);
-        let [first, second, ..] = call.arguments;
+        let [first_argument, second_argument, ..] = call.arguments;
         let seconds = self.now / SECOND;
         match call.number {
-            libc::SYS_clock_gettime => call.memory.write_time(second, NANOS, self.now)?,
-            libc::SYS_gettimeofday => call.memory.write_time(first, MICROS, self.now)?,
-            _ if first != 0 => call.memory.write(first, &seconds.to_le_bytes())?,
+            libc::SYS_clock_gettime => call.memory.write_time(second_argument, NANOS, self.now)?,
+            libc::SYS_gettimeofday => call.memory.write_time(first_argument, MICROS, self.now)?,
+            // This is `time`, which also stores its result unless the pointer is null.
+            _ if first_argument != 0 => call.memory.write(first_argument, &seconds.to_le_bytes())?,
             _ => {}
         }
         Ok(Decision::Answer(if call.number == libc::SYS_time { seconds as i64 } else { 0 }))
@@ -94,7 +96,7 @@ impl TracedProgram {
         Ok(Decision::Park(Wait::Sleep))
     }
 
-    /// Tells a sleep that a signal interrupts how much of it is left.
+    /// Writes the remaining time of an interrupted sleep to the caller's buffer, as `nanosleep` does.
     pub(super) fn write_rest_of_sleep(&self, call: &Syscall) -> nix::Result<()> {
         let SleepArguments { is_absolute, remaining, .. } = sleep_arguments(call);
         let left = call.progress.deadline.unwrap_or(u64::MAX).saturating_sub(self.now);
@@ -105,7 +107,7 @@ impl TracedProgram {
     pub(super) fn futex(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [address, operation, value, timeout, ..] = call.arguments;
         let is_shared = |operation: u64| operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        let max = match operation as i32 & libc::FUTEX_CMD_MASK {
+        let max_woken = match operation as i32 & libc::FUTEX_CMD_MASK {
             command @ (libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
                 if call.memory.u32(address, 0)? != value as u32 {
                     return Ok(Decision::Answer(error(Errno::EAGAIN)));
@@ -119,8 +121,8 @@ impl TracedProgram {
             libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
             command => return unsupported(&format!("futex operation {command}")),
         };
-        // Up to `max` waiters wake up. `false` says that they did not time out.
-        let woken = self.wake(max, false, &|Parked { call: waiter, wait }| {
+        let timed_out = false;
+        let woken = self.wake(max_woken, timed_out, &|Parked { call: waiter, wait }| {
             // Memory that `fork` has shared is at the same address in both processes.
             let shares_memory =
                 waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);
