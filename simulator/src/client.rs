@@ -5,7 +5,8 @@
 //! on under a new id, with a session of its own, as Jepsen's clients do. With `client.keeps_id` it goes on with its next number, as a real
 //! client with a deadline does. After the faults, clients give up no call if the algorithm promises to answer each one.
 //!
-//! Each client has a slot in the list of clients, which such a successor takes over.
+//! The engine addresses a client by its slot, an index that stays the same when the client gets a new id. The requests and the history
+//! are in `cluster`. Each call has its own streams of random numbers (`Draws`), keyed by their purpose (`Site`), client and call number.
 //!
 //! A run that is being shrunk has a `deviation_log`, through which every random decision passes: a call, a pause, or the loss and delay
 //! of a packet. While it records, the log returns the drawn value. In a replay it returns the listed value, or else a fault-free default.
@@ -36,8 +37,8 @@ pub(crate) struct Clients {
     /// How many calls were begun in all phases.
     pub(crate) calls: usize,
     /// How many calls were begun and how many ended in the safety phase.
-    begun: u64,
-    ended: u64,
+    begun_in_safety: u64,
+    ended_in_safety: u64,
     /// Present if the safety phase has an open loop, in which calls arrive at a set rate, whether or not earlier ones have ended.
     arrivals: Option<Arrivals>,
     /// The slots of the clients that make the calls of a scenario.
@@ -91,8 +92,8 @@ impl Clients {
             slots: ids.clone().map(|id| Client::new(config, ClientId(id))).collect(),
             slot_of: ids.map(|id| id - 1).collect(),
             calls: 0,
-            begun: 0,
-            ended: 0,
+            begun_in_safety: 0,
+            ended_in_safety: 0,
             arrivals: extra.rate.clone().map(|rate| Arrivals::new(rate, config.seed)),
             scripted_left: scripted.len(),
             scripted,
@@ -100,7 +101,7 @@ impl Clients {
     }
 
     /// Returns the slot of the client that makes an arriving call, and the time of the next arrival.
-    fn arrive(&mut self, config: &Config, now: Time) -> Option<(u32, Time)> {
+    fn assign_open_loop_call(&mut self, config: &Config, now: Time) -> Option<(u32, Time)> {
         let arrivals = self.arrivals.as_mut()?;
         let slot = arrivals.idle.pop().unwrap_or_else(|| {
             let slot = self.slots.len() as u32;
@@ -157,6 +158,7 @@ impl Engine<'_> {
             self.set_alarm(slot, call.at);
         }
         if let Some(arrivals) = &mut self.clients.arrivals {
+            // Idle slots are popped from the end, and the lowest one should call first.
             arrivals.idle.reverse();
             self.queue.push(arrivals.next(self.now), Event::OpenLoopCall);
         }
@@ -166,10 +168,10 @@ impl Engine<'_> {
     #[inline(never)]
     pub(crate) fn make_open_loop_call(&mut self) {
         if self.phase == Phase::Safety
-            && let Some((slot, next)) = self.clients.arrive(&self.config, self.now)
+            && let Some((slot, next)) = self.clients.assign_open_loop_call(&self.config, self.now)
         {
             self.queue.push(next, Event::OpenLoopCall);
-            self.call(slot);
+            self.begin_call_if_allowed(slot);
         }
     }
 
@@ -216,8 +218,9 @@ impl Engine<'_> {
         let id = client.id;
         let number = client.number + 1;
         if self.phase != Phase::Safety {
-            let think_time =
-                deviation_log.pause(DrawId::of_pause(id, number, 0), &self.config.client.think, think_time);
+            // The think time is the first pause of a call, and back-offs are the later ones.
+            let first_pause = DrawId::of_pause(id, number, 0);
+            let think_time = deviation_log.pause(first_pause, &self.config.client.think, think_time);
             return self.set_alarm(slot, self.now.after(think_time));
         }
         let drawn = Call { client: id, number, at: self.now.after(think_time), via: client.via };
@@ -244,7 +247,7 @@ impl Engine<'_> {
             None if is_scripted && self.phase != Phase::Safety => {}
             None => {
                 self.clients.scripted_left -= usize::from(is_scripted);
-                self.call(slot);
+                self.begin_call_if_allowed(slot);
             }
             Some(open) if self.now >= open.give_up_at => self.time_out(slot),
             Some(_) => {
@@ -256,12 +259,14 @@ impl Engine<'_> {
     }
 
     /// Makes a new call, unless the safety phase has reached its limit or the liveness check has stopped the load.
-    fn call(&mut self, slot: u32) {
+    fn begin_call_if_allowed(&mut self, slot: u32) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
-            if self.clients.begun >= self.config.operations && !self.clients.scripted.contains(&slot) {
+            if self.clients.begun_in_safety >= self.config.operations
+                && !self.clients.scripted.contains(&slot)
+            {
                 return;
             }
-            self.clients.begun += 1;
+            self.clients.begun_in_safety += 1;
         }
         if !self.has_load_stopped() {
             self.begin_call(slot);
@@ -301,7 +306,8 @@ impl Engine<'_> {
         let packet = self.new_packet();
         // Overtime follows a missed deadline of the liveness phase: the load stops, and clients retry rarely.
         // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
-        let overtime_timeout = self.overtime_timeout().filter(|_| self.retries_for_ever_at(slot).is_some());
+        let never_gives_up = || self.retries_for_ever_at(slot).is_some();
+        let overtime_timeout = self.overtime_timeout().filter(|_| never_gives_up());
         let attempt_timeout = overtime_timeout.unwrap_or(self.config.client.try_for);
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
@@ -377,10 +383,11 @@ impl Engine<'_> {
         self.counts.ok += 1;
         self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
-            // The first success ends the time that the cluster is allowed for starting up.
+            // The cluster has started up, so a scenario's limits on outages and leader changes apply from now on.
             self.activate_requirements();
         }
         self.count_ended_call();
+        // The liveness phase counts this answer towards the progress that it requires.
         self.count_answer(open.called, response.took_effect);
         self.schedule_next_call(slot);
     }
@@ -439,8 +446,8 @@ impl Engine<'_> {
     /// Counts a call that has ended. The last one of the safety phase ends that phase.
     fn count_ended_call(&mut self) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
-            self.clients.ended += 1;
-            if self.clients.ended >= self.config.operations && self.clients.scripted_left == 0 {
+            self.clients.ended_in_safety += 1;
+            if self.clients.ended_in_safety >= self.config.operations && self.clients.scripted_left == 0 {
                 self.end_safety();
             }
         }

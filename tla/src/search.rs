@@ -1,4 +1,4 @@
-//! Explores the states of a translated model breadth first, on all cores and within a limit of memory.
+//! Explores the states of a TLA+ model breadth first, on all cores and within a limit of memory.
 //!
 //! States are numbered in the order of their discovery, so their table is also the queue. The search takes a batch from it in three phases:
 //!
@@ -89,6 +89,7 @@ impl SharedSearch<'_> {
 
 struct Search<'s, 'a> {
     shared: &'a SharedSearch<'a>,
+    /// The threads, each with its own evaluator. `local_worker` belongs to the calling thread.
     pool: Pool<'s, 'a>,
     /// The predecessor of each state on a shortest path. An initial state has its own number.
     parents: Vec<u32>,
@@ -138,6 +139,7 @@ impl<C: Into<Cause>> From<C> for Failure {
 }
 
 impl Search<'_, '_> {
+    /// Checks the `ASSUME`s, then safety, and then liveness.
     fn run(&mut self) -> Result<Report, Unfinished> {
         let model = self.shared.model;
         for (at, assumption) in &model.assumptions {
@@ -152,15 +154,16 @@ impl Search<'_, '_> {
             return self.report_failure(cause.into(), at);
         }
         self.explore()
-            .and_then(|()| Ok(self.finish()?))
+            .and_then(|()| Ok(self.check_liveness_and_report()?))
             .or_else(|failure| self.report_failure(failure, &model.at))
     }
 
+    /// Visits every reachable state. A `Failure` is a violation, or a `Stop` of the evaluator: an error in the spec, or a reached limit.
     fn explore(&mut self) -> Result<(), Failure> {
         let SharedSearch { model, budget, .. } = self.shared;
         // The successors of `None` are the initial states.
         let initial = self.pool.local_worker.expand(iter::once(None));
-        self.admit(vec![initial])?;
+        self.merge_and_check_batch(vec![initial])?;
         self.graph.initial = self.parents.len();
         // The TLA+ Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
         if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
@@ -168,23 +171,24 @@ impl Search<'_, '_> {
             let why = self.why_all_excluded().unwrap_or("no state satisfies the initial predicate".into());
             return Ok(invalid(format!("{why}, so no property can be checked"))?);
         }
-        let mut next = 0;
-        while next < self.parents.len() {
+        let mut first_unexpanded = 0;
+        while first_unexpanded < self.parents.len() {
             let states = self.parents.len();
-            budget.set_progress(states, Some(states - next));
+            budget.set_progress(states, Some(states - first_unexpanded));
             if states > budget.limits.states.min(MAX_STATES) {
                 return Err(Box::new(Stop::Limit(Limit::States)).into());
             }
-            let batch = next..states.min(next + (next / 4).clamp(MIN_BATCH, MAX_BATCH));
-            next = batch.end;
+            let batch = first_unexpanded
+                ..states.min(first_unexpanded + (first_unexpanded / 4).clamp(MIN_BATCH, MAX_BATCH));
+            first_unexpanded = batch.end;
             let chunks = self.pool.map(batch, |worker, chunk| worker.expand(chunk.map(Some)), has_failed);
-            self.admit(chunks)?;
+            self.merge_and_check_batch(chunks)?;
         }
         Ok(())
     }
 
     /// Adds the new states of a batch, and checks their invariants. Only the last chunk may have failed, and its states precede that failure.
-    fn admit(&mut self, mut chunks: Vec<ChunkResult>) -> Result<(), Failure> {
+    fn merge_and_check_batch(&mut self, mut chunks: Vec<ChunkResult>) -> Result<(), Failure> {
         let first = self.parents.len();
         let failure = chunks.last_mut().and_then(|it| it.failure.take());
         // The chunk in which the memory runs out depends on timing, so no state of such a batch counts.
@@ -195,7 +199,7 @@ impl Search<'_, '_> {
             Some(_) => {}
             None => self.shared.check_memory_limit()?,
         }
-        chunks.into_iter().for_each(|chunk| self.add(chunk));
+        chunks.into_iter().for_each(|chunk| self.merge_chunk(chunk));
         let has_invariants = !self.shared.model.spec.invariants.is_empty();
         let new = first..if has_invariants { self.parents.len() } else { first };
         for chunk in self.pool.map(new, Worker::check_invariants, has_failed) {
@@ -209,7 +213,7 @@ impl Search<'_, '_> {
     }
 
     /// Numbers the new states of a chunk, which is a part of a batch that one worker has expanded, and records its edges.
-    fn add(&mut self, chunk: ChunkResult) {
+    fn merge_chunk(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
         let len_if_all_new = states.len() + chunk.new.len();
         let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
@@ -226,7 +230,9 @@ impl Search<'_, '_> {
             .used_bytes
             .fetch_sub((len_if_all_new - states.len()) * self.shared.state_bytes(), Relaxed);
         for targets in chunk.edges {
-            self.shared.budget.used_bytes.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
+            // The three extra words are the stuttering edge and the entry in `starts`. A growing vector may reserve twice its length.
+            let edge_bytes = 2 * (targets.len() + 3) * size_of::<u32>();
+            self.shared.budget.used_bytes.fetch_add(edge_bytes, Relaxed);
             // Every state may stutter.
             let source = self.graph.starts.len() as u32 - 1;
             self.graph.targets.push(source);
@@ -250,10 +256,11 @@ impl Search<'_, '_> {
     }
 
     /// Checks liveness when all states are known and safe.
-    fn finish(&mut self) -> Result<Report, Cause> {
+    fn check_liveness_and_report(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
         let mut violated = Vec::new();
         let undecided_verdicts = match self.liveness(&mut violated) {
+            // A limit was reached after a violation was found. The violation stands, and the remaining properties are undecided.
             Err(Cause::InCheck(ref name, ref stop))
                 if let (Stop::Limit(limit), false) = (&**stop, violated.is_empty()) =>
             {
@@ -261,6 +268,7 @@ impl Search<'_, '_> {
                     model.spec.liveness.iter().map(|(it, _)| &**it).skip_while(|it| **it != **name);
                 not_checked(undecided, &format!("the check of liveness reached its {} limit", limit.name()))
             }
+            // The states themselves fitted into memory, so the error names the liveness check.
             Err(Cause::InCheck(_, stop) | Cause::Stopped(_, stop))
                 if matches!(*stop, Stop::Limit(Limit::Memory)) =>
             {
@@ -269,10 +277,12 @@ impl Search<'_, '_> {
             other => other.map(|()| Vec::new())?,
         };
         let mut report = match violated.first() {
-            None => self.report(Verdict::Holds, self.path(self.parents.len().checked_sub(1)).len()),
+            None => {
+                self.report(Verdict::Holds, self.shortest_path_to(self.parents.len().checked_sub(1)).len())
+            }
             Some((property, lasso)) => Report {
                 repeats_from: Some(lasso.repeats_from + 1),
-                ..self.violation(property, &lasso.states, None)
+                ..self.report_violation(property, &lasso.states, None)
             },
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
@@ -289,9 +299,11 @@ impl Search<'_, '_> {
     /// Reports a violation, or returns the error with the name of the property or action in which it arose.
     fn report_failure(&mut self, failure: Failure, at: &Location) -> Result<Report, Unfinished> {
         let model = self.shared.model;
-        let path = self.path(failure.state);
+        let path = self.shortest_path_to(failure.state);
         let (stop, name, at) = match failure.cause {
-            Cause::Violated(property) => return Ok(self.violation(&property, &path, failure.successor)),
+            Cause::Violated(property) => {
+                return Ok(self.report_violation(&property, &path, failure.successor));
+            }
             Cause::InCheck(name, stop) => {
                 (stop, Some(name.to_string()), model.places.get(&name).unwrap_or(at))
             }
@@ -301,7 +313,7 @@ impl Search<'_, '_> {
             Cause::Stopped(None, stop) => (stop, None, at),
         };
         if let Stop::Assertion(message) = *stop {
-            return Ok(self.violation(&format!("the Assert {message}"), &path, failure.successor));
+            return Ok(self.report_violation(&format!("the Assert {message}"), &path, failure.successor));
         }
         Err(match stop.into_spec_error(name.as_deref(), at) {
             Ok(spec_error) => spec_error.into(),
@@ -310,7 +322,7 @@ impl Search<'_, '_> {
     }
 
     /// Returns a shortest path from an initial state to this one.
-    fn path(&self, last: Option<usize>) -> Vec<usize> {
+    fn shortest_path_to(&self, last: Option<usize>) -> Vec<usize> {
         let parent = |state: &usize| Some(self.parents[*state] as usize).filter(|it| it != state);
         let mut path: Vec<_> = iter::successors(last, parent).collect();
         path.reverse();
@@ -325,11 +337,16 @@ impl Search<'_, '_> {
     }
 
     /// Reports a counterexample. The search keeps no actions, so each step is generated again to find its action and arguments.
-    fn violation(&mut self, property: &str, path: &[usize], last: Option<Vec<u32>>) -> Report {
+    fn report_violation(
+        &mut self,
+        property: &str,
+        path: &[usize],
+        unstored_successor: Option<Vec<u32>>,
+    ) -> Report {
         let model = self.shared.model;
         let Worker { evaluator, codec, formulas, .. } = &mut self.pool.local_worker;
         let table = self.shared.states();
-        let rows = path.iter().map(|it| table.get(*it)).chain(last.as_deref());
+        let rows = path.iter().map(|it| table.get(*it)).chain(unstored_successor.as_deref());
         let states: Vec<State> = rows.map(|row| codec.decode_row(row)).collect();
         let step = |index: usize| {
             let steps = evaluator.steps(&formulas.next, &states[index.checked_sub(1)?]).ok()?;

@@ -1,5 +1,7 @@
 //! `Load` generates the requests of simulated clients. Each algorithm builds one from its `WorkloadParams`, which users set as
-//! `load.NAME = VALUE`. This file also has the name prefixes of three other groups of settings.
+//! `load.NAME = VALUE`. A request's random parts come from `Draws`, the simulator's seeded random numbers.
+//!
+//! The simulator stores some other settings in the same map as these parameters. The prefixes below identify three groups of them.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -28,9 +30,11 @@ pub(crate) const OLD_DISK_PREFIX: &str = "old_disk.";
 /// Returns whether the algorithm's workload dictates the cluster's size, so that shrinking must not try other sizes. `draw_params` is the
 /// algorithm's generator of workload parameters, and one sample shows whether they include a size.
 pub(crate) fn chooses_size(draw_params: fn(u32, &mut Draws) -> WorkloadParams, nodes: u32) -> bool {
+    // The seed and the keys of these random numbers are arbitrary.
     let mut any_draws = Draws::new(0, simulator::Site::Swarm, 0, 0);
     let mut sample = draw_params(nodes, &mut any_draws);
-    take_size(&mut sample).is_some()
+    let cluster_size = take_size(&mut sample);
+    cluster_size.is_some()
 }
 
 /// Generates a client's `nth` request.
@@ -41,7 +45,7 @@ pub(crate) type RequestGenerator<N> =
 pub struct Load<N: Node> {
     generate: Arc<RequestGenerator<N>>,
     /// This function copies an earlier response into a new request, such as a lock's token into a write.
-    repeat: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
     /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run. If it is set, clients also
     /// follow redirects in that phase.
     #[doc(hidden)]
@@ -51,13 +55,13 @@ pub struct Load<N: Node> {
 impl<N: Node> Load<N> {
     /// Creates a workload. The `nth` call of a client must be a function of these arguments alone.
     pub fn new(generate: impl Fn(ClientId, u64, &mut Draws) -> N::Request + Send + Sync + 'static) -> Self {
-        Load { generate: Arc::new(generate), repeat: None, serves_within: None }
+        Load { generate: Arc::new(generate), reuse_response: None, serves_within: None }
     }
 
     /// Lets requests reuse earlier responses, such as a fencing token; see [`Simulated::repeats`](crate::Simulated::repeats).
     #[must_use]
-    pub fn repeating(self, repeat: Option<ReuseResponse<N>>) -> Self {
-        Load { repeat, ..self }
+    pub fn repeating(self, reuse_response: Option<ReuseResponse<N>>) -> Self {
+        Load { reuse_response, ..self }
     }
 
     /// Gives these clients fixed requests. The other clients keep their workload.
@@ -70,7 +74,7 @@ impl<N: Node> Load<N> {
             Some(request) => request.clone(),
             None => (self.generate)(client, nth, draws),
         };
-        Load::new(generate).repeating(self.repeat)
+        Load::new(generate).repeating(self.reuse_response)
     }
 
     pub(crate) fn generator(&self) -> &RequestGenerator<N> {
@@ -95,6 +99,7 @@ impl<N: Node> simulator::Workload<N> for Load<N> {
         (self.generate)(client, nth, draws)
     }
 
+    /// Generates a request, and may copy into it a response from the history `calls`, usually the client's own latest one.
     fn next_after(
         &mut self,
         client: ClientId,
@@ -103,8 +108,8 @@ impl<N: Node> simulator::Workload<N> for Load<N> {
         calls: &[ClientCall<N>],
     ) -> N::Request {
         let request = (self.generate)(client, nth, draws);
-        match self.repeat {
-            Some(repeat) => simulator::repeating(repeat, request, client, calls, draws),
+        match self.reuse_response {
+            Some(reuse_response) => simulator::repeating(reuse_response, request, client, calls, draws),
             None => request,
         }
     }

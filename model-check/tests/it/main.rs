@@ -7,9 +7,9 @@
 //! * `Counter` counts requests on disk, with a response (`Command::IncrementAndReply`) or without. `RollbackWatch` notices when a
 //!   restart loses two of them.
 //!
-//! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
-//! number of threads, the limits, and a progress callback that returns whether to continue. `check_paths` also passes each path to a
-//! callback.
+//! A `Scope` bounds a search: its `scripts` are each client's requests, and `cursors` is its crash model. A `Cluster` adds a `Watch` with
+//! the invariants, and optionally a check of the clients' history. A result lists the coverage goals in `sometimes`, and `did` marks
+//! those that were reached.
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
@@ -21,8 +21,8 @@ use insta::assert_snapshot;
 #[cfg(feature = "stateright")]
 use synod_model_check::Symmetry;
 use synod_model_check::{
-    ASSERTION, Action, Budget, CheckError, Checked, Cluster, CrashModel, Engine, Limits, Moment, Opening,
-    Promise, Scope, Seen, Watch,
+    ASSERTION, Action, Budget, CheckError, Checked, Cluster, Counts, CrashModel, Engine, Limits, Moment,
+    Opening, Promise, Scope, Seen, Watch,
 };
 use synod_protocol::{
     Node, NodeId, Violation,
@@ -35,25 +35,40 @@ use toys::{
 };
 
 const ONE_THREAD: usize = 1;
+const NO_DESCRIPTION: &str = "";
 
-/// `check_paths` can also return the path to a named coverage goal, which these tests do not need.
+/// `check_paths` passes each path to a callback. The path to a named coverage goal, which it can also return, is not needed here.
 const NO_GOAL: &str = "";
+
+/// A progress callback that never stops the search.
+fn keep_going(_: Counts) -> bool {
+    true
+}
 
 /// Searches without limits.
 fn check_all<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Checked<N> {
-    cluster.check(engine, ONE_THREAD, &Limits::default(), &|_| true).expect("the node can be checked")
+    cluster.check(engine, ONE_THREAD, &Limits::default(), &keep_going).expect("the node can be checked")
 }
 
 fn budget(text: &str) -> Budget {
     text.parse().expect("a budget")
 }
 
-fn voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
+fn three_voters<const PERSIST: bool, const EARLY: bool>(budget_text: &str) -> Scope<Voter<PERSIST, EARLY>> {
     let nodes = 3;
     // A voter's only setting is the size of its cluster.
     let config = nodes;
+    Scope::new("votes", NO_DESCRIPTION, nodes, config, budget(budget_text))
+}
+
+fn sender_and_receiver(name: &'static str, budget_text: &str) -> Scope<SendThenRecord> {
+    let nodes = 2;
+    Scope::new(name, NO_DESCRIPTION, nodes, (), budget(budget_text))
+}
+
+fn voters<const PERSIST: bool>(budget_text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
     let history_check = None;
-    Cluster::new(Scope::new("votes", "", nodes, config, budget(text)), history_check)
+    Cluster::new(three_voters(budget_text), history_check)
 }
 
 fn correct_voters(budget_text: &str) -> Cluster<Voter<true>, LeaderWatch> {
@@ -82,7 +97,7 @@ fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
 #[test]
 fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
     for cursors in [CrashModel::Records, CrashModel::Both] {
-        let scope = Scope { cursors, ..Scope::new("votes", "", 3, 3, budget("crashes=1,timers=2")) };
+        let scope = Scope { cursors, ..three_voters("crashes=1,timers=2") };
         let found = check_all(Cluster::<Voter<true, true>, LeaderWatch>::new(scope, None), Engine::Bfs);
         assert_eq!(violated_property(&found), ONE_LEADER);
         let actions = found.counterexample.expect("it is violated").actions;
@@ -131,7 +146,7 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
         for depth in 7..=12 {
             let limits = Limits { depth: Some(depth), ..Limits::default() };
             let cluster = forgetful_voters("crashes=1,timers=2").with_symmetry(Some(Symmetry::new()));
-            let checked = cluster.check(Engine::Dfs { symmetry }, ONE_THREAD, &limits, &|_| true);
+            let checked = cluster.check(Engine::Dfs { symmetry }, ONE_THREAD, &limits, &keep_going);
             let checked = checked.expect("the node can be checked");
             assert_eq!(violated_property(&checked), if depth < 8 { "none" } else { ONE_LEADER }, "{depth}");
             assert!(!checked.is_exhausted && checked.counts.depth <= depth, "{depth}: {:?}", checked.counts);
@@ -141,7 +156,7 @@ fn a_depth_first_search_judges_every_state_up_to_its_limit() {
     }
     let limits = Limits { depth: Some(1_000), ..Limits::default() };
     let all =
-        correct_voters("timers=1").check(Engine::Dfs { symmetry: false }, ONE_THREAD, &limits, &|_| true);
+        correct_voters("timers=1").check(Engine::Dfs { symmetry: false }, ONE_THREAD, &limits, &keep_going);
     assert!(all.expect("the node can be checked").is_exhausted, "nothing lies beyond the limit");
 }
 
@@ -159,7 +174,7 @@ fn a_depth_first_search_can_be_stopped() {
             Limits { time: Some(Duration::ZERO), ..Limits::default() },
             Limits { states: Some(0), ..Limits::default() },
         ] {
-            let stopped = large().check(dfs, threads, &limits, &|_| true).expect("the node can be checked");
+            let stopped = large().check(dfs, threads, &limits, &keep_going).expect("the node can be checked");
             assert!(!stopped.is_exhausted && stopped.counterexample.is_none(), "{limits:?}");
         }
     }
@@ -173,7 +188,7 @@ fn a_search_that_is_not_built_in_is_refused() {
             Engine::Dfs { symmetry },
             ONE_THREAD,
             &Limits::default(),
-            &|_| true,
+            &keep_going,
         );
         assert!(matches!(refused, Err(CheckError::WithoutStateright)), "{refused:?}");
     }
@@ -188,7 +203,7 @@ fn random_walks_find_a_violation_and_exhaust_nothing() {
         Engine::Simulation { seed: 1 },
         ONE_THREAD,
         &limits,
-        &|_| true,
+        &keep_going,
     );
     let right = right.expect("the node can be checked");
     assert_eq!((violated_property(&right), right.is_exhausted), ("none", false));
@@ -201,7 +216,7 @@ fn a_random_walk_can_be_walked_again() {
         let limits = Limits { states: Some(1_000_000), ..Limits::default() };
         let engine = Engine::Simulation { seed: 7 };
         let wrong = forgetful_voters("crashes=1,drops=2,duplicates=1,timers=3");
-        let checked = wrong.check(engine, threads, &limits, &|_| true).expect("the node can be checked");
+        let checked = wrong.check(engine, threads, &limits, &keep_going).expect("the node can be checked");
         checked.counterexample.expect("it is violated")
     };
     let one = found(1);
@@ -222,7 +237,7 @@ fn a_path_checker_sees_every_state_once() {
             Engine::Bfs,
             ONE_THREAD,
             &Limits::default(),
-            &|_| true,
+            &keep_going,
             &mut |shared_prefix, actions| {
                 assert!(actions.starts_with(&before[..shared_prefix]) && actions.len() > shared_prefix);
                 states += (actions.len() - shared_prefix) as u64;
@@ -252,7 +267,7 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
             engine,
             ONE_THREAD,
             &limits,
-            &|_| true,
+            &keep_going,
             judge,
         );
         let (checked, _) = checked.expect("the node can be checked");
@@ -266,8 +281,12 @@ fn what_a_path_checker_rejects_is_a_counterexample() {
 #[test]
 fn any_number_of_threads_comes_to_the_same() {
     let with = |threads| {
-        let checked =
-            forgetful_voters("crashes=1,timers=2").check(Engine::Bfs, threads, &Limits::default(), &|_| true);
+        let checked = forgetful_voters("crashes=1,timers=2").check(
+            Engine::Bfs,
+            threads,
+            &Limits::default(),
+            &keep_going,
+        );
         let checked = checked.expect("the node can be checked");
         let path = checked.counterexample.map(|found| (found.violation, found.actions));
         (checked.counts.unique, checked.counts.generated, path)
@@ -286,7 +305,7 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
         let scope = Scope::<SendThenRecord> {
             scripts: vec![vec![()]],
             cursors,
-            ..Scope::new("handover", "", 2, (), budget("crashes=1,requests=1"))
+            ..sender_and_receiver("handover", "crashes=1,requests=1")
         };
         check_all(Cluster::<_, ArrivalWatch>::new(scope, None), Engine::Bfs)
     };
@@ -338,10 +357,8 @@ fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
         }
     }
 
-    let scope = Scope::<SendThenRecord> {
-        scripts: vec![vec![()]],
-        ..Scope::new("many", "", 2, (), budget("requests=1"))
-    };
+    let scope =
+        Scope::<SendThenRecord> { scripts: vec![vec![()]], ..sender_and_receiver("many", "requests=1") };
     let checked = check_all(Cluster::<_, BreaksTheLast>::new(scope, None), Engine::Dfs { symmetry: false });
     assert_eq!(violated_property(&checked), "q");
 }
@@ -352,7 +369,7 @@ fn a_quiet_state_of_the_opening_is_judged() {
         scripts: vec![vec![()]],
         // Before the search begins, the first client calls n1, and all resulting messages are delivered.
         opening: vec![Opening::Call(0, NodeId(1)), Opening::Settle],
-        ..Scope::new("handover", "", 2, (), budget("requests=0"))
+        ..sender_and_receiver("handover", "requests=0")
     };
     assert_eq!(
         violated_property(&check_all(Cluster::<_, NeverDone>::new(scope, None), Engine::Bfs)),
@@ -372,18 +389,22 @@ fn mutations_that_nothing_carries_out_are_refused() {
         seed: 0,
     };
     let liars = Liars { nodes: 2, mutations: vec![rule], ..Liars::default() };
-    let scope = Scope::<SendThenRecord> { liars, ..Scope::new("handover", "", 2, (), budget("requests=0")) };
+    let scope = Scope::<SendThenRecord> { liars, ..sender_and_receiver("handover", "requests=0") };
     let refused = Cluster::<_, ArrivalWatch>::new(scope, None).check(
         Engine::Bfs,
         ONE_THREAD,
         &Limits::default(),
-        &|_| true,
+        &keep_going,
     );
     assert!(matches!(refused, Err(CheckError::Liars(_))), "{refused:?}");
 }
 
 fn counter(commands: &[Command], text: &str) -> Scope<Counter> {
-    Scope { scripts: vec![commands.to_vec()], ..Scope::new("counter", "", 1, (), budget(text)) }
+    let nodes = 1;
+    Scope {
+        scripts: vec![commands.to_vec()],
+        ..Scope::new("counter", NO_DESCRIPTION, nodes, (), budget(text))
+    }
 }
 
 #[test]
@@ -440,7 +461,7 @@ fn an_assertion_of_the_node_is_a_violation() {
 #[test]
 fn a_node_that_reads_the_clock_is_refused() {
     let cluster = Cluster::<_, ()>::new(counter(&[Command::ReadTheClock], "requests=1"), None);
-    let refused = cluster.check(Engine::Bfs, ONE_THREAD, &Limits::default(), &|_| true);
+    let refused = cluster.check(Engine::Bfs, ONE_THREAD, &Limits::default(), &keep_going);
     assert!(matches!(refused, Err(CheckError::ReadsTheClock(_))), "{refused:?}");
 }
 
@@ -449,7 +470,8 @@ fn what_a_limit_cut_short_is_not_exhausted() {
     for limits in
         [Limits { states: Some(500), ..Limits::default() }, Limits { depth: Some(5), ..Limits::default() }]
     {
-        let checked = correct_voters("crashes=1,timers=2").check(Engine::Bfs, ONE_THREAD, &limits, &|_| true);
+        let checked =
+            correct_voters("crashes=1,timers=2").check(Engine::Bfs, ONE_THREAD, &limits, &keep_going);
         let checked = checked.expect("the node can be checked");
         assert!(!checked.is_exhausted && checked.counterexample.is_none(), "{limits:?}");
         assert!(checked.counts.unique < 7_000, "{:?}", checked.counts);

@@ -133,18 +133,18 @@ impl JsonLines {
 /// One recording, as a first pass found it.
 struct Recording {
     path: PathBuf,
-    head: Json,
+    header: Json,
     /// The records at the boot, and those that were durable at the end.
     records_at_boot: u64,
-    synced: u64,
+    records_at_end: u64,
     /// The time of the last step, in nanoseconds since 1970.
-    ends: u64,
+    last_step_at: u64,
 }
 
 impl Recording {
     /// Returns a numeric field of the header line.
     fn header_number(&self, name: &str) -> u64 {
-        self.head[name].as_u64().unwrap_or(0)
+        self.header[name].as_u64().unwrap_or(0)
     }
 }
 
@@ -167,23 +167,24 @@ fn scan(
     calls: &mut CallOrder,
 ) -> Result<Option<Recording>, MergeError> {
     let mut lines = JsonLines::open(path)?;
-    let Some(head) = lines.next()? else { return Ok(None) };
-    if head["schema"] != SCHEMA {
+    let Some(header) = lines.next()? else { return Ok(None) };
+    if header["schema"] != SCHEMA {
         return Err(lines
             .recording_error(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\"")));
     }
-    let mut incarnation = Recording { path: path.to_owned(), head, records_at_boot: 0, synced: 0, ends: 0 };
+    let mut incarnation =
+        Recording { path: path.to_owned(), header, records_at_boot: 0, records_at_end: 0, last_step_at: 0 };
     while let Some(step) = lines.next_step()? {
         let (name, fields) = kind_and_fields(&step);
-        let records = fields["records"].as_u64().unwrap_or(incarnation.synced);
+        let records = fields["records"].as_u64().unwrap_or(incarnation.records_at_end);
         incarnation.records_at_boot = if name == "booted" { records } else { incarnation.records_at_boot };
-        incarnation.synced = records;
-        incarnation.ends =
+        incarnation.records_at_end = records;
+        incarnation.last_step_at =
             incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         consumed.extend(consumed_packet(&step));
         calls.scan(&step);
     }
-    Ok((incarnation.ends > 0).then_some(incarnation))
+    Ok((incarnation.last_step_at > 0).then_some(incarnation))
 }
 
 /// The steps of one node through all its incarnations, with times since 1970.
@@ -191,26 +192,34 @@ fn scan(
 struct StepQueue {
     incarnations: VecDeque<Recording>,
     reading: Option<(Recording, JsonLines)>,
-    ready: VecDeque<(u64, Json)>,
+    /// The steps that have been read but not written, each with its time.
+    buffered: VecDeque<(u64, Json)>,
     /// The number of the disk that the steps so far have used.
     disk: u64,
-    /// Maps the recorded number of each step with outputs to its number in the trace, and to how many of its outputs are still unsent.
-    causes: HashMap<u64, (u64, usize)>,
+    /// The steps with unsent outputs, by their recorded numbers.
+    causes: HashMap<u64, Cause>,
+}
+
+/// A step that has produced messages or replies. Each leaves in a later `sent` step, whose field `cause` must be renumbered.
+struct Cause {
+    number_in_trace: u64,
+    unsent_outputs: usize,
 }
 
 impl StepQueue {
-    /// Reads on until a step is ready or the queue is exhausted. Adds the crash at the end of an incarnation.
+    /// Reads on until a step is buffered or the queue is exhausted. Adds the crash at the end of an incarnation.
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
-        while self.ready.is_empty() {
+        while self.buffered.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
                 let Some(incarnation) = self.incarnations.pop_front() else { return Ok(()) };
                 let mut lines = JsonLines::open(&incarnation.path)?;
                 lines.next()?;
-                // A trace tells the number of a disk by the wipes before it. A node that joins a cluster has no disk 0.
+                // Readers of a trace number a node's disks by counting its `wiped` steps, so add one for each increase of the number.
+                // A node that joins a running cluster begins above disk 0.
                 let wiped =
                     json!({ "place": { "node": incarnation.header_number("node") }, "what": "wiped" });
                 let disk = incarnation.header_number("disk").min(MAX_DISK_REPLACEMENTS);
-                self.ready
+                self.buffered
                     .extend((self.disk..disk).map(|_| (incarnation.header_number("booted"), wiped.clone())));
                 self.disk = disk;
                 self.reading = Some((incarnation, lines));
@@ -218,27 +227,27 @@ impl StepQueue {
                 continue;
             };
             if let Some(step) = lines.next_step()? {
-                self.ready.push_back((
+                self.buffered.push_back((
                     incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
                     step,
                 ));
                 continue;
             }
-            let at_node = |what| {
+            let final_step = |what| {
                 (
-                    incarnation.ends,
+                    incarnation.last_step_at,
                     json!({ "place": { "node": incarnation.header_number("node") }, "what": what }),
                 )
             };
-            let crashed = |records| at_node(json!({ "crashed": { "records": records } }));
+            let crashed = |records| final_step(json!({ "crashed": { "records": records } }));
             // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
             match self.incarnations.front() {
                 Some(next) if next.header_number("disk") != incarnation.header_number("disk") => {
-                    self.ready.push_back(crashed(incarnation.synced));
+                    self.buffered.push_back(crashed(incarnation.records_at_end));
                 }
-                Some(next) => self.ready.push_back(crashed(next.records_at_boot)),
-                None if run_ends - incarnation.ends > GRACE_NANOS => {
-                    self.ready.push_back(crashed(incarnation.synced))
+                Some(next) => self.buffered.push_back(crashed(next.records_at_boot)),
+                None if run_ends - incarnation.last_step_at > GRACE_NANOS => {
+                    self.buffered.push_back(crashed(incarnation.records_at_end))
                 }
                 None => {}
             }
@@ -271,20 +280,23 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         )
     };
     // If nodes have joined, the first recording that knows them all describes the cluster.
-    let largest = incarnations.iter().rev().max_by_key(|incarnation| incarnation.header_number("nodes"));
-    let head = largest.ok_or_else(no_recordings)?.head.clone();
+    let with_most_nodes =
+        incarnations.iter().rev().max_by_key(|incarnation| incarnation.header_number("nodes"));
+    let header = with_most_nodes.ok_or_else(no_recordings)?.header.clone();
     if let Some(other) =
-        incarnations.iter().find(|incarnation| incarnation.head["cluster"] != head["cluster"])
+        incarnations.iter().find(|incarnation| incarnation.header["cluster"] != header["cluster"])
     {
-        let why =
-            format!("it belongs to the cluster {}, but others to {}", other.head["cluster"], head["cluster"]);
+        let why = format!(
+            "it belongs to the cluster {}, but others to {}",
+            other.header["cluster"], header["cluster"]
+        );
         return Err(recording_error(&other.path, why + "; give each run a folder of its own"));
     }
-    let begins =
+    let run_begins =
         incarnations.iter().map(|incarnation| incarnation.header_number("booted")).min().unwrap_or(0);
-    let ends = incarnations.iter().map(|incarnation| incarnation.ends).max().unwrap_or(0);
+    let run_ends = incarnations.iter().map(|incarnation| incarnation.last_step_at).max().unwrap_or(0);
     let mut merged =
-        Merged { algorithm: head["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
+        Merged { algorithm: header["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
     // No node has the id 0, so that queue holds the injected faults.
     let mut queues = BTreeMap::<u64, StepQueue>::from([(0, read_faults(&folder.join(FAULTS_FILE))?)]);
     for incarnation in incarnations {
@@ -295,32 +307,39 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         );
         queue.incarnations.push_back(incarnation);
     }
-    let header = json!({
-        "schema": "synod.trace/1", "algorithm": head["algorithm"], "seed": 0, "nodes": head["nodes"],
-        "config": { "cluster": head["cluster"], "real": true }, "node_config": head["node_config"],
+    let trace_header = json!({
+        "schema": "synod.trace/1", "algorithm": header["algorithm"], "seed": 0, "nodes": header["nodes"],
+        "config": { "cluster": header["cluster"], "real": true }, "node_config": header["node_config"],
     });
     let mut out = io::BufWriter::new(File::create(trace).map_err(io_error_at(trace))?);
-    writeln!(out, "{{\"schema\":{},{}", header["schema"], fields_without(header.clone(), "schema"))
-        .map_err(io_error_at(trace))?;
+    writeln!(
+        out,
+        "{{\"schema\":{},{}",
+        trace_header["schema"],
+        fields_without(trace_header.clone(), "schema")
+    )
+    .map_err(io_error_at(trace))?;
     let mut writer = TraceWriter { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
     loop {
-        queues.values_mut().try_for_each(|queue| queue.fill(ends))?;
+        queues.values_mut().try_for_each(|queue| queue.fill(run_ends))?;
         // A step that consumes a packet must wait until the step that sent it is written.
         let is_ready =
             |step: &Json| consumed_packet(step).is_none_or(|packet| writer.in_flight.contains_key(&packet));
-        let next =
-            queues.values_mut().filter(|queue| queue.ready.front().is_some_and(|(_, step)| is_ready(step)));
-        let Some(queue) = next.min_by_key(|queue| queue.ready[0].0) else { break };
-        let (at, step) = queue.ready.pop_front().expect("it was looked at");
-        let sent = kind_and_fields(&step).1["packet"].as_u64().filter(|_| kind_and_fields(&step).0 == "sent");
+        let next = queues
+            .values_mut()
+            .filter(|queue| queue.buffered.front().is_some_and(|(_, step)| is_ready(step)));
+        let Some(queue) = next.min_by_key(|queue| queue.buffered[0].0) else { break };
+        let (at, step) = queue.buffered.pop_front().expect("it was looked at");
+        let (kind, fields) = kind_and_fields(&step);
+        let sent_packet = fields["packet"].as_u64().filter(|_| kind == "sent");
         // `arrange` reorders attempts and drops second responses, so that each call ends once and after its attempts.
         for step in calls.arrange(step) {
             writer
-                .write_step(at.saturating_sub(begins), step, &mut queue.causes)
+                .write_step(at.saturating_sub(run_begins), step, &mut queue.causes)
                 .map_err(io_error_at(trace))?;
         }
-        if let Some(packet) =
-            sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE_NANOS)
+        if let Some(packet) = sent_packet
+            .filter(|packet| !consumed.contains(packet) && run_ends.saturating_sub(at) > GRACE_NANOS)
         {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
@@ -329,7 +348,8 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         }
     }
     // A queue that still has steps is blocked on a packet that no recording sends.
-    if let Some(packet) = queues.values().filter_map(|queue| consumed_packet(&queue.ready.front()?.1)).next()
+    if let Some(packet) =
+        queues.values().filter_map(|queue| consumed_packet(&queue.buffered.front()?.1)).next()
     {
         let _ = fs::remove_file(trace);
         // A packet's id has 8 bits of its sender, 24 of the incarnation, and 32 of a sequence number.
@@ -346,12 +366,14 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     Ok(Merged { steps: writer.steps, ..merged })
 }
 
-/// Returns the text of an object without one field and without its opening brace. Programs know a trace by its first bytes.
+/// Returns the text of an object without one field and without its opening brace. The caller writes `schema` first, because
+/// programs recognise a trace by its first bytes.
 fn fields_without(mut object: Json, field: &str) -> String {
     object.as_object_mut().map(|fields| fields.remove(field));
     object.to_string().split_off(1)
 }
 
+/// Reads the log of the faults that were injected into the cluster, if there is one, as steps of the network.
 fn read_faults(path: &Path) -> Result<StepQueue, MergeError> {
     let mut queue = StepQueue::default();
     if path.exists() {
@@ -361,7 +383,7 @@ fn read_faults(path: &Path) -> Result<StepQueue, MergeError> {
             if let Some(event) = fault.get("fault_event") {
                 step["fault_event"] = event.clone();
             }
-            queue.ready.push_back((fault["at"].as_u64().unwrap_or(0), step));
+            queue.buffered.push_back((fault["at"].as_u64().unwrap_or(0), step));
         }
     }
     Ok(queue)
@@ -378,12 +400,7 @@ struct TraceWriter {
 }
 
 impl TraceWriter {
-    fn write_step(
-        &mut self,
-        at: u64,
-        mut step: Json,
-        causes: &mut HashMap<u64, (u64, usize)>,
-    ) -> io::Result<()> {
+    fn write_step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, Cause>) -> io::Result<()> {
         let recorded_number = step["number"].as_u64();
         let consumed = consumed_packet(&step);
         if let Some(fields) = step["what"].as_object_mut().and_then(|what| what.values_mut().next()) {
@@ -397,13 +414,17 @@ impl TraceWriter {
             let is_output = |effect: &&Json| effect.get("Send").or(effect.get("Reply")).is_some();
             let outputs = fields["effects"].as_array().into_iter().flatten().filter(is_output).count();
             causes.extend(
-                recorded_number.filter(|_| outputs > 0).map(|number| (number, (self.steps, outputs))),
+                recorded_number
+                    .filter(|_| outputs > 0)
+                    .map(|number| (number, Cause { number_in_trace: self.steps, unsent_outputs: outputs })),
             );
             if let Some(cause) = fields["cause"].as_u64()
-                && let Some((number, left)) = causes.remove(&cause)
+                && let Some(Cause { number_in_trace, unsent_outputs }) = causes.remove(&cause)
             {
-                fields["cause"] = json!(number);
-                causes.extend((left > 1).then_some((cause, (number, left - 1))));
+                fields["cause"] = json!(number_in_trace);
+                if unsent_outputs > 1 {
+                    causes.insert(cause, Cause { number_in_trace, unsent_outputs: unsent_outputs - 1 });
+                }
             }
         }
         self.now = self.now.max(at);

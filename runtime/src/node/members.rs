@@ -1,4 +1,5 @@
-//! The settings that a cluster must keep: its *first members*, which it began with, and those that the algorithm declares as fixed.
+//! Refuses a data folder or a peer whose unchangeable settings differ from this node's. These settings are the cluster's initial
+//! membership (its *first members*), and those that the algorithm declares as fixed.
 //!
 //! By default the first members are all nodes of the config. A config with more nodes therefore describes a different cluster, and its
 //! quorums may not intersect those of the original. Each data folder keeps the settings, and peers compare them.
@@ -15,8 +16,8 @@ use crate::{Config, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFE
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
 pub(super) const FIXED_SETTINGS: &str = "synod-fixed-bin";
 
-/// The settings by which the algorithms name their first members. Nodes of earlier releases store and compare these and those of
-/// [`LAYOUT`], so they are fixed for any algorithm. The settings `spares` and `workers` also list nodes, but may grow.
+/// The settings in which the algorithms list their first members. These and [`LAYOUT`] are fixed whatever the algorithm declares, because
+/// nodes of earlier releases compare them. The settings `spares` and `workers` also list nodes, but may grow.
 const MEMBER_SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
@@ -48,35 +49,43 @@ pub(super) fn setting<'a>(node_config: &'a Json, name: &str) -> Option<&'a Json>
 /// stored them yet.
 #[doc(hidden)]
 pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
-    let data = &config.member(id)?.data;
-    let identity = identity(data).filter(|it| it.cluster == config.name)?;
-    let meta = Meta::read(data, &identity).ok()?;
-    serde_json::from_str(meta.bound_to()?.strip_prefix("members = ")?).ok()
+    let data_folder = &config.member(id)?.data;
+    let identity = identity(data_folder).filter(|it| it.cluster == config.name)?;
+    let meta = Meta::read(data_folder, &identity).ok()?;
+    let first_members_text = meta.bound_to()?;
+    serde_json::from_str(first_members_text.strip_prefix("members = ")?).ok()
 }
 
 impl FirstMembers {
-    /// Says whether the later members and their addresses are in the algorithm's log.
+    /// Returns whether the algorithm replicates membership changes, with the nodes' addresses, in its own log.
     pub(super) fn changes_are_in_log(&self) -> bool {
         self.declared.replicates_members()
     }
 
+    /// Extracts the unchangeable settings. `config` is the cluster's config file, and `node_config` has the algorithm's settings.
     pub(super) fn new(
         config: &Config,
         algorithm: &str,
         node_config: &Json,
         declared: Settings,
     ) -> FirstMembers {
-        let line = |name| Some(format!("{name} = {}", setting(node_config, name)?));
-        let lines: Vec<_> = MEMBER_SETTINGS.into_iter().filter_map(line).collect();
-        let members =
-            if lines.is_empty() { format!("nodes = {}", config.nodes.len()) } else { lines.join(", ") };
-        let text = LAYOUT.into_iter().filter_map(line).fold(members, |text, more| format!("{text}, {more}"));
+        let format_setting = |name| Some(format!("{name} = {}", setting(node_config, name)?));
+        let member_settings: Vec<_> = MEMBER_SETTINGS.into_iter().filter_map(format_setting).collect();
+        let members = if member_settings.is_empty() {
+            format!("nodes = {}", config.nodes.len())
+        } else {
+            member_settings.join(", ")
+        };
+        let text = LAYOUT
+            .into_iter()
+            .filter_map(format_setting)
+            .fold(members, |text, more| format!("{text}, {more}"));
         let is_first_member = |id: &NodeId| {
             let mut values = MEMBER_SETTINGS.into_iter().filter_map(|name| setting(node_config, name));
             values.any(|it| *it == id.0 || it.as_array().is_some_and(|ids| ids.contains(&id.0.into())))
         };
         // A first member may have left the config.
-        let ids = match lines.is_empty() {
+        let ids = match member_settings.is_empty() {
             true => config.nodes.iter().map(|node| node.id).collect(),
             false => (1..=MOST_NODES).map(NodeId).filter(is_first_member).collect(),
         };
@@ -134,7 +143,8 @@ impl FirstMembers {
         Ok(unclassified.map(warning).collect())
     }
 
-    /// Refuses a peer that has other first members or other fixed settings.
+    /// Refuses a peer that has other first members or other fixed settings. The peer sends the former in `origin`, and the latter in
+    /// `metadata`. Whatever it leaves out is not compared. `id` is this node.
     pub(super) fn check_peer(
         &self,
         (id, peer): (NodeId, NodeId),

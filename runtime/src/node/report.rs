@@ -1,5 +1,7 @@
 //! Builds the status response and the metrics of a running node, from the event loop's counters and from the algorithm's `Report` of its
 //! leader, term and members.
+//!
+//! In the event loop, `machine` is the algorithm's node without its type, and `info` has the data that the gRPC services share.
 use std::{sync::atomic::Ordering::Relaxed, time::UNIX_EPOCH};
 
 use serde_json::Value as Json;
@@ -16,7 +18,7 @@ use crate::{
 /// state as JSON.
 fn report_from_view(view: &Json, node_config: &Json) -> Report {
     // A ballot is a round and a proposer, and only the round is reported.
-    let number = |names: &[&str]| {
+    let first_number_of = |names: &[&str]| {
         let value = names.iter().find_map(|name| view.get(name))?;
         value.as_u64().or_else(|| value.get("round").or(value.get(0))?.as_u64())
     };
@@ -24,12 +26,13 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
     let ids = |list: &Json| list.as_array().map(|list| list.iter().filter_map(id).collect());
     let mut report = Report::new();
     if let Some(leader) = view.get("leader").filter(|leader| leader.is_null() || leader.is_u64()) {
-        let last_index = number(&["last_log_index", "last_voted"]).unwrap_or(0);
-        // The commit index of 0 is replaced below.
-        report = report.follows(id(leader), 0, last_index);
+        let last_index = first_number_of(&["last_log_index", "last_voted"]).unwrap_or(0);
+        // A view with a leader belongs to a replica of a log, which is ready once it has caught up with that leader.
+        let placeholder_commit_index = 0;
+        report = report.follows(id(leader), placeholder_commit_index, last_index);
     }
-    report.term = number(&["current_term", "term", "ballot", "promised", "epoch"]);
-    report.commit_index = number(&["commit_index", "chosen", "committed"]);
+    report.term = first_number_of(&["current_term", "term", "ballot", "promised", "epoch"]);
+    report.commit_index = first_number_of(&["commit_index", "chosen", "committed"]);
     report.voters =
         ids(&view["members"]["voters"]).or_else(|| ids(&node_config["members"])).unwrap_or_default();
     report.learners = ids(&view["members"]["learners"]).unwrap_or_default();
@@ -37,6 +40,7 @@ fn report_from_view(view: &Json, node_config: &Json) -> Report {
 }
 
 impl EventLoop {
+    /// Returns the algorithm's report. If another cluster answers at the addresses of some peers, the report also lists those.
     pub(super) fn report(&self) -> Report {
         let report = self
             .machine
@@ -55,8 +59,8 @@ impl EventLoop {
         let status = self.machine.status();
         let report = self.report();
         let ids = |list: &[NodeId]| list.iter().map(|id| id.0).collect();
-        let current = info.live_config.get();
-        let leader = report.leader.and_then(|id| current.config.member(id));
+        let loaded_files = info.live_config.get();
+        let leader = report.leader.and_then(|id| loaded_files.config.member(id));
         StatusResponse {
             cluster: info.config.name.clone(),
             algorithm: info.algorithm.clone(),
@@ -89,7 +93,7 @@ impl EventLoop {
         let counter =
             |name, help, value: u64| Metric { value: Value::Counter(value as f64), ..gauge(name, help, 0) };
         let labelled = |key, value: &str, metric| Metric { label: Some((key, value.to_owned())), ..metric };
-        let mut all = vec![
+        let mut metrics = vec![
             gauge("synod_leader", "1 if the node believes that it leads.", status.leads.into()),
             counter("synod_elections_won_total", "How often the node began to lead.", status.elections_won),
             counter("synod_steps_total", "Steps of the node.", status.steps),
@@ -132,28 +136,29 @@ impl EventLoop {
             },
         ];
         let report = self.report();
-        let stats = self.info.calls.lock().expect("one thread has the lock").clone();
+        let call_stats = self.info.calls.lock().expect("one thread has the lock").clone();
         for (name, help, value) in [
             ("synod_term", "The node's term, ballot or epoch.", report.term),
             ("synod_commit_index", "How much the node knows to be committed.", report.commit_index),
             ("synod_store_bytes", "The size of the store, as its limit counts it.", report.store_bytes),
             ("synod_store_limit_bytes", "The config's store_limit.", self.info.store_limit),
         ] {
-            all.extend(value.map(|value| gauge(name, help, value)));
+            metrics.extend(value.map(|value| gauge(name, help, value)));
         }
         let dropped = crate::diagnostics::DROPPED.load(Relaxed);
-        all.push(counter("synod_log_lines_dropped_total", "Lines that stderr did not take.", dropped));
+        metrics.push(counter("synod_log_lines_dropped_total", "Lines that stderr did not take.", dropped));
         let times = gauge("synod_call_seconds", "Time from a call's arrival to its status.", 0);
-        all.push(Metric { value: Value::Histogram(stats.times), ..times });
-        for (count, code) in stats.codes.into_iter().zip(0..).skip(1) {
+        metrics.push(Metric { value: Value::Histogram(call_stats.times), ..times });
+        // The counts are indexed by status code, and code 0 is OK.
+        for (count, code) in call_stats.codes.into_iter().zip(0..).skip(1) {
             let errors =
                 counter("synod_call_errors_total", "Calls that failed, by gRPC's status code.", count);
-            all.push(labelled("code", &format!("{:?}", Code::from_i32(code)), errors));
+            metrics.push(labelled("code", &format!("{:?}", Code::from_i32(code)), errors));
         }
         for (peer, offset) in peers.clock_offsets() {
             let metric =
                 gauge("synod_clock_offset_seconds", "By how much a peer's clock is certainly ahead.", 0);
-            all.extend(
+            metrics.extend(
                 offset.filter(|it| !it.is_nan()).map(|it| {
                     labelled("peer", &peer.to_string(), Metric { value: Value::Gauge(it), ..metric })
                 }),
@@ -169,51 +174,56 @@ impl EventLoop {
         for (name, length) in
             queues.chain(peers.queues().map(|(peer, _, length)| (format!("to {peer}"), length)))
         {
-            all.push(labelled(
+            metrics.push(labelled(
                 "queue",
                 &name,
                 gauge("synod_queue_length", "Inputs or outputs that wait.", length as u64),
             ));
         }
         for (peer, is_up, _) in peers.queues() {
-            all.push(labelled(
+            metrics.push(labelled(
                 "peer",
                 &peer.to_string(),
                 gauge("synod_peer_up", "1 if the peer is reachable.", is_up.into()),
             ));
         }
-        let slots = &self.info.slots;
-        let current = self.info.live_config.get();
-        all.extend([
+        // Each client connection takes one of a limited number of slots.
+        let connection_slots = &self.info.slots;
+        let loaded_files = self.info.live_config.get();
+        metrics.extend([
             gauge(
                 "synod_ready",
                 "1 if the node is ready for clients.",
                 self.readiness.not_ready_reason.is_none().into(),
             ),
-            gauge("synod_client_connections", "Connections that hold a client slot.", slots.clients() as u64),
+            gauge(
+                "synod_client_connections",
+                "Connections that hold a client slot.",
+                connection_slots.clients() as u64,
+            ),
             gauge(
                 "synod_unread_answers_bytes",
                 "Long answers that wait for their clients.",
-                slots.unread_bytes() as u64,
+                connection_slots.unread_bytes() as u64,
             ),
         ]);
         for (file, is_ignored) in
-            [("config", current.ignores_config), ("certificates", current.ignores_certificates)]
+            [("config", loaded_files.ignores_config), ("certificates", loaded_files.ignores_certificates)]
         {
             let help = "1 if the file has changed, and the node cannot use it.";
-            all.push(labelled("file", file, gauge("synod_file_ignored", help, is_ignored.into())));
+            metrics.push(labelled("file", file, gauge("synod_file_ignored", help, is_ignored.into())));
         }
-        for validity in current.tls.iter().flat_map(|tls| &tls.validities) {
+        for validity in loaded_files.tls.iter().flat_map(|tls| &tls.validities) {
             let ends = validity.ends.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
             let help = "When the certificate in use expires, in Unix time.";
-            all.push(labelled(
+            metrics.push(labelled(
                 "certificate",
                 validity.holder,
                 gauge("synod_certificate_expiry_timestamp_seconds", help, ends),
             ));
         }
         for (name, count) in status.events {
-            all.push(labelled(
+            metrics.push(labelled(
                 "event",
                 name,
                 counter("synod_events_total", "Events that the algorithm noted.", count),
@@ -223,9 +233,9 @@ impl EventLoop {
             let metric = |value| {
                 labelled("field", name, gauge("synod_view", "The numbers in the algorithm's view.", value))
             };
-            all.extend(value.as_u64().map(metric));
+            metrics.extend(value.as_u64().map(metric));
         }
-        all.extend(crate::metrics::dropped_spans());
-        all
+        metrics.extend(crate::metrics::dropped_spans());
+        metrics
     }
 }

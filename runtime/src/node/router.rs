@@ -1,11 +1,13 @@
-//! Takes each gRPC call to its service, past the checks that apply to it.
+//! Routes each gRPC call that a real node receives to its service, after the admission checks in this table.
 //!
-//! | service | checks the cluster's name | serves connections over the limit | is shed and measured |
+//! | service | checks the cluster's name | serves a connection without a slot | is timed, and refused under overload |
 //! |---|---|---|---|
 //! | `Kv`, `Calls` | yes | no | yes, except `Open` |
 //! | `Admin` | yes | yes, so that an operator can reach a node whose slots are all taken | no |
-//! | `Backup` | by itself | no | no |
+//! | `Backup` | in the service | no | no |
 //! | those of peers, health and reflection | no | yes | no |
+//!
+//! A node limits its client connections by a number of slots. `Remote` describes the other end of a connection, and holds its slot.
 use std::{
     convert::Infallible,
     sync::{Arc, atomic::Ordering::Relaxed},
@@ -69,16 +71,17 @@ impl Route {
     }
 
     /// Says whether such calls are the clients' load on the algorithm.
-    fn is_load(self) -> bool {
+    fn is_client_load(self) -> bool {
         matches!(self, Route::Kv | Route::Call)
     }
 }
 
 pub(super) struct Router {
+    /// The handlers of the clients' and operators' calls, with their queue to the node's event loop.
     client_services: Services,
     /// Refuses calls while the node is overloaded.
     shedder: Arc<Shedder>,
-    /// These two take nearly all calls. `Routes` would allocate several times for each.
+    /// `kv` and `calls` get nearly all requests, so they bypass tonic's `Routes`, which allocates several times for each.
     kv: KvServer<Services>,
     calls: CallsServer<Services>,
     others: Routes,
@@ -115,30 +118,33 @@ impl Router {
         Ok(Router { client_services, shedder, kv, calls, others })
     }
 
+    /// Serves or refuses one request, and responds by the client's deadline.
     pub(super) async fn answer(
         self: Arc<Self>,
         remote: Remote,
         mut request: Request<Incoming>,
     ) -> Result<Response<Body>, Infallible> {
         let route = Route::of(request.uri().path());
-        let timer = route.is_load().then(|| codes::CallTimer::start(&self.client_services.info.calls));
+        let timer = route.is_client_load().then(|| codes::CallTimer::start(&self.client_services.info.calls));
         let deadline = codes::Deadline::of(request.headers());
-        let answer = match self.refusal(route, &remote, &request) {
+        let service_response = match self.refusal(route, &remote, &request) {
             Some(refusal) => Box::pin(drain_then_refuse(request.into_body(), refusal)),
             None => {
                 if let Some(deadline) = deadline {
                     request.extensions_mut().insert(deadline);
                 }
-                self.call(route, &remote, request)
+                self.dispatch(route, &remote, request)
             }
         };
         let answer = async {
-            let Ok(response) = answer.await;
+            let Ok(response) = service_response.await;
             if route == Route::Other {
                 return response;
             }
+            // The response counts against a limit of unread bytes until it is written to the socket, and fails if that is exceeded.
             client_limits::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
         };
+        // `with_standard_code` replaces the status that tonic gives to a request that is too long.
         let response =
             codes::with_standard_code(codes::answer_by_deadline(deadline, std::pin::pin!(answer)).await);
         if let Some(timer) = timer {
@@ -163,16 +169,17 @@ impl Router {
         if !remote.slot.claim_for_client() && route != Route::Admin {
             return Some(client_limits::too_many_connections(&remote.slot).into_http());
         }
-        if !route.is_load() {
+        if !route.is_client_load() {
             return None;
         }
-        let refusal = self.shedder.refuse(call_queue.max_capacity() - call_queue.capacity())?;
+        let queued_calls = call_queue.max_capacity() - call_queue.capacity();
+        let refusal = self.shedder.refuse(queued_calls)?;
         info.queue_overflows.fetch_add(1, Relaxed);
         Some(refusal)
     }
 
     /// Generated services and `Routes` are always ready, so they need no `poll_ready`.
-    fn call(
+    fn dispatch(
         &self,
         route: Route,
         remote: &Remote,

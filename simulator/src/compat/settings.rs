@@ -1,4 +1,7 @@
 //! Stores the [`ExtraSettings`](crate::ExtraSettings) as texts in [`Config::load`], which otherwise holds the workload's parameters.
+//!
+//! The released `Config` cannot gain fields, so a newer setting is an entry in that map, such as `"liveness.overtime" => "200s"`. `FORMATS`
+//! lists these settings with their syntax. The constants from `names` are their keys.
 use std::collections::BTreeMap;
 
 use synod_protocol::NodeId;
@@ -31,15 +34,19 @@ impl Config {
 
     /// Returns an extra setting as it was written, or else the word that unsets it, such as `default`.
     pub(crate) fn written_extra(&self, name: &str) -> &str {
-        self.load.get(name).map(String::as_str).or_else(|| Some(format_of(name)?.unset)).unwrap_or_default()
+        self.load
+            .get(name)
+            .map(String::as_str)
+            .or_else(|| Some(format_of(name)?.unset_word))
+            .unwrap_or_default()
     }
 
-    /// Returns the place of an extra setting, or `None` if none has this name.
+    /// Returns a handle with which to set an extra setting, or `None` if none has this name.
     pub(crate) fn extra_slot(&mut self, name: &str) -> Option<ExtraSlot<'_>> {
         Some(ExtraSlot { format: format_of(name)?, name: name.to_owned(), load: &mut self.load })
     }
 
-    /// Removes the schedule of every kind of fault.
+    /// Removes the schedule of every kind of fault. Those of the released enum `Fault` are in `nemesis.strikes`, and the others in `load`.
     pub(crate) fn clear_schedules(&mut self) {
         self.nemesis.strikes.clear();
         for kind in kinds_without_variant() {
@@ -51,7 +58,7 @@ impl Config {
     pub(crate) fn check_extra_syntax(&self) -> Result<(), KnobError> {
         for (name, value) in &self.load {
             if let Some(SettingFormat { syntax, .. }) =
-                format_of(name).filter(|it| (it.read)(value).is_none())
+                format_of(name).filter(|it| (it.validate)(value).is_none())
             {
                 return Err(KnobError::Value { name: name.clone(), value: value.clone(), due: syntax });
             }
@@ -60,7 +67,7 @@ impl Config {
     }
 }
 
-/// The place of one extra setting in a configuration.
+/// A handle to the entry of one extra setting, which may be absent.
 pub(crate) struct ExtraSlot<'a> {
     format: &'static SettingFormat,
     name: String,
@@ -75,10 +82,10 @@ impl ExtraSlot<'_> {
 
     /// Sets or unsets the setting. Returns `None` if the text is malformed.
     pub(crate) fn set(self, text: &str) -> Option<()> {
-        if text == self.format.unset {
+        if text == self.format.unset_word {
             self.load.remove(&self.name);
         } else {
-            self.load.insert(self.name, (self.format.read)(text)?);
+            self.load.insert(self.name, (self.format.validate)(text)?);
         }
         Some(())
     }
@@ -89,104 +96,121 @@ struct SettingFormat {
     /// A name that ends with a dot stands for all names that begin with it.
     name: &'static str,
     /// This value removes the setting.
-    unset: &'static str,
+    unset_word: &'static str,
     /// The expected syntax, for error messages.
     syntax: &'static str,
     /// Returns the text to store, if the value is valid.
-    read: fn(&str) -> Option<String>,
+    validate: fn(&str) -> Option<String>,
 }
 
 const FORMATS: [SettingFormat; 16] = [
+    // This setting gives the progress that the liveness check requires.
     SettingFormat {
         name: PROMISE,
-        unset: "default",
+        unset_word: "default",
         syntax: LivenessPromise::SYNTAX,
-        read: |it| LivenessPromise::parse(it).map(|_| it.to_owned()),
+        validate: |it| LivenessPromise::parse(it).map(|_| it.to_owned()),
     },
+    // This setting gives the extra time after a missed liveness deadline.
     SettingFormat {
         name: OVERTIME,
-        unset: "default",
+        unset_word: "default",
         syntax: "a time of at most a year, such as 200s, or default",
-        read: read_duration,
+        validate: validate_duration,
     },
     SettingFormat {
         name: MAX_OUTAGE,
-        unset: "none",
+        unset_word: "none",
         syntax: "a time of at most a year, such as 1500ms, or none",
-        read: read_duration,
+        validate: validate_duration,
     },
-    SettingFormat { name: STABLE_LEADER, unset: "false", syntax: "true or false", read: read_flag },
+    SettingFormat {
+        name: STABLE_LEADER,
+        unset_word: "false",
+        syntax: "true or false",
+        validate: validate_flag,
+    },
+    // This setting gives the victims of one action of a scenario.
     SettingFormat {
         name: TARGET,
-        unset: "none",
+        unset_word: "none",
         syntax: Target::SYNTAX,
-        read: |it| Some(Target::parse(it)?.to_string()),
+        validate: |it| Some(Target::parse(it)?.to_string()),
     },
+    // This setting gives the schedule of one kind of fault.
     SettingFormat {
         name: NEMESIS,
-        unset: "none",
+        unset_word: "none",
         syntax: Strikes::SYNTAX,
-        read: |it| Strikes::parse(it).map(|_| it.to_owned()),
+        validate: |it| Strikes::parse(it).map(|_| it.to_owned()),
     },
     SettingFormat {
         name: RATE,
-        unset: "none",
+        unset_word: "none",
         syntax: rate::SYNTAX,
-        read: |it| Rate::parse(it).map(|_| it.to_owned()),
+        validate: |it| Rate::parse(it).map(|_| it.to_owned()),
     },
-    SettingFormat { name: MAX_STEPS, unset: "default", syntax: "a whole number", read: read_number },
+    SettingFormat {
+        name: MAX_STEPS,
+        unset_word: "default",
+        syntax: "a whole number",
+        validate: validate_number,
+    },
     SettingFormat {
         name: SEARCH_STEPS,
-        unset: "default",
+        unset_word: "default",
         syntax: "a whole number of steps for each seed, such as 5_000_000, or default",
-        read: read_number,
+        validate: validate_number,
     },
     SettingFormat {
         name: SEARCH_MEMORY,
-        unset: "default",
+        unset_word: "default",
         syntax: "a whole number of MiB above 0, or default",
-        read: |it| read_number(it).filter(|it| it != "0"),
+        validate: |it| validate_number(it).filter(|it| it != "0"),
     },
-    SettingFormat { name: KEEPS_ID, unset: "false", syntax: "true or false", read: read_flag },
+    SettingFormat { name: KEEPS_ID, unset_word: "false", syntax: "true or false", validate: validate_flag },
     SettingFormat {
         name: CALL,
-        unset: "none",
+        unset_word: "none",
         syntax: "a time, a node and a request: \"2s n5 leave\"",
-        read: |it| parse_call(it).map(|_| it.to_owned()),
+        validate: |it| parse_call(it).map(|_| it.to_owned()),
     },
+    // This setting gives one of the node's size thresholds.
     SettingFormat {
         name: THRESHOLD,
-        unset: "default",
+        unset_word: "default",
         syntax: "a whole number above 0, or default",
-        read: |it| read_number(it).filter(|it| it != "0"),
+        validate: |it| validate_number(it).filter(|it| it != "0"),
     },
+    // In a mixed run, nodes restart with other settings (`MIXED_VALUE`). In a run with an old disk, a replaced disk boots again.
     share_of_seeds(MIXED_SHARE),
     share_of_seeds(OLD_DISK_SHARE),
     SettingFormat {
         name: MIXED_VALUE,
-        unset: "",
+        unset_word: "",
         syntax: "a value of the node setting",
-        read: |it| Some(it.to_owned()),
+        validate: |it| Some(it.to_owned()),
     },
 ];
 
 /// The setting that says, for one node, which of its boots use the old node settings and which the new ones.
 const MIXED_BOOTS: SettingFormat = SettingFormat {
     name: mixed::BOOTS,
-    unset: "old",
+    unset_word: "old",
     syntax: "old or new for each boot of the node, such as \"old new\"",
-    read: |it| mixed::parse_boots(it).map(|_| it.to_owned()),
+    validate: |it| mixed::parse_boots(it).map(|_| it.to_owned()),
 };
 
 const fn share_of_seeds(name: &'static str) -> SettingFormat {
     SettingFormat {
         name,
-        unset: "default",
+        unset_word: "default",
         syntax: "a share of the seeds, such as 0, 0.5 or 100%, or default",
-        read: |it| parse_share(it).map(|_| it.to_owned()),
+        validate: |it| parse_share(it).map(|_| it.to_owned()),
     }
 }
 
+/// Returns the format of the extra setting with this name, or `None` if there is no such setting.
 fn format_of(name: &str) -> Option<&'static SettingFormat> {
     if mixed::node_of(name).is_some() {
         return Some(&MIXED_BOOTS);
@@ -199,19 +223,19 @@ fn format_of(name: &str) -> Option<&'static SettingFormat> {
     FORMATS.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
 }
 
-fn read_flag(text: &str) -> Option<String> {
+fn validate_flag(text: &str) -> Option<String> {
     (text == "true").then(|| text.to_owned())
 }
 
-fn read_duration(text: &str) -> Option<String> {
+fn validate_duration(text: &str) -> Option<String> {
     (parse_duration(text)? <= A_YEAR).then(|| text.to_owned())
 }
 
-fn read_number(text: &str) -> Option<String> {
+fn validate_number(text: &str) -> Option<String> {
     Some(text.replace('_', "").parse::<u64>().ok()?.to_string())
 }
 
-/// Reads `2s n5 leave`.
+/// Parses a scenario's scripted call, such as `2s n5 leave`, into its time, node and request.
 pub(super) fn parse_call(text: &str) -> Option<(Moment, NodeId, &str)> {
     let (at, rest) = text.split_once(' ')?;
     let (node, request) = rest.trim_start().split_once(' ')?;

@@ -38,7 +38,8 @@ const MAX_OUTCOME_WAIT_NANOS: u64 = 15 * SECOND;
 /// A packet's span links to at most this many other calls that it serves.
 const MAX_LINKS: usize = 16;
 const MAX_EVENTS: usize = 100;
-/// The trace id of an attempt ends with this byte. Only such traces record the fields of messages and events, which is slow.
+/// The trace id of an attempt ends with this byte, and the other ids that this file makes are shifted to end with 0. So every node can
+/// recognise an attempt. Only such traces record the fields of messages and events, which is slow.
 const ATTEMPT_ID_SUFFIX: u128 = 0xff;
 
 pub(super) struct OpenSpans {
@@ -84,6 +85,7 @@ pub(super) struct SpanScope {
     headers: Option<Rc<Headers>>,
 }
 
+/// The root span of a trace that has not ended.
 struct OpenRoot {
     scope: SpanScope,
     parent: Option<u64>,
@@ -111,7 +113,7 @@ pub(super) struct PendingOutput {
     pub(super) attributes: Vec<Attribute>,
     /// The packet's part in an election, which travels in a header to the receiver's span builder.
     pub(super) note: Option<ElectionNote>,
-    /// The name of the announcement that the message belongs to, such as `new view`.
+    /// Set if a new leader announces itself with this message. The text names the announcement, such as `new view`.
     pub(super) announces: Option<&'static str>,
     links: Vec<Context>,
 }
@@ -125,6 +127,7 @@ impl SpanScope {
         self.headers.as_ref().map_or("", |headers| &headers.tracestate)
     }
 
+    /// Returns whether this trace records the fields of messages and events as attributes.
     pub(super) fn has_fields(&self) -> bool {
         self.context.is_sampled && self.context.trace & 0xff == ATTEMPT_ID_SUFFIX
     }
@@ -135,7 +138,6 @@ fn inheritable_headers(headers: Option<Headers>) -> Option<Rc<Headers>> {
     Some(Rc::new(Headers { note: Default::default(), ..headers }))
 }
 
-/// Traces and their roots.
 impl OpenSpans {
     pub(super) fn new(settings: Settings) -> OpenSpans {
         let seed = hash(settings.node.0.into(), &format!("{:?}", SystemTime::now()));
@@ -180,6 +182,7 @@ impl OpenSpans {
         SpanScope { context: Context { span: self.ids.random(), ..parent.context }, ..parent.clone() }
     }
 
+    /// Creates the ids of this node's root span in a trace.
     fn root(&mut self, trace: u128, is_sampled: bool, headers: Option<Rc<Headers>>) -> SpanScope {
         let span = self.ids.root(trace);
         SpanScope { context: Context { trace, span, is_sampled }, root: Some(span), headers }
@@ -273,7 +276,7 @@ impl OpenSpans {
 
     /// Puts the events of the step that received a call on the call's root span.
     pub(super) fn set_call_events(&mut self, caller: Caller, mut events: Vec<Event>) {
-        // The milestones of the step are among its events.
+        // These events include any that `record_milestone` has added in this step, so they replace the list.
         if let Some(root) = self.open_roots.get_mut(&TraceName::Call(caller.client, caller.number)) {
             events.truncate(MAX_EVENTS);
             root.events = events;
@@ -335,12 +338,13 @@ impl OpenSpans {
         };
         let context = scope.context;
         let tracestate = scope.tracestate();
-        // A call whose client has gone ends with its answer.
+        // If the client never took the answer, the span ends when the node produced it.
         let answered_at = root.answered.filter(|_| outcome == Some(NO_OUTCOME)).map(|(_, at)| at);
         let end = answered_at.unwrap_or(self.now);
         self.batch.add(
             &Head { service, context, tracestate, parent, name: &name, kind, start, end },
             |span| {
+                // This attribute holds the title of the trace.
                 span.displayed(key::STORY, id);
                 outcome.inspect(|outcome| span.text(key::OUTCOME, outcome));
                 root.events.iter().for_each(|(at, name, attributes)| span.event(*at, name, attributes));
@@ -368,7 +372,7 @@ impl OpenSpans {
 /// The outcome of a trace that has lasted too long.
 const NO_OUTCOME: &str = "unknown";
 
-/// Packets.
+/// These methods follow a packet from the step that queues it until it is sent or dropped.
 impl OpenSpans {
     /// Adds an output to the first of these traces that is open here, or else to the trace of its step.
     pub(super) fn queue_output(
@@ -437,7 +441,8 @@ impl OpenSpans {
         if let Some(note) = &output.note {
             headers.get_or_insert_default().note = note.to_string().into();
         }
-        Some((self.last_packet.insert((output, self.now)).0.scope.context, headers))
+        let (output, _) = self.last_packet.insert((output, self.now));
+        Some((output.scope.context, headers))
     }
 
     /// Writes the span of the packet that left last, if one is pending. `loss` says why it was dropped, if it was.
@@ -487,16 +492,17 @@ impl OpenSpans {
         if u128::from(self.now - self.sent_at) >= self.rules.delay.as_nanos()
             || self.batch.bytes() >= BATCH_BYTES
         {
-            self.send(false);
+            let is_shutdown = false;
+            self.export_batch(is_shutdown);
         }
     }
 
-    /// Ends the traces that have lasted too long, and exports the batch. With `is_last`, the node is shutting down, and all traces end.
-    fn send(&mut self, is_last: bool) {
+    /// Ends the traces that have lasted too long, and exports the batch. At a shutdown, all traces end.
+    fn export_batch(&mut self, is_shutdown: bool) {
         self.finish_packet(None);
         let is_over = |root: &OpenRoot| {
             let has_outcome = matches!(root.trace_kind, TraceKind::Attempt | TraceKind::Call);
-            is_last
+            is_shutdown
                 || self.now - root.start
                     >= if has_outcome { MAX_OUTCOME_WAIT_NANOS } else { MAX_BACKGROUND_NANOS }
         };
@@ -504,7 +510,7 @@ impl OpenSpans {
             self.open_roots.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
         over.iter().for_each(|id| self.end(id, NO_OUTCOME));
         let (elections, mut out) = self.elections();
-        elections.write_finished(is_last, &mut out);
+        elections.write_finished(is_shutdown, &mut out);
         self.sent_at = self.now;
         if self.batch.count > 0 {
             (self.settings.sink)(self.batch.take());
@@ -514,6 +520,7 @@ impl OpenSpans {
 
 impl Drop for OpenSpans {
     fn drop(&mut self) {
-        self.send(true);
+        let is_shutdown = true;
+        self.export_batch(is_shutdown);
     }
 }

@@ -1,4 +1,4 @@
-//! Explains why the spec does not allow a line of a log, in the spec's own words. The explanation never decides a verdict.
+//! Explains why a TLA+ spec rejects a line of a program's log, by quoting the spec. The explanation never decides a verdict.
 //!
 //! The search takes each path through the action from each possible state, and assigns variables as the evaluator does. Every path ends
 //! at a false conjunct or in a state other than the logged one, and the path that gets furthest is reported.
@@ -38,20 +38,22 @@ use crate::{
 /// The search compiles each conjunct that it visits, so it settles for the best path after this many.
 const MAX_VISITS: usize = 300_000;
 
-/// Explains why none of the states allows a line. `quoted` is the spec with its source text.
+/// Explains why none of the states `before` allows a line. `stepper` is the validator that rejected it, and lends its evaluator. In
+/// `model`, the conditions carry their source text (`Expr::Quoted`).
 pub(super) fn explain_line(
     stepper: &mut Stepper<'_>,
-    quoted: &TranslatedModel,
+    model: &TranslatedModel,
     line: &LogLine,
     before: &[PossibleState],
 ) -> RejectedLine {
     let formula = stepper
         .evaluator
-        .compile(|it| narrowed_formula(line.action.as_deref(), quoted, &stepper.queries, it));
-    let mut search = Search::new(stepper, quoted, line);
+        .compile(|compiler| narrowed_formula(line.action.as_deref(), model, &stepper.queries, compiler));
+    let mut search = Search::new(stepper, model, line);
     // `line.action` is `None` for the initial state. No state precedes it, so the search starts from an empty one.
     for state in before.iter().map(|it| &it.state[..]).chain(line.action.is_none().then_some(&[][..])) {
-        search.evaluator.machine.slots[..2 * quoted.spec.vars.len()].fill(None);
+        // The evaluator's first slots hold the current and the next value of each variable.
+        search.evaluator.machine.slots[..2 * model.spec.vars.len()].fill(None);
         search.evaluator.machine.load(state);
         search.state = state.to_vec();
         search.walk(&formula, Context::default(), &[], PathScore::default());
@@ -70,17 +72,17 @@ pub(super) fn explain_line(
             before.len()
         ));
     }
-    RejectedLine { line: line.number, why, details, state: state_text(quoted, &state) }
+    RejectedLine { line: line.number, why, details, state: state_text(model, &state) }
 }
 
-/// Explains the violation of a property. Each of the states has violated one.
+/// Explains a line after which every possible state has violated some property. A property that all of them violate is preferred.
 pub(super) fn explain_violation(
     stepper: &mut Stepper<'_>,
-    quoted: &TranslatedModel,
+    model: &TranslatedModel,
     line: &LogLine,
     states: &[PossibleState],
 ) -> RejectedLine {
-    let formulas = properties(&quoted.spec);
+    let formulas = properties(&model.spec);
     // A property may have several conjuncts, and the states need not violate the same one.
     let property_name = |index: usize| formulas[index].0;
     let is_violated_in_all = |index: usize| {
@@ -91,10 +93,10 @@ pub(super) fn explain_violation(
     let first = states[0].violations.iter().min_by_key(|(index, _)| !is_violated_in_all(**index));
     let (&index, violation) = first.expect("each state has a breach");
     let (name, formula, _) = formulas[index];
-    let mut search = Search::new(stepper, quoted, line);
+    let mut search = Search::new(stepper, model, line);
     search.evaluator.machine.load(violation.before.as_ref().unwrap_or(&violation.state));
     search.evaluator.machine.load_next(violation.before.as_ref().and(Some(&violation.state)));
-    let details = search.false_part(formula, Context::default());
+    let details = search.explain_false(formula, Context::default());
     let why = if is_violated_in_all(index) && violation.line == line.number {
         format!("{name} is violated after {line}")
     } else {
@@ -103,7 +105,7 @@ pub(super) fn explain_violation(
             violation.line
         )
     };
-    RejectedLine { line: line.number, why, details, state: state_text(quoted, &violation.state) }
+    RejectedLine { line: line.number, why, details, state: state_text(model, &violation.state) }
 }
 
 /// A path is better if it reached the end with fewer wrong variables, or else reached the action with the logged arguments, or
@@ -115,10 +117,10 @@ struct PathScore {
     true_conjuncts: usize,
 }
 
-/// The surroundings of a formula.
+/// The facts that a report gives about a formula if it turns out to be false.
 #[derive(Clone, Default)]
 struct Context<'a> {
-    /// The innermost definition and source text.
+    /// The name of the innermost enclosing definition. `quote` is the innermost enclosing source text.
     definition: Option<&'a str>,
     quote: Option<&'a Quote>,
     /// The bound names whose values the line does not show.
@@ -147,7 +149,7 @@ impl<'a> Context<'a> {
 }
 
 /// The conjuncts that are still to come, the next one last.
-type Rest<'a> = [(&'a Expr, Context<'a>)];
+type RemainingConjuncts<'a> = [(&'a Expr, Context<'a>)];
 
 struct Search<'a, 'm> {
     evaluator: &'a mut Evaluator<'m>,
@@ -167,7 +169,13 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Follows each path through `formula` and then through the conjuncts in `rest`, and keeps the best explanation of a failure.
-    fn walk(&mut self, formula: &'a Expr, context: Context<'a>, rest: &Rest<'a>, score: PathScore) {
+    fn walk(
+        &mut self,
+        formula: &'a Expr,
+        context: Context<'a>,
+        rest: &RemainingConjuncts<'a>,
+        score: PathScore,
+    ) {
         self.visits += 1;
         match formula {
             _ if self.visits > MAX_VISITS => {}
@@ -182,28 +190,30 @@ impl<'a, 'm> Search<'a, 'm> {
             }
             // `narrow` has removed the branch without the action, so the condition is to blame.
             Expr::If(condition, ..) if self.chosen_arm(formula) == Some(&FALSE) => {
-                self.keep_if_best(score, |it| {
-                    if it.is_false(condition) {
-                        return it.false_part(condition, context);
+                self.keep_if_best(score, |search| {
+                    if search.is_false(condition) {
+                        return search.explain_false(condition, context);
                     }
                     context.describe_false(
-                        it.operands(condition).map(|values| format!("IF {values} THEN another step")),
+                        search
+                            .with_operand_values(condition)
+                            .map(|values| format!("IF {values} THEN another step")),
                     )
                 })
             }
             Expr::If(..) | Expr::Case(_) if let Some(arm) = self.chosen_arm(formula) => {
-                let (logged, _) = self.pinned_value(formula);
+                let (logged, _) = self.logged_and_original(formula);
                 self.walk(arm, Context { logged, ..context }, rest, score);
             }
             Expr::Exists(name, set, body) if self.is_action(body) => {
                 let Ok(values) = self.evaluator.value(set) else { return };
                 if values.items().is_empty() {
-                    self.keep_if_best(score, |it| it.explain_empty_bound(name, set));
+                    self.keep_if_best(score, |search| search.explain_empty_bound(name, set));
                 }
                 for value in values.items() {
                     self.evaluator.define(name, value.clone());
                     let mut context = context.clone();
-                    let (logged, _) = self.pinned_value(set);
+                    let (logged, _) = self.logged_and_original(set);
                     context.bound.extend(logged.is_none().then(|| (name, value.clone())));
                     self.walk(
                         body,
@@ -226,19 +236,21 @@ impl<'a, 'm> Search<'a, 'm> {
                 self.assign(slot, values.items(), rest, score);
             }
             // A query in the place of a conjunct tests whether the action has the logged arguments.
-            Expr::HostQuery(_, arguments) if self.is_false(formula) => self.keep_if_best(score, |it| {
+            Expr::HostQuery(_, arguments) if self.is_false(formula) => self.keep_if_best(score, |search| {
                 let values: Vec<_> =
-                    arguments.iter().map(|each| it.value_text(each).unwrap_or("?".into())).collect();
+                    arguments.iter().map(|each| search.value_text(each).unwrap_or("?".into())).collect();
                 vec![format!("the spec has only other arguments here, such as ({})", values.join(", "))]
             }),
             Expr::HostQuery(..) => self.walk_rest(rest, PathScore { has_matched_arguments: true, ..score }),
-            _ if self.is_false(formula) => self.keep_if_best(score, |it| it.false_part(formula, context)),
+            _ if self.is_false(formula) => {
+                self.keep_if_best(score, |search| search.explain_false(formula, context))
+            }
             _ => self.walk_rest(rest, score),
         }
     }
 
     /// Continues the path once for each value of the variable in `slot`.
-    fn assign(&mut self, slot: usize, values: &[Value], rest: &Rest<'a>, score: PathScore) {
+    fn assign(&mut self, slot: usize, values: &[Value], rest: &RemainingConjuncts<'a>, score: PathScore) {
         for value in values {
             self.evaluator.machine.slots[slot] = Some(value.clone());
             self.walk_rest(rest, score);
@@ -247,7 +259,7 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Continues after a true conjunct. At the end of the path, the new state is compared with the line.
-    fn walk_rest(&mut self, rest: &Rest<'a>, score: PathScore) {
+    fn walk_rest(&mut self, rest: &RemainingConjuncts<'a>, score: PathScore) {
         if let [rest @ .., (next, context)] = rest {
             return self.walk(
                 next,
@@ -273,9 +285,9 @@ impl<'a, 'm> Search<'a, 'm> {
     }
 
     /// Describes the smallest part that makes a false formula false.
-    fn false_part(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
+    fn explain_false(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
         let part = match formula.unshared() {
-            Expr::Quoted(quote, body) => return self.false_part(body, context.within(quote)),
+            Expr::Quoted(quote, body) => return self.explain_false(body, context.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
             Expr::And(_, part) | Expr::Implies(_, part) | Expr::ValueOnly(part) | Expr::Action(_, part) => {
                 part
@@ -288,31 +300,37 @@ impl<'a, 'm> Search<'a, 'm> {
                 body
             }
             choice @ (Expr::If(..) | Expr::Case(_)) if let Some(arm) = self.chosen_arm(choice) => arm,
-            Expr::Forall(name, set, body) if let Some(value) = self.counterexample(name, set, body) => {
+            Expr::Forall(name, set, body)
+                if let Some(value) = self.bind_refuting_element(name, set, body) =>
+            {
                 context.bound.push((name, value));
                 body
             }
-            other => return context.describe_false(self.operands(other)),
+            other => return context.describe_false(self.with_operand_values(other)),
         };
-        self.false_part(part, context)
+        self.explain_false(part, context)
     }
 
     /// Writes a condition with the values of its operands.
-    fn operands(&mut self, condition: &Expr) -> Option<String> {
+    fn with_operand_values(&mut self, condition: &Expr) -> Option<String> {
         if let Some((left, sign, right)) = comparison_parts(condition.unshared()) {
             return Some(format!("{} {sign} {}", self.value_text(left)?, self.value_text(right)?));
         }
         match condition.unshared() {
-            Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::ValueOnly(inner) => self.operands(inner),
+            Expr::Quoted(_, inner) | Expr::Action(_, inner) | Expr::ValueOnly(inner) => {
+                self.with_operand_values(inner)
+            }
             Expr::HasShape(it, Shape::Nat) => Some(format!(r"{} \in Nat", self.value_text(it)?)),
-            Expr::Not(inner) => Some(format!("~({})", self.operands(inner)?)),
-            Expr::Or(one, other) => Some(format!(r"{} \/ {}", self.operands(one)?, self.operands(other)?)),
+            Expr::Not(inner) => Some(format!("~({})", self.with_operand_values(inner)?)),
+            Expr::Or(one, other) => {
+                Some(format!(r"{} \/ {}", self.with_operand_values(one)?, self.with_operand_values(other)?))
+            }
             _ => None,
         }
     }
 
     /// Binds a name to an element for which the body is false.
-    fn counterexample(&mut self, name: &Name, set: &Expr, body: &Expr) -> Option<Value> {
+    fn bind_refuting_element(&mut self, name: &Name, set: &Expr, body: &Expr) -> Option<Value> {
         let set = self.evaluator.value(set).ok()?;
         let refutes = |value: &&Value| {
             self.evaluator.define(name, (*value).clone());
@@ -326,7 +344,7 @@ impl<'a, 'm> Search<'a, 'm> {
         let Some(bound) = self.model.bounds.get(name) else { return Vec::new() };
         let Some(Quote { text, place, .. }) = &bound.quote else { return Vec::new() };
         let name = source_name(name);
-        let (logged, set) = self.pinned_value(set);
+        let (logged, set) = self.logged_and_original(set);
         let set = match set.unshared() {
             Expr::Implicit(..) => None,
             _ => self.value_text(set),
@@ -344,10 +362,10 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// `narrow` rewrites a set or a choice to `IF the line has the value THEN use it ELSE the original`. Returns that logged value, if the
     /// line has one, and the original expression.
-    fn pinned_value(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
+    fn logged_and_original(&self, expr: &'a Expr) -> (Option<&'a Json>, &'a Expr) {
         match expr {
             Expr::If(condition, _, otherwise) if let Expr::HostQuery(query, _) = **condition => {
-                let (later, original) = self.pinned_value(otherwise);
+                let (later, original) = self.logged_and_original(otherwise);
                 (self.queries.logged_json(query, self.line).or(later), original)
             }
             _ => (None, expr),

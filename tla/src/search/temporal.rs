@@ -1,4 +1,5 @@
-//! Prepares the temporal properties of a model for `liveness`.
+//! Checks a TLA+ model's temporal properties on its finished state graph. This file computes the input of the module `liveness`, which
+//! searches for a counterexample that ends in a cycle (a `Lasso`).
 //!
 //! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which all threads evaluate in every
 //! state or on every edge. An atom's truth values form its table, and the liveness checker sees only the tables.
@@ -26,7 +27,7 @@ use crate::{
 
 struct Atom<'a> {
     expr: &'a Expr,
-    /// The names that enclosing quantifiers bind, with the numbers of their values in the store.
+    /// The names that enclosing quantifiers bind, each with the id of its interned value, which every worker's `codec` can decode.
     bindings: Vec<(&'a Name, u32)>,
     kind: AtomKind,
 }
@@ -41,7 +42,8 @@ enum AtomKind {
     EnabledStep,
 }
 
-/// The code of a worker for each atom, by the address of its expression, with the slots of its bound names.
+/// A worker's cache of compiled atoms, by the address of their expressions. Each entry has the evaluator's slots (its variables) for the
+/// atom's bound names, and the predicate that reads them.
 #[derive(Default)]
 pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Predicate)>);
 
@@ -70,7 +72,7 @@ impl<'a> Search<'_, 'a> {
         let graph = Arc::new(mem::replace(&mut self.graph, empty));
         let mut tables = Vec::new();
         let (_, fairness) = self.tabulate(&spec.fairness, &graph, &mut tables)?;
-        let fairness_tables = tables.len();
+        let fairness_table_count = tables.len();
         for (name, property) in &spec.liveness {
             if violated.iter().any(|(other, _)| other == name) {
                 continue;
@@ -82,10 +84,9 @@ impl<'a> Search<'_, 'a> {
             let lasso =
                 liveness::counterexample(&graph, &tables, &fairness, &formula, machine).map_err(failed)?;
             violated.extend(lasso.map(|it| (name.clone(), it)));
-            self.shared
-                .budget
-                .used_bytes
-                .fetch_sub(tables.drain(fairness_tables..).map(|it| it.len()).sum(), Relaxed);
+            // The next property needs only the tables of the fairness conditions.
+            let freed_bytes: usize = tables.drain(fairness_table_count..).map(|table| table.len()).sum();
+            self.shared.budget.used_bytes.fetch_sub(freed_bytes, Relaxed);
         }
         Ok(())
     }
@@ -103,18 +104,19 @@ impl<'a> Search<'_, 'a> {
             Expansion { worker, bindings: Vec::new(), atoms: Vec::new(), first_table, fairness: Vec::new() };
         let conjuncts = formulas.iter().map(|it| expansion.expand(it)).collect::<EvalResult<_>>()?;
         let Expansion { atoms, fairness, .. } = expansion;
-        let states = self.parents.len();
+        let state_count = self.parents.len();
         for atom in &atoms {
-            let entries = if atom.kind == AtomKind::State { states } else { graph.targets.len() };
+            let entries = if atom.kind == AtomKind::State { state_count } else { graph.targets.len() };
             self.shared.take_memory(entries)?;
             tables.push(Vec::with_capacity(entries));
         }
         let atoms = Arc::new(atoms);
         let graph = graph.clone();
-        let work = move |worker: &mut Worker<'a>, chunk| worker.evaluate(&atoms, &graph, chunk);
-        for start in (0..states).step_by(super::MAX_BATCH) {
+        let work = move |worker: &mut Worker<'a>, chunk| worker.evaluate_atoms(&atoms, &graph, chunk);
+        // The pool splits each batch of states among its threads, and returns their results in order, up to the first error.
+        for start in (0..state_count).step_by(super::MAX_BATCH) {
             for chunk in
-                self.pool.map(start..states.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
+                self.pool.map(start..state_count.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
             {
                 tables[first_table..].iter_mut().zip(chunk?).for_each(|(table, part)| table.extend(part));
             }
@@ -123,6 +125,7 @@ impl<'a> Search<'_, 'a> {
     }
 }
 
+/// The search for a cycle counts against the same limits as the evaluation of formulas.
 impl liveness::Budget for Machine {
     type Error = Box<Stop>;
 
@@ -139,7 +142,7 @@ impl<'a> Expansion<'_, 'a> {
         let eventually = |it| Formula::Eventually(Box::new(it));
         let implies = |when, then| Formula::Or(vec![not(when), then]);
         Ok(match formula {
-            _ if !is_temporal(formula) => Formula::State(self.atom(formula, AtomKind::State)),
+            _ if !is_temporal(formula) => Formula::State(self.add_atom(formula, AtomKind::State)),
             Expr::And(one, other) => Formula::And(vec![self.expand(one)?, self.expand(other)?]),
             Expr::Or(one, other) => Formula::Or(vec![self.expand(one)?, self.expand(other)?]),
             Expr::Implies(when, then) => implies(self.expand(when)?, self.expand(then)?),
@@ -147,25 +150,26 @@ impl<'a> Expansion<'_, 'a> {
             Expr::Not(inner) => not(self.expand(inner)?),
             Expr::Always(inner) => always(self.expand(inner)?),
             Expr::Eventually(inner) => eventually(self.expand(inner)?),
-            Expr::BoxAction(_) => always(Formula::Step(self.atom(formula, AtomKind::Step))),
-            Expr::DiamondAction(_) => Formula::Step(self.atom(formula, AtomKind::Step)),
+            Expr::BoxAction(_) => always(Formula::Step(self.add_atom(formula, AtomKind::Step))),
+            Expr::DiamondAction(_) => Formula::Step(self.add_atom(formula, AtomKind::Step)),
             Expr::WeakFairness(enabled, step) | Expr::StrongFairness(enabled, step) => {
                 let is_weak = matches!(formula, Expr::WeakFairness(..));
-                let enabled = self.atom(enabled, AtomKind::State);
-                let taken = self.atom(step, AtomKind::EnabledStep);
+                let enabled = self.add_atom(enabled, AtomKind::State);
+                let taken = self.add_atom(step, AtomKind::EnabledStep);
                 self.fairness.push(Fairness { is_weak, enabled, taken });
                 let enabled = Formula::State(enabled);
-                let is_due = if is_weak { eventually(always(enabled)) } else { always(eventually(enabled)) };
-                implies(is_due, always(eventually(Formula::Step(taken))))
+                let is_enabled_enough =
+                    if is_weak { eventually(always(enabled)) } else { always(eventually(enabled)) };
+                implies(is_enabled_enough, always(eventually(Formula::Step(taken))))
             }
-            Expr::Forall(name, set, body) => Formula::And(self.instances(name, set, body)?),
-            Expr::Exists(name, set, body) => Formula::Or(self.instances(name, set, body)?),
+            Expr::Forall(name, set, body) => Formula::And(self.expand_quantifier(name, set, body)?),
+            Expr::Exists(name, set, body) => Formula::Or(self.expand_quantifier(name, set, body)?),
             _ => return undefined("a temporal formula of this shape".into()),
         })
     }
 
     /// Expands the body of a quantifier once for each element of its set.
-    fn instances(&mut self, name: &'a Name, set: &Expr, body: &'a Expr) -> EvalResult<Vec<Formula>> {
+    fn expand_quantifier(&mut self, name: &'a Name, set: &Expr, body: &'a Expr) -> EvalResult<Vec<Formula>> {
         let set = self.worker.evaluator.value(set)?;
         let View::Set(elements) = set.view() else { return undefined(format!("{set} is not a finite set")) };
         let instance = |element: &Value| {
@@ -179,7 +183,7 @@ impl<'a> Expansion<'_, 'a> {
     }
 
     /// Returns the number of the table for a new atom.
-    fn atom(&mut self, expr: &'a Expr, kind: AtomKind) -> usize {
+    fn add_atom(&mut self, expr: &'a Expr, kind: AtomKind) -> usize {
         self.atoms.push(Atom { expr, bindings: self.bindings.clone(), kind });
         self.first_table + self.atoms.len() - 1
     }
@@ -187,7 +191,7 @@ impl<'a> Expansion<'_, 'a> {
 
 impl Worker<'_> {
     /// Returns the part of each atom's table that belongs to these states or their edges.
-    fn evaluate(
+    fn evaluate_atoms(
         &mut self,
         atoms: &[Atom<'_>],
         graph: &Graph,
@@ -209,6 +213,7 @@ impl Worker<'_> {
             let (slots, predicate) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
                 let slots =
                     bindings.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
+                // TLC may evaluate an atom in another order or not at all, so the compiler must not assume TLC's order.
                 (slots, evaluator.compile(|it| it.in_uncertain_order(|it| it.compile_predicate(expr))))
             });
             let machine = &mut evaluator.machine;

@@ -1,10 +1,12 @@
-//! The part of a search that each thread runs: it generates successors, and checks states and steps.
+//! One thread of the TLA+ checker's breadth-first search. A `Worker` generates successors, and checks states and steps.
 //!
 //! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
 //! state outside a `CONSTRAINT` is checked too, but has no successors.
 //!
 //! A state is stored as a row, which has one number for the value of each variable. The `Codec` converts between the two, and `Rows` is a
 //! table of them. A chunk is the part of a batch of states that a thread takes at once.
+//!
+//! Formulas run on the evaluator's `Machine`, which holds the current and the next state. A `Stop` is an error or a reached limit.
 use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
 
 use super::{SharedSearch, temporal::Atoms};
@@ -17,20 +19,21 @@ use crate::{
     value::Value,
 };
 
-/// The work for each variable of a successor.
-const VARIABLE_WORK: usize = 2;
+/// The evaluator's `meter` counts abstract units of work. A successor costs some for each variable, and some for its newly stored bytes.
+const WORK_PER_VARIABLE: usize = 2;
+const BYTES_PER_WORK_UNIT: usize = 32;
 
-type Checks = Vec<(Name, Predicate)>;
+type NamedPredicates = Vec<(Name, Predicate)>;
 
 /// The compiled formulas of a model.
 pub(super) struct Formulas {
     init: Relation,
     pub(super) next: Relation,
-    constraints: Checks,
-    action_constraints: Checks,
-    invariants: Checks,
-    initial_properties: Checks,
-    action_properties: Checks,
+    constraints: NamedPredicates,
+    action_constraints: NamedPredicates,
+    invariants: NamedPredicates,
+    initial_properties: NamedPredicates,
+    action_properties: NamedPredicates,
 }
 
 pub(super) struct Worker<'a> {
@@ -74,7 +77,7 @@ pub(super) enum Target {
     New(u32),
 }
 
-/// The result for a chunk of a range of states.
+/// The results of expanding or checking one chunk, which the search then merges with those of the other chunks.
 #[derive(Default)]
 pub(super) struct ChunkResult {
     /// The successors that were not known before the batch.
@@ -86,6 +89,7 @@ pub(super) struct ChunkResult {
     pub(super) steps: usize,
     /// The constraints that have excluded an initial state.
     pub(super) excluding_constraints: Vec<Name>,
+    /// The output of the spec's `Print` and `PrintT`.
     pub(super) printed: Vec<String>,
     pub(super) failure: Option<Failure>,
 }
@@ -134,6 +138,7 @@ impl<'a> Worker<'a> {
         self.codec.added_bytes + chunk.new.len() * self.shared.state_bytes()
     }
 
+    /// Adds the successors of the state with the number `from` to the chunk. Fails at a violation, an error or a limit.
     fn expand_one(
         &mut self,
         from: Option<usize>,
@@ -148,20 +153,19 @@ impl<'a> Worker<'a> {
         if count == 0 && from.is_some() && self.shared.checks_deadlock {
             return Err(failure(Cause::Violated(Violation::DEADLOCK.into())));
         }
-        let width = self.shared.model.spec.vars.len();
+        let variable_count = self.shared.model.spec.vars.len();
         let rows = mem::take(&mut self.successors);
         let mut targets = Vec::with_capacity(count);
-        for row in (0..count).map(|index| &rows[index * width..][..width]) {
-            let admitted = self.admit(from.zip(current.as_deref()), row, states, chunk);
-            targets.extend(admitted.map_err(|it| Failure { successor: Some(row.into()), ..failure(it) })?);
+        for row in (0..count).map(|index| &rows[index * variable_count..][..variable_count]) {
+            let target = self.check_and_record_step(from.zip(current.as_deref()), row, states, chunk);
+            targets.extend(target.map_err(|it| Failure { successor: Some(row.into()), ..failure(it) })?);
         }
         self.successors = rows;
         targets.sort_unstable();
         targets.dedup();
         chunk.steps += targets.len();
         if let Some(current) = current.filter(|_| !self.shared.model.spec.liveness.is_empty()) {
-            self.compare_successors(&current, &targets, states, chunk)
-                .map_err(|stop| failure(stop.into()))?;
+            self.check_comparable(&current, &targets, states, chunk).map_err(|stop| failure(stop.into()))?;
             chunk.edges.push(targets);
         }
         self.shared.budget.fits(self.bytes_of(chunk)).map_err(|stop| failure(stop.into()))
@@ -171,31 +175,36 @@ impl<'a> Worker<'a> {
     fn generate(&mut self, from: Option<&[Value]>) -> EvalResult<usize> {
         let Worker { shared, evaluator, codec, formulas, successors, .. } = self;
         let has_fired = shared.has_fired.get().expect("each worker sets it");
-        let width = shared.model.spec.vars.len();
+        let variable_count = shared.model.spec.vars.len();
         let mut count = 0;
         successors.clear();
         evaluator.machine.generate(
             if from.is_some() { &formulas.next } else { &formulas.init },
             from,
-            &mut |m| {
+            &mut |machine| {
                 let bytes_before = codec.added_bytes;
-                for value in m.generated() {
+                for value in machine.generated() {
                     successors.push(codec.encode(value)?);
                 }
                 count += 1;
-                // A store would take the cache line from the other cores, so each flag is written only once.
-                for flag in m.entered.iter().map(|site| &has_fired[*site]).filter(|it| !it.load(Relaxed)) {
+                // An atomic write would take the cache line from the other cores, so each flag is written only once.
+                for flag in
+                    machine.entered.iter().map(|site| &has_fired[*site]).filter(|it| !it.load(Relaxed))
+                {
                     flag.store(true, Relaxed);
                 }
-                m.meter.spend(VARIABLE_WORK * width + (codec.added_bytes - bytes_before) / 32)?;
-                m.charge_memory(row_bytes(width) + codec.added_bytes - bytes_before)
+                machine.meter.spend(
+                    WORK_PER_VARIABLE * variable_count
+                        + (codec.added_bytes - bytes_before) / BYTES_PER_WORK_UNIT,
+                )?;
+                machine.charge_memory(row_bytes(variable_count) + codec.added_bytes - bytes_before)
             },
         )?;
         Ok(count)
     }
 
     /// Checks a step, and notes its state if that is new. Returns its target, unless it stutters or is outside the constraints.
-    fn admit(
+    fn check_and_record_step(
         &mut self,
         from: Option<(usize, &[Value])>,
         row: &[u32],
@@ -212,8 +221,8 @@ impl<'a> Worker<'a> {
         }
         let is_new = !stutters && target.is_none();
         let mut state = None;
-        // This checks the step from `before`, or without that only the new state.
-        let mut first_false = |checks: &Checks, before: Option<&[Value]>| {
+        // This closure names the first predicate that is false on the step from `before`, or with `None` in the new state alone.
+        let mut first_failing = |checks: &NamedPredicates, before: Option<&[Value]>| {
             if checks.is_empty() {
                 return Ok(None);
             }
@@ -225,10 +234,10 @@ impl<'a> Worker<'a> {
             first_false(checks, machine)
         };
         let before = from.map(|(_, state)| state);
-        let mut failed_constraint = if is_new { first_false(&formulas.constraints, None)? } else { None };
-        // TLC evaluates the constraints on a step only if its state is within the others.
+        let mut failed_constraint = if is_new { first_failing(&formulas.constraints, None)? } else { None };
+        // TLC evaluates the action constraints only if the new state satisfies the state constraints.
         if failed_constraint.is_none() && before.is_some() {
-            failed_constraint = first_false(&formulas.action_constraints, before)?;
+            failed_constraint = first_failing(&formulas.action_constraints, before)?;
         }
         match failed_constraint {
             None if is_new => {
@@ -243,18 +252,18 @@ impl<'a> Worker<'a> {
                 );
                 // This state is never stored, so `check_invariants` does not see it.
                 if is_new {
-                    violated(first_false(&formulas.invariants, None)?)?;
+                    fail_if_violated(first_failing(&formulas.invariants, None)?)?;
                 }
             }
         }
         let properties =
             if from.is_some() { &formulas.action_properties } else { &formulas.initial_properties };
-        violated(first_false(properties, before)?).map(|()| target)
+        fail_if_violated(first_failing(properties, before)?).map(|()| target)
     }
 
     /// Fails if a variable has values of incomparable types in a state and its successors. For liveness, TLC puts these states into a
     /// hash table, where any two may collide and be compared.
-    fn compare_successors(
+    fn check_comparable(
         &mut self,
         current: &[Value],
         targets: &[Target],
@@ -277,14 +286,14 @@ impl<'a> Worker<'a> {
         let machine = &mut self.evaluator.machine;
         let failure = numbers.find_map(|number| {
             machine.load(&self.codec.decode_row(states.get(number)));
-            let cause = first_false(&self.formulas.invariants, machine).and_then(violated).err()?;
+            let cause = first_false(&self.formulas.invariants, machine).and_then(fail_if_violated).err()?;
             Some(Failure { cause, state: Some(number), successor: None })
         });
         ChunkResult { failure, printed: mem::take(&mut machine.printed), ..ChunkResult::default() }
     }
 }
 
-fn first_false(checks: &Checks, machine: &mut Machine) -> Result<Option<Name>, Cause> {
+fn first_false(checks: &NamedPredicates, machine: &mut Machine) -> Result<Option<Name>, Cause> {
     for (name, test) in checks {
         if !test(machine).map_err(|stop| Cause::InCheck(name.clone(), stop))? {
             return Ok(Some(name.clone()));
@@ -293,6 +302,6 @@ fn first_false(checks: &Checks, machine: &mut Machine) -> Result<Option<Name>, C
     Ok(None)
 }
 
-fn violated(property: Option<Name>) -> Result<(), Cause> {
+fn fail_if_violated(property: Option<Name>) -> Result<(), Cause> {
     property.map_or(Ok(()), |name| Err(Cause::Violated(name)))
 }

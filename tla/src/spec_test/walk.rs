@@ -24,10 +24,10 @@ use crate::{
 /// The node at which each path starts, before the system under test is created.
 pub(super) const ROOT: usize = 0;
 
-/// For each state of a node, the edges with one label.
+/// For each state of a node, the range of indices in `graph.edges` that have one label.
 pub(super) type AllowedEdges = [Range<usize>];
 
-/// The code under test, or the writer of traces.
+/// The receiver of the steps: the user's code, or a writer that saves the paths as test cases.
 pub(super) trait SystemUnderTest {
     /// Applies the action of the edge `planned_edge`, which is among the `allowed` ones, and returns those that fit what the system did.
     fn take(
@@ -77,12 +77,12 @@ pub(super) struct Move {
 }
 
 pub(super) struct Walk<'w, 'a> {
+    /// The model's state graph, which is built on demand. Its pseudo-state `START` has an edge to each initial state.
     pub(super) graph: Graph<'a>,
     pub(super) test: &'w SpecTest,
     system: &'w mut dyn SystemUnderTest,
-    /// The sorted states of each node, by the node's number.
+    /// Interns the sorted states of each node. A node's number is the index of its row.
     state_sets: Rows,
-    /// The current node.
     pub(super) current_node: usize,
     /// The current path, or the last one after its end.
     pub(super) path: Vec<Move>,
@@ -128,19 +128,24 @@ impl<'w, 'a> Walk<'w, 'a> {
     /// Returns the edges that a step from a node may plan, sorted by label.
     pub(super) fn candidate_edges(&mut self, node: usize) -> Result<Vec<usize>, TestError> {
         let (states, graph) = (self.state_sets.get(node), &mut self.graph);
-        let mut all = Vec::new();
+        let mut candidates = Vec::new();
         for state in states {
-            all.extend(graph.edges_of(*state)?);
+            candidates.extend(graph.edges_of(*state)?);
         }
-        all.retain(|it| graph.edges[*it].is_within_constraints);
+        candidates.retain(|it| graph.edges[*it].is_within_constraints);
         let label = |edge: usize| graph.edges[edge].label;
         let key = |edge: usize| (label(edge), graph.edges[edge].target);
-        all.sort_by_key(|it| key(*it));
-        all.dedup_by_key(|it| key(*it));
-        let is_enabled = |edges: &&[usize]| {
+        candidates.sort_by_key(|it| key(*it));
+        candidates.dedup_by_key(|it| key(*it));
+        let is_enabled_in_all_states = |edges: &&[usize]| {
             states.iter().all(|it| !graph.edges_with_label(*it, label(edges[0])).is_empty())
         };
-        Ok(all.chunk_by(|a, b| label(*a) == label(*b)).filter(is_enabled).flatten().copied().collect())
+        Ok(candidates
+            .chunk_by(|a, b| label(*a) == label(*b))
+            .filter(is_enabled_in_all_states)
+            .flatten()
+            .copied()
+            .collect())
     }
 
     /// Returns the edges with this edge's label from each state of the current node, or `None` if one of those states has none.
@@ -148,12 +153,13 @@ impl<'w, 'a> Walk<'w, 'a> {
         &mut self,
         edge: usize,
     ) -> Result<Option<Vec<Range<usize>>>, TestError> {
-        let mut all = Vec::new();
+        let mut ranges = Vec::new();
         for state in self.state_sets.get(self.current_node) {
+            // This call generates the state's edges if they are not known yet.
             self.graph.edges_of(*state)?;
-            all.push(self.graph.edges_with_label(*state, self.graph.edges[edge].label));
+            ranges.push(self.graph.edges_with_label(*state, self.graph.edges[edge].label));
         }
-        Ok(Some(all).filter(|all| !all.is_empty() && !all.iter().any(Range::is_empty)))
+        Ok(Some(ranges).filter(|ranges| !ranges.is_empty() && !ranges.iter().any(Range::is_empty)))
     }
 
     /// Takes one of the current node's [candidate edges](Self::candidate_edges).
@@ -190,7 +196,7 @@ impl<'w, 'a> Walk<'w, 'a> {
 
     /// Follows the counterexample of a report.
     fn replay(&mut self, report: &Report) -> Result<Coverage, Halt> {
-        let edges = self.counterexample(report)?;
+        let edges = self.counterexample_edges(report)?;
         self.run_path(|walk| {
             for (step, &planned_edge) in edges.iter().enumerate() {
                 let matching = walk.take(planned_edge)?;
@@ -210,12 +216,13 @@ impl<'w, 'a> Walk<'w, 'a> {
             }
             Ok(())
         })?;
+        // The edge from `START` is no transition. `is_counted` says that the number of transitions is exact, and not a lower bound.
         let taken = edges.len() - 1;
         Ok(Coverage { transitions: taken, taken, is_counted: true, ambiguous: 0, ..self.coverage.clone() })
     }
 
     /// Finds the edges of the model that the report's counterexample takes.
-    fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
+    fn counterexample_edges(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
         let trace = match &report.outcome.verdict {
             Verdict::Violated(violation) if !violation.story.is_empty() => &violation.story,
             _ => {
@@ -236,6 +243,7 @@ impl<'w, 'a> Walk<'w, 'a> {
                 .get(index)
                 .and_then(|it| it.as_ref()?.iter().map(|it| parse_value(it)).collect());
             let edges = graph.edges_of(path.last().map_or(START, |it| graph.edges[*it].target))?;
+            // Among the edges to the reported state, prefer one with the reported action, and then one with the reported arguments.
             let best_match = edges
                 .map(|edge| (edge, graph.step(edge)))
                 .filter(|(_, step)| Some(&step.state) == state.as_ref())

@@ -1,7 +1,15 @@
 //! Lowers `ENABLED`, and the fairness conditions that are defined by it, from syntax nodes to the evaluator's expressions.
 //!
 //! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
-//! Systems, §17.8). With `done <- FALSE`, `ENABLED (done' = TRUE)` is true. Each such variable gets a primed name of its own here.
+//! Systems, §17.8). Each such variable gets a fresh primed name instead:
+//!
+//! ```text
+//! in module M:    CanFinish == ENABLED (done' = TRUE)
+//! in the root:    INSTANCE M WITH done <- FALSE
+//! CanFinish is:   ENABLED (done$7' = TRUE), which is true, and not ENABLED (FALSE = TRUE)
+//! ```
+//!
+//! `Lowering` is the translator's state, with the symbol table in `names`. The context `cx` describes the surroundings of the current node.
 use super::{
     SpecError,
     build::{and, binary_op, unary_op},
@@ -18,7 +26,8 @@ pub(super) struct EnabledScope {
     instance: Option<usize>,
     /// The length of the symbol table at the start of the `ENABLED`. Symbols with lower indices were declared outside it.
     first_symbol: usize,
-    /// Whether the expression came in as an argument, or by a `LET` outside. TLC substitutes in such an expression first.
+    /// Whether the expression was written outside the `ENABLED`, as an argument or a `LET` definition. TLC applies an instance's
+    /// substitutions to such an expression before the `ENABLED` binds its primes.
     is_from_outside: bool,
 }
 
@@ -70,7 +79,7 @@ impl<'a> Lowering<'a> {
         Ok([action, before, after].into())
     }
 
-    /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
+    /// Returns the context in which to expand a symbol. An argument or a `LET` definition from outside the `ENABLED` is marked as such.
     pub(super) fn context_for_symbol(&self, symbol: usize, mut cx: Context) -> Context {
         if let Some(enabled_scope) = &mut cx.enabled_scope {
             // Symbols are numbered as they are made, and the first `module_symbols` are the modules' own.
@@ -84,18 +93,19 @@ impl<'a> Lowering<'a> {
     /// enclosing `ENABLED` binds `x'`.
     pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
         let Substitution { name, instance, value: substitute } = variable;
+        // `call` expands a symbol, here `e`, which takes no arguments.
         let Some(enabled_scope) = cx.enabled_scope.filter(|_| cx.is_primed) else {
             return self.call(substitute, &[], cx);
         };
-        // The order of `ENABLED` and a substitution does not matter if that changes nothing. An instance keeps its variables if each
-        // stands for the root module's variable of the same name.
+        // Plain substitution is also right if the `ENABLED` is written in a module that contains this `INSTANCE`, directly or not, or if
+        // each variable of the instance stands for the root module's variable of the same name (`keeps_variables`).
         if self.names.is_within(instance, enabled_scope.instance)
             || self.names.keeps_variables(Some(instance))
         {
             return self.call(substitute, &[], cx);
         }
         if enabled_scope.instance != Some(instance) || enabled_scope.is_from_outside {
-            return Err(self.passed_action_error());
+            return Err(self.action_from_outside_error());
         }
         // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
         let (_, ty) = self.call(substitute, &[], Context { is_primed: false, ..cx })?;
@@ -108,13 +118,13 @@ impl<'a> Lowering<'a> {
     pub(super) fn check_primed_root_variable(&self, cx: Context) -> Result<(), SpecError> {
         match cx.enabled_scope {
             Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => {
-                Err(self.passed_action_error())
+                Err(self.action_from_outside_error())
             }
             _ => Ok(()),
         }
     }
 
-    fn passed_action_error(&self) -> SpecError {
+    fn action_from_outside_error(&self) -> SpecError {
         self.at.unsupported(
             "an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable",
         )

@@ -46,7 +46,8 @@ pub struct Mutant {
     by: String,
 }
 
-/// The modules of one folder by their names, each parsed once.
+/// The modules of one folder by their names, each parsed once. The methods take a model as a `crate::Module`, which has
+/// the paths of its `.tla` and `.cfg` files. A plain `Module` is a syntax tree with its tokens.
 #[derive(Clone, Default)]
 pub(crate) struct ParsedModules(Modules);
 
@@ -80,7 +81,7 @@ impl ParsedModules {
     /// checking, so they are skipped unless there are no others.
     pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, SpecError> {
         let mut actions = BTreeSet::new();
-        let mut all = BTreeMap::new();
+        let mut mutants_by_file = BTreeMap::new();
         let all_definitions =
             || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
         // A definition that uses an action is one too, so this repeats until it finds no new one.
@@ -102,9 +103,9 @@ impl ParsedModules {
                     .visit_definition(definition, body);
             }
             found.sort_by_key(|mutant| mutant.line);
-            all.insert(file, found);
+            mutants_by_file.insert(file, found);
         }
-        Ok(all)
+        Ok(mutants_by_file)
     }
 }
 
@@ -137,36 +138,42 @@ struct MutantFinder<'a, 'b> {
 
 impl<'a> MutantFinder<'a, '_> {
     fn visit_definition(&mut self, name: &'a str, body: &'a Node) {
-        // A single token or a listed set is a constant of the spec, and not what a step computes.
+        // A single token, or a set or tuple of single tokens, is treated as a constant. The value of any other definition that is not an
+        // action is mutated like an assigned value, because an action may assign it.
         let is_constant = body.span.len() <= 1
             || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
         if !is_constant && !is_action(self.module, body, &self.actions) {
-            self.mutate_value(AssignedValue::new(body, name, body));
+            let (value, target, context) = (body, name, body);
+            self.mutate_value(AssignedValue::new(value, target, context));
         }
         self.visit(body);
     }
 
+    /// Adds the mutants of a node and of its descendants.
     fn visit(&mut self, node: &'a Node) {
         match &node.form {
             // An operator that is passed as a bare symbol, as in `Fold(+, S)`, is parsed as a lambda whose body has no tokens to edit.
             Form::Lambda(_, body) if body.span.is_empty() => return,
             Form::Builtin(r"/\", conjuncts) => {
-                for it in conjuncts {
-                    let is_list = matches!(it.form, Form::Builtin(r"/\", _));
-                    if !is_list && !is_action(self.module, it, &self.actions) {
-                        self.add_mutant(&it.span, it.span.clone(), "TRUE");
+                for conjunct in conjuncts {
+                    // A conjunct that assigns nothing is a guard. A nested list has its own guards replaced one by one.
+                    let is_list = matches!(conjunct.form, Form::Builtin(r"/\", _));
+                    if !is_list && !is_action(self.module, conjunct, &self.actions) {
+                        self.add_mutant(&conjunct.span, conjunct.span.clone(), "TRUE");
                     }
-                    self.visit(it);
+                    self.visit(conjunct);
                 }
                 return;
             }
-            Form::Builtin(operator, operands) => self.mutate_comparison(node, operator, operands),
+            Form::Builtin(operator, operands) => {
+                self.mutate_comparison_or_assignment(node, operator, operands)
+            }
             Form::Call(path, _) if self.actions.contains(&*path[0]) => {
                 // The arguments of an action may be assigned within it, but the variable that gets them is unknown here.
                 let unknown_target = "";
                 self.mutate_value(AssignedValue::new(node, unknown_target, node))
             }
-            Form::Call(path, operands) => self.mutate_comparison(node, &path[0], operands),
+            Form::Call(path, operands) => self.mutate_comparison_or_assignment(node, &path[0], operands),
             Form::Binding(operator, binders, body) => {
                 if *operator == r"\A" && !is_action(self.module, body, &self.actions) {
                     self.add_mutant(&node.span, node.span.start..node.span.start + 1, r"\E");
@@ -186,8 +193,8 @@ impl<'a> MutantFinder<'a, '_> {
         node.parts().into_iter().for_each(|part| self.visit(part));
     }
 
-    /// Flips a comparison. Drops an assignment so that its variable still has a value, and changes the value that it assigns.
-    fn mutate_comparison(&mut self, node: &Node, operator: &str, operands: &'a [Node]) {
+    /// Flips a comparison. An assignment `x' = e` or `x' \in e` is instead replaced by `UNCHANGED x`, and has its `e` mutated.
+    fn mutate_comparison_or_assignment(&mut self, node: &Node, operator: &str, operands: &'a [Node]) {
         let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == operator);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
             let left_text = self.source_text(left.span.clone());
@@ -216,18 +223,18 @@ impl<'a> MutantFinder<'a, '_> {
         }
     }
 
-    /// Adds the mutant that replaces the tokens `replaced` with `by`. Its name quotes the enclosing tokens `shown`.
-    fn add_mutant(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
+    /// Adds the mutant that replaces the tokens `replaced` with `replacement`. Its name quotes the enclosing tokens `context`.
+    fn add_mutant(&mut self, context: &Range<usize>, replaced: Range<usize>, replacement: &str) {
         if replaced.is_empty() {
             return;
         }
-        let left = self.source_text(shown.start..replaced.start);
-        let right = self.source_text(replaced.end..shown.end);
+        let left = self.source_text(context.start..replaced.start);
+        let right = self.source_text(replaced.end..context.end);
         let space = |is_tight: bool| if is_tight { "" } else { " " };
-        let space_before = space(left.ends_with(['(', '{', '[']) || by.is_empty());
+        let space_before = space(left.ends_with(['(', '{', '[']) || replacement.is_empty());
         let space_after = space(right.starts_with([']', ')', '}', ',']));
-        let before = self.source_text(shown.clone());
-        let after = format!("{left}{space_before}{by}{space_after}{right}").trim().to_owned();
+        let before = self.source_text(context.clone());
+        let after = format!("{left}{space_before}{replacement}{space_after}{right}").trim().to_owned();
         if before == after {
             return;
         }
@@ -241,7 +248,7 @@ impl<'a> MutantFinder<'a, '_> {
             definition: self.definition.into(),
             name: if same_named == 0 { name } else { format!("{name} ({})", same_named + 1) },
             module: self.module.name.clone(),
-            by: by.into(),
+            by: replacement.into(),
             before,
             after,
             replaced,

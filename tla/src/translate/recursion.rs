@@ -1,5 +1,4 @@
-//! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only definitions that are not inlined. A
-//! symbol is an index into the symbol table.
+//! Lowers recursive operators, functions and actions to the evaluator's expressions. They are the only definitions that are not inlined.
 //!
 //! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
 //! must pass it on unchanged.
@@ -9,6 +8,9 @@
 //! Sum(3)      becomes Expr::Recursive(the operator with its lowered body, [3])
 //! Sum(n - 1)  within that body becomes Expr::Call(the operator's name, [n - 1])
 //! ```
+//!
+//! `Lowering` is the translator's state. Its methods take a symbol as an index into the symbol table `names`, and return an expression with
+//! its inferred type (`Lowered`). `recursions` is the stack of the definitions whose bodies are being lowered.
 use std::iter;
 
 use super::{
@@ -25,11 +27,11 @@ use crate::expr::{Expr, Name, Operator};
 pub(super) struct Recursion {
     specialisation: Specialisation,
     pub(super) name: Name,
-    parameters: Vec<Type>,
-    result: Type,
+    parameter_types: Vec<Type>,
+    result_type: Type,
 }
 
-/// Calls that agree in all this share one translation of the body.
+/// The properties of a call that affect how the body is lowered. Calls with equal specialisations share one lowered body.
 #[derive(PartialEq)]
 struct Specialisation {
     symbol: usize,
@@ -45,7 +47,7 @@ struct Specialisation {
 const MAX_SPECIALISATIONS: usize = 6;
 
 impl<'a> Lowering<'a> {
-    /// Returns the symbol of the recursive function that this node names, if it names one.
+    /// Returns the symbol of the recursive function that this node names, if it names one that the cfg does not override.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
         let Form::Call(path, _) = &node.form else { return None };
         let symbol = self.resolve_alias(self.names.resolve(&node.at, scope, path).ok()?);
@@ -65,6 +67,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
+    /// Lowers `f[key]`, where `f` is a recursive function.
     pub(super) fn apply_recursive_function(
         &mut self,
         symbol: usize,
@@ -74,6 +77,7 @@ impl<'a> Lowering<'a> {
         self.lower_recursive_call(symbol, vec![key], Vec::new(), cx.with(Role::Value))
     }
 
+    /// Lowers `Op(arguments)`, where `Op` is `RECURSIVE`. Each argument is given as a symbol, which `call` lowers to a value.
     pub(super) fn call_recursive_operator(
         &mut self,
         symbol: usize,
@@ -108,13 +112,14 @@ impl<'a> Lowering<'a> {
         let wrap_if_value = |call| if role == Role::Value { non_assigning(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
-            let result = outer.result;
-            iter::zip(outer.parameters.clone(), types).for_each(|(one, other)| self.unify(one, other));
-            // The level of the body is not known yet, and a call that may assign must not be taken for a guard.
+            let result_type = outer.result_type;
+            iter::zip(outer.parameter_types.clone(), types)
+                .for_each(|(parameter, argument)| self.unify(parameter, argument));
+            // The body is still being lowered, so assume that it assigns primed variables. Otherwise the call would count as a guard.
             if role == Role::Next {
                 self.level = self.level.max(Level::Action);
             }
-            return Ok((wrap_if_value(call), result));
+            return Ok((wrap_if_value(call), result_type));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.symbols[symbol].meaning else {
             return Err(self.at.unsupported("a name without a value"));
@@ -126,31 +131,32 @@ impl<'a> Lowering<'a> {
             return Err(at.unsupported("a recursive operator that passes a new operator to each call"));
         }
         let name = self.fresh(&definition.name);
-        let result = self.types.unknown();
+        let result_type = self.types.unknown();
         let operators = specialisation.operators.clone();
         self.recursions.push(Recursion {
             specialisation,
             name: name.clone(),
-            parameters: types.clone(),
-            result,
+            parameter_types: types.clone(),
+            result_type,
         });
-        let (parameters, body) = self.recursive_body(definition, &types, &operators, cx.within(scope))?;
-        self.unify(body.ty, result);
+        let (parameters, body) =
+            self.lower_recursive_body(definition, &types, &operators, cx.within(scope))?;
+        self.unify(body.ty, result_type);
         self.recursions.pop();
         let is_function = definition.is_recursive_function;
         let operator = Operator { at, name, parameters, is_function, body: body.expr };
-        Ok((wrap_if_value(Expr::Recursive(operator.into(), values)), result))
+        Ok((wrap_if_value(Expr::Recursive(operator.into(), values)), result_type))
     }
 
     /// Returns the names of the parameters that take values, and the body.
-    fn recursive_body(
+    fn lower_recursive_body(
         &mut self,
         definition: &'a Definition,
         types: &[Type],
         operators: &[usize],
         mut cx: Context,
     ) -> Result<(Vec<Name>, Term), SpecError> {
-        // A recursive function `f[x \in S] == body` has one parameter, which is checked against `S`.
+        // A recursive function `f[x \in S] == body` has one parameter, and its evaluation fails unless that is in `S`.
         if let Form::Binding(_, binders, body) = &definition.body.form
             && definition.is_recursive_function
         {
@@ -164,6 +170,7 @@ impl<'a> Lowering<'a> {
             ));
             return Ok((vec![name], Term { expr: guarded(is_in_domain, body.expr, &domain_error), ..body }));
         }
+        // An operator parameter becomes an alias of its argument. A value parameter becomes a variable with a unique name.
         let (value_parameters, operator_parameters): (Vec<_>, Vec<_>) =
             definition.parameters.iter().partition(|it| it.arity == 0);
         for (parameter, operator) in iter::zip(operator_parameters, operators) {

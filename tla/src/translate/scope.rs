@@ -1,4 +1,4 @@
-//! Name resolution: the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
+//! Builds the `SymbolTable` of parsed TLA+ modules, and resolves names by the rules of `EXTENDS`, `INSTANCE`, `LOCAL` and `LET`.
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
 //! rejects these also where the model does not use the definition.
@@ -14,6 +14,7 @@ use super::{
 };
 
 /// The operators of the standard modules. Each digit after a slash is a parameter, and says how many arguments that one takes.
+/// For example, `Nat/` has no parameter, and `SelectSeq/01` takes a value and an operator with one argument.
 const NATURALS: &str = r"Nat/ +/00 -/00 */00 ^/00 </00 >/00 <=/00 >=/00 %/00 \div/00 ../00";
 pub(super) const STANDARD: &[(&str, &[&str])] = &[
     ("Naturals", &[NATURALS]),
@@ -34,11 +35,11 @@ pub(super) fn is_standard(module: &str) -> bool {
     STANDARD.iter().any(|(name, _)| *name == module)
 }
 
-/// The names that are visible at some place: the last link of a chain.
+/// The names that are visible at some place, as the index of the innermost `Link`. `None` is the empty scope.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Scope(Option<usize>);
 
-/// What a name refers to.
+/// The thing that a name refers to.
 #[derive(Clone)]
 pub(super) enum Meaning<'a> {
     Variable(&'a str),
@@ -121,38 +122,40 @@ impl<'a> SymbolTable<'a> {
             constants: Vec::new(),
             assumptions: Vec::new(),
         };
-        let (scope, _) = names.module(&modules[root], &mut ModuleGroup::default())?;
+        let (scope, _) = names.resolve_module(&modules[root], &mut ModuleGroup::default())?;
         Ok((names, scope))
     }
 
-    /// Resolves a module, and returns the scope at its end and its exports. `module_group` has the root module or `INSTANCE` that it
-    /// belongs to, in which each extended module is read only once.
-    fn module(
+    /// Resolves a module, and returns the scope at its end and its exports. The root module and each `INSTANCE` have their own
+    /// `module_group`, which caches the exports of the modules that they extend.
+    fn resolve_module(
         &mut self,
         module: &'a Module,
         module_group: &mut ModuleGroup<'a>,
     ) -> Result<(Scope, Exports<'a>), SpecError> {
-        let first = self.symbols.len();
-        let instance = module_group.instance.map(|(number, ..)| number);
-        let predefined = self.standard(&[PREDEFINED]);
+        let first_symbol = self.symbols.len();
+        let instance = module_group.instance.map(|(instance_index, ..)| instance_index);
+        let predefined = self.add_standard_operators(&[PREDEFINED]);
         let mut scope = self.import(&module.at, Scope::default(), &predefined)?;
         let mut exports = Vec::new();
+        // A unit is one top-level statement, such as a declaration or a definition.
         for unit in &module.units {
-            let new = match &unit.what {
+            let new_names = match &unit.what {
                 UnitKind::Extends(name) => self.exports(name, module_group)?,
                 UnitKind::Constant(Parameter { name, arity }) => {
                     self.declare(unit, name, *arity, module_group)?
                 }
                 UnitKind::Variable(name) => self.declare(unit, name, 0, module_group)?,
                 UnitKind::Instance { name, module, with } => {
-                    let number = self.instances.len();
-                    let inner = self.instance(&unit.at, module, with, scope, instance)?;
-                    self.instances[number].name.clone_from(name);
+                    let instance_index = self.instances.len();
+                    let instance_exports = self.instance(&unit.at, module, with, scope, instance)?;
+                    self.instances[instance_index].name.clone_from(name);
                     match name {
-                        None => inner,
+                        None => instance_exports,
                         Some(name) => {
-                            let inner = self.import(&unit.at, Scope::default(), &inner)?;
-                            vec![(&**name, self.add_symbol(Meaning::Instance(inner), Vec::new()))]
+                            let instance_scope =
+                                self.import(&unit.at, Scope::default(), &instance_exports)?;
+                            vec![(&**name, self.add_symbol(Meaning::Instance(instance_scope), Vec::new()))]
                         }
                     }
                 }
@@ -162,7 +165,7 @@ impl<'a> SymbolTable<'a> {
                     vec![(&**name, self.find(&unit.at, scope, name)?)]
                 }
                 UnitKind::Assumption(node) | UnitKind::Theorem(node) => {
-                    let level_info = self.check(node, scope)?;
+                    let level_info = self.check_expression(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
                     if matches!(unit.what, UnitKind::Assumption(_)) && instance.is_none() {
                         self.require_level(&unit.at, &[level_info], Level::Constant)?;
@@ -171,15 +174,20 @@ impl<'a> SymbolTable<'a> {
                     continue;
                 }
             };
-            scope = self.import(&unit.at, scope, &new)?;
+            scope = self.import(&unit.at, scope, &new_names)?;
             if !unit.is_local {
-                exports.extend(new);
+                exports.extend(new_names);
             }
         }
-        if self.symbols[first..].iter().any(|symbol| matches!(symbol.meaning, Meaning::ForwardDeclared)) {
+        if self.symbols[first_symbol..]
+            .iter()
+            .any(|symbol| matches!(symbol.meaning, Meaning::ForwardDeclared))
+        {
             return Err(module.at.invalid("an operator is declared RECURSIVE, and never defined"));
         }
-        self.symbols[first..].iter_mut().for_each(|symbol| symbol.instance = symbol.instance.or(instance));
+        self.symbols[first_symbol..]
+            .iter_mut()
+            .for_each(|symbol| symbol.instance = symbol.instance.or(instance));
         Ok((scope, exports))
     }
 
@@ -189,16 +197,16 @@ impl<'a> SymbolTable<'a> {
         module_group: &mut ModuleGroup<'a>,
     ) -> Result<Exports<'a>, SpecError> {
         if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
-            return Ok(self.standard(operators));
+            return Ok(self.add_standard_operators(operators));
         }
         if !module_group.read.contains_key(name) {
-            let (_, exports) = self.module(&self.modules[name], module_group)?;
+            let (_, exports) = self.resolve_module(&self.modules[name], module_group)?;
             module_group.read.insert(name, exports);
         }
         Ok(module_group.read[name].clone())
     }
 
-    fn standard(&mut self, operators: &[&'static str]) -> Exports<'a> {
+    fn add_standard_operators(&mut self, operators: &[&'static str]) -> Exports<'a> {
         let operators = operators.iter().flat_map(|list| list.split(' ')).filter_map(|it| it.split_once('/'));
         let arities = |digits: &str| digits.bytes().map(|digit| usize::from(digit - b'0')).collect();
         operators
@@ -222,7 +230,7 @@ impl<'a> SymbolTable<'a> {
                 Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
                 Some((old, ..)) if old == symbol => {}
                 Some((old, ..)) if self.is_same_definition(old, symbol) => {}
-                // SANY only warns of some names that come twice from other modules.
+                // TLC's parser, SANY, only warns of some names that come twice from other modules.
                 Some((old, ..)) if [old, symbol].iter().any(|it| self.symbols[*it].instance.is_some()) => {
                     return Err(at.unsupported(format!("a second meaning for the name {name}")));
                 }
@@ -268,10 +276,11 @@ impl<'a> SymbolTable<'a> {
         if let UnitKind::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what
         {
             let scope = if *is_recursive_function { inner } else { outer };
-            let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
+            let scope =
+                self.with_formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
             let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
             let symbol = self.find(&unit.at, inner, name)?;
-            let level_info = self.check(body, scope)?;
+            let level_info = self.check_expression(body, scope)?;
             self.symbols[symbol].parameters = formals;
             self.symbols[symbol].level_info = level_info;
         }
@@ -279,7 +288,7 @@ impl<'a> SymbolTable<'a> {
     }
 
     /// Checks the names in an expression, and returns its level.
-    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
+    fn check_expression(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
         let mut levels = Vec::new();
         match &node.form {
             Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::default()),
@@ -309,7 +318,7 @@ impl<'a> SymbolTable<'a> {
             }
             Form::Builtin(operator, operands) => {
                 for operand in operands {
-                    levels.push(self.check(operand, scope)?);
+                    levels.push(self.check_expression(operand, scope)?);
                 }
                 self.level_of_builtin(&node.at, operator, operands, &levels)
             }
@@ -318,33 +327,33 @@ impl<'a> SymbolTable<'a> {
                     if fields[..index].iter().any(|(other, _)| other == name) {
                         return Err(node.at.invalid(format!("this record has the field {name} twice")));
                     }
-                    levels.push(self.check(value, scope)?);
+                    levels.push(self.check_expression(value, scope)?);
                 }
                 self.require_level(&node.at, &levels, Level::Action)
             }
             Form::Binding(operator, binders, body) => {
                 for set in binders.iter().flat_map(|it| &it.set) {
-                    levels.push(self.check(set, scope)?);
+                    levels.push(self.check_expression(set, scope)?);
                 }
                 self.require_level(&node.at, &levels, Level::Action)?;
                 let names = binders.iter().flat_map(|it| &it.names).map(|name| (&**name, 0));
-                let inner = self.formals(&node.at, scope, names)?;
-                levels.push(self.check(body, inner)?);
+                let inner = self.with_formals(&node.at, scope, names)?;
+                levels.push(self.check_expression(body, inner)?);
                 self.level_of_builtin(&node.at, operator, &[], &levels)
             }
             Form::Let(units, body) => {
                 let inner = units.iter().try_fold(scope, |scope, unit| self.define_and_check(unit, scope))?;
-                self.check(body, inner)
+                self.check_expression(body, inner)
             }
             Form::Lambda(..) => Err(node.at.unsupported("a LAMBDA where a value is needed")),
             Form::Except(function, updates) => {
-                levels.push(self.check(function, scope)?);
+                levels.push(self.check_expression(function, scope)?);
                 let inner = self.bind(scope, "@", Meaning::Formal);
                 for (path, value) in updates {
                     for key in path {
-                        levels.push(self.check(key, scope)?);
+                        levels.push(self.check_expression(key, scope)?);
                     }
-                    levels.push(self.check(value, inner)?);
+                    levels.push(self.check_expression(value, inner)?);
                 }
                 self.require_level(&node.at, &levels, Level::Action)
             }
@@ -358,10 +367,10 @@ impl<'a> SymbolTable<'a> {
         scope: Scope,
     ) -> Result<LevelInfo, SpecError> {
         match &node.form {
-            _ if arity == 0 => self.check(node, scope),
+            _ if arity == 0 => self.check_expression(node, scope),
             Form::Lambda(parameters, body) if parameters.len() == arity => {
-                let inner = self.formals(&node.at, scope, parameters.iter().map(|it| (&*it.name, 0)))?;
-                self.check(body, inner)
+                let inner = self.with_formals(&node.at, scope, parameters.iter().map(|it| (&*it.name, 0)))?;
+                self.check_expression(body, inner)
             }
             Form::Call(path, arguments)
                 if arguments.is_empty()
@@ -377,7 +386,7 @@ impl<'a> SymbolTable<'a> {
     }
 
     /// Extends a scope with parameters or bound names, each given with its arity.
-    fn formals(
+    fn with_formals(
         &mut self,
         at: &Location,
         scope: Scope,
@@ -412,12 +421,13 @@ impl<'a> SymbolTable<'a> {
     }
 
     pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {
-        // A link comes after those that enclose it, so both lists descend until they meet.
-        let named = self.links_of.get(name)?;
+        // This finds the innermost link that is both in the scope's chain and among the links with this name. Outer links have lower
+        // indices, so the search moves down both lists in turn until they have the same index.
+        let links_with_name = self.links_of.get(name)?;
         let links = self.links.as_slice();
         let mut link = scope.0?;
         loop {
-            let candidate = *named[..named.partition_point(|it| *it <= link)].last()?;
+            let candidate = *links_with_name[..links_with_name.partition_point(|it| *it <= link)].last()?;
             while link > candidate {
                 link = links[link].outer.0?;
             }
@@ -433,11 +443,13 @@ impl<'a> SymbolTable<'a> {
         iter::successors(link(scope), move |it| link(it.outer)).map(|it| (it.name, it.symbol))
     }
 
+    /// Returns the scope extended by a name for a new symbol.
     pub(super) fn bind(&mut self, scope: Scope, name: &'a str, meaning: Meaning<'a>) -> Scope {
         let symbol = self.add_symbol(meaning, Vec::new());
         self.link(scope, name, symbol)
     }
 
+    /// Returns the scope extended by a name for an existing symbol.
     pub(super) fn link(&mut self, scope: Scope, name: &'a str, symbol: usize) -> Scope {
         self.links_of.entry(name).or_default().push(self.links.len());
         self.links.push(Link { name, symbol, outer: scope });

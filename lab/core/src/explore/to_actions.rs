@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Shrinking may execute this many actions. The list is already short, so the limit is low.
-const MAX_ACTIONS: u64 = 2_000_000;
+const SHRINK_BUDGET: u64 = 2_000_000;
 
 /// Returns the counterexample, and whether a replay in the simulator reproduces its violation.
 pub(crate) fn counterexample_of<A: Simulated>(
@@ -27,19 +27,21 @@ pub(crate) fn counterexample_of<A: Simulated>(
     let nodes = scope.nodes;
     let actions = translate_path::<A>(scope, &found.actions);
     // The simulator's invariants may find the violation a step earlier than those of the model checker, or under another name.
-    let (replayed_violation, ()) = play(&replay_checker::<A>(scope), nodes, &actions, ());
+    let (replayed_violation, _no_observer) = play(&replay_checker::<A>(scope), nodes, &actions, ());
     let can_be_replayed = replayed_violation.is_some();
     let violation = replayed_violation.unwrap_or_else(|| found.violation.clone());
-    let list = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
+    let seed = None;
+    let original = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
     // A scope with `due` restricts when timers may fire. The shrinker ignores that: by removing a delivery, it could let a timer overtake
     // a message.
     if can_be_replayed
         && scope.due.is_none()
-        && let Some(shrunk) = search::shrink::<A>(list, None, scope.config.clone(), &scope.liars, MAX_ACTIONS)
+        && let Some(shrunk) =
+            search::shrink::<A>(original, seed, scope.config.clone(), &scope.liars, SHRINK_BUDGET)
     {
         return (shrunk.counterexample, true);
     }
-    (unshrunk(scope, &actions, violation), can_be_replayed)
+    (unshrunk_counterexample(scope, &actions, violation), can_be_replayed)
 }
 
 /// Returns the path to a coverage goal, as a counterexample without a violation.
@@ -48,14 +50,19 @@ pub(crate) fn run_to_goal<A: Simulated>(
     path: &[Action<A::Node>],
     goal: &str,
 ) -> Counterexample {
+    // The format requires a violation, so a placeholder names the goal.
     let no_violation = no_violation(format!("until {goal}"));
-    unshrunk(scope, &translate_path::<A>(scope, path), no_violation)
+    unshrunk_counterexample(scope, &translate_path::<A>(scope, path), no_violation)
 }
 
-fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: Violation) -> Counterexample {
+fn unshrunk_counterexample<N: Node>(
+    scope: &Scope<N>,
+    actions: &[untimed::Action<N>],
+    violation: Violation,
+) -> Counterexample {
     // The nodes' settings also carry the plan of the Byzantine nodes.
     let node = with_plan(to_json(&scope.config).unwrap_or_default(), &scope.liars);
-    let schedule = Schedule::Actions(actions::to_lines(list));
+    let schedule = Schedule::Actions(actions::to_lines(actions));
     Counterexample { seed: None, nodes: scope.nodes, node, violation, course: schedule }
 }
 
@@ -75,19 +82,20 @@ fn translate_path<A: Simulated>(
     path: &[Action<A::Node>],
 ) -> Vec<untimed::Action<A::Node>> {
     let mut translator = Translator::default();
-    let mut list = Vec::new();
-    path.iter().for_each(|action| translator.add(scope, action, &mut list));
-    let random_choices = untimed::RandomChoices::of(&list);
-    // A message has an age only during a run, so the list is replayed in a fresh cluster, without an observer.
-    replay_checker::<A>(scope).world(scope.nodes, &RefCell::new(()), random_choices).name_by_age(&mut list);
-    list
+    let mut actions = Vec::new();
+    path.iter().for_each(|action| translator.add(scope, action, &mut actions));
+    let random_choices = untimed::RandomChoices::of(&actions);
+    // A message has an age only during a run. So `world` boots a fresh cluster, in which `name_by_age` replays and rewrites the actions.
+    let no_observer = RefCell::new(());
+    replay_checker::<A>(scope).world(scope.nodes, &no_observer, random_choices).name_by_age(&mut actions);
+    actions
 }
 
 /// Turns the checker's actions into those of an untimed cluster, one after the other. That cluster numbers its clients in the order
 /// of their first calls.
 #[derive(Clone, Default)]
 pub(crate) struct Translator {
-    /// The script that each client follows, and how many calls it has made.
+    /// For each client, the index of its list of requests in `scope.scripts`, and how many of them it has made.
     clients: Vec<(u8, usize)>,
 }
 
@@ -97,7 +105,7 @@ impl Translator {
         &mut self,
         scope: &Scope<N>,
         action: &Action<N>,
-        list: &mut Vec<untimed::Action<N>>,
+        actions: &mut Vec<untimed::Action<N>>,
     ) {
         // Unless the scope models requests in flight, a request reaches its node in the action that makes it.
         let arrives = !scope.requests_travel;
@@ -107,16 +115,17 @@ impl Translator {
             None => address_by_content(packet),
         };
         let action = match action {
+            // This wrapper fixes the node's random choices during the inner action.
             Action::Choosing { action, node, values } => {
-                list.push(untimed::Action::Choose { node: *node, values: values.clone() });
-                return self.add(scope, action, list);
+                actions.push(untimed::Action::Choose { node: *node, values: values.clone() });
+                return self.add(scope, action, actions);
             }
             Action::Start { chosen, opening, .. } => {
                 // The start consists of the random choices of the first boots, and the scope's scripted opening steps.
                 for (node, values) in chosen {
-                    list.push(untimed::Action::ChooseAtStart { node: *node, values: values.clone() });
+                    actions.push(untimed::Action::ChooseAtStart { node: *node, values: values.clone() });
                 }
-                return opening.iter().for_each(|action| self.add(scope, action, list));
+                return opening.iter().for_each(|action| self.add(scope, action, actions));
             }
             Action::Deliver { packet, again } => {
                 // With `again`, a duplicate of the packet stays in flight.
@@ -124,8 +133,9 @@ impl Translator {
             }
             Action::Drop { packet } => untimed::Action::Drop(address(packet)),
             Action::Fire { node, timer } => untimed::Action::Fire { node: *node, timer: *timer },
+            // `lose` counts the unsynced records that a crash loses. The simulator has a separate action for a lost disk.
             Action::Crash { node, lose: WHOLE_DISK, .. } => {
-                list.push(untimed::Action::Crash { node: *node, lose: 0 });
+                actions.push(untimed::Action::Crash { node: *node, lose: 0 });
                 untimed::Action::Wipe { node: *node }
             }
             Action::Crash { node, lose, .. } => {
@@ -141,14 +151,14 @@ impl Translator {
                 let call = *calls_made;
                 *calls_made += 1;
                 let request = scope.scripts[usize::from(*script)][call].clone();
-                untimed::Action::Request { client: client(index), via: *via, request, arrives }
+                untimed::Action::Request { client: client_id(index), via: *via, request, arrives }
             }
             Action::Retry { script, via } => {
                 let index = self.client_index(*script).unwrap_or(0);
-                untimed::Action::Retry { client: client(index), via: *via, arrives }
+                untimed::Action::Retry { client: client_id(index), via: *via, arrives }
             }
         };
-        list.push(action);
+        actions.push(action);
     }
 
     fn client_index(&self, script: u8) -> Option<usize> {
@@ -156,7 +166,7 @@ impl Translator {
     }
 }
 
-fn client(index: usize) -> ClientId {
+fn client_id(index: usize) -> ClientId {
     ClientId(index as u32 + 1)
 }
 

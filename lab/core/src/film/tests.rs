@@ -21,6 +21,7 @@ struct Voter;
 enum ElectionEvent {
     BecameCandidate,
     Refused,
+    /// A vote arrives for this term.
     GotVote(u64),
     Won,
     GaveUp,
@@ -61,6 +62,12 @@ impl Node for Voter {
 
 /// Describes its events if `DESCRIBES` is set.
 struct Election<const DESCRIBES: bool>;
+type WithNotes = Election<true>;
+/// This algorithm implements `caption`, which gives an event a plain text, instead of `describe`.
+type WithCaptionsOnly = Election<false>;
+
+const VERBOSE: bool = true;
+const BRIEF: bool = false;
 
 impl<const DESCRIBES: bool> Algorithm for Election<DESCRIBES> {
     type Node = Voter;
@@ -69,7 +76,7 @@ impl<const DESCRIBES: bool> Algorithm for Election<DESCRIBES> {
     fn config(_: u32) {}
 }
 
-impl Simulated for Election<true> {
+impl Simulated for WithNotes {
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 
     fn describe(event: &ElectionEvent) -> Note {
@@ -88,7 +95,7 @@ impl Simulated for Election<true> {
     }
 }
 
-impl Simulated for Election<false> {
+impl Simulated for WithCaptionsOnly {
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 
     fn caption(event: &ElectionEvent) -> Option<String> {
@@ -108,11 +115,11 @@ const EVENTS: [ElectionEvent; 7] = [
 ];
 
 /// Returns a step of n1 for each of `EVENTS`.
-fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
+fn steps(role_in_view: Option<&str>) -> Vec<Step<'static, Voter>> {
     let step = |(event, number): (ElectionEvent, u64)| {
         let input = Cow::Owned(Input::Timer(()));
         let effects = Cow::Owned(vec![Effect::Event(event)]);
-        let view = view.map(str::to_owned);
+        let view = role_in_view.map(str::to_owned);
         let what = StepKind::Handled { clock: Time::ZERO, packet: None, input, effects, view };
         Step { number, at: Time(number), place: Place::Node(NodeId(1)), what }
     };
@@ -120,13 +127,13 @@ fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
 }
 
 /// Returns the captions of the timeline, and its roles without repetitions.
-fn timeline<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
+fn timeline<A: Simulated<Node = Voter>>(role_in_view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
     let (seed, nodes) = (0, 3);
     let mut step_reader =
         interpreter::<A>(&Header::new(A::NAME, seed, nodes, Json::Null)).expect("there is one");
     let mut captions = Vec::new();
     let mut roles = Vec::new();
-    for step in steps(view) {
+    for step in steps(role_in_view) {
         roles.push(step_reader.step(&serde_json::to_vec(&step).expect("a step is JSON")).role);
         captions.extend(step_reader.caption());
     }
@@ -146,31 +153,33 @@ fn summary_lines<A: Simulated<Node = Voter>>(is_verbose: bool) -> Vec<String> {
 
 #[test]
 fn a_diagram_has_the_texts_without_reasons() {
-    let captions: Vec<String> = EVENTS.iter().filter_map(Election::<true>::caption).collect();
+    let captions: Vec<String> = EVENTS.iter().filter_map(WithNotes::caption).collect();
     assert_eq!(captions, ["stands", "refuses n2", "LEADS TERM 4", "beats", "gives up"]);
 }
 
 #[test]
 fn a_timeline_has_the_reasons_and_the_roles() {
-    let (captions, roles) = timeline::<Election<true>>(None);
+    let (captions, roles) = timeline::<WithNotes>(None);
     let resigns = "gives up and STOPS LEADING: it hears no majority";
     assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
     let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
     assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
-    let (_, roles_from_notes) = timeline::<Election<true>>(Some("follower"));
+    // If the node's view names a role, the timeline shows that one, and the notes supply none.
+    let (_, roles_from_notes) = timeline::<WithNotes>(Some("follower"));
     assert_eq!(roles_from_notes, [None], "the role in a view counts more");
 }
 
 #[test]
 fn a_summary_has_the_important_events_and_who_elected_the_leader() {
     let all = ["n1 stands", "n1 leads term 4, elected by n3", "n1 hears no majority and gives up"];
-    assert_eq!(summary_lines::<Election<true>>(true), all);
-    assert_eq!(summary_lines::<Election<true>>(false), all[1..]);
+    assert_eq!(summary_lines::<WithNotes>(VERBOSE), all);
+    assert_eq!(summary_lines::<WithNotes>(BRIEF), all[1..]);
 }
 
 #[test]
 fn traces_have_refused_votes_and_changes_of_role() {
-    let mut narrator = Election::<true>::narrator();
+    // The narrator names OpenTelemetry spans. `verdict` gives a node's reply to a request, and `turn` its change of role.
+    let mut narrator = WithNotes::narrator();
     let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &ElectionEvent::Refused), Some(Verdict::no("voted for n1")));
     let asks_for_votes = LeadershipChange::Asks { question: "vote", election: Some("term 4".to_owned()) };
@@ -182,6 +191,6 @@ fn traces_have_refused_votes_and_changes_of_role() {
 
 #[test]
 fn an_algorithm_without_descriptions_keeps_its_captions_and_has_no_summary() {
-    assert_eq!(timeline::<Election<false>>(None), (vec!["wins".to_owned()], vec![None]));
-    assert_eq!(summary_lines::<Election<false>>(true), [""; 0]);
+    assert_eq!(timeline::<WithCaptionsOnly>(None), (vec!["wins".to_owned()], vec![None]));
+    assert_eq!(summary_lines::<WithCaptionsOnly>(VERBOSE), [""; 0]);
 }

@@ -1,4 +1,4 @@
-//! Fills a [`Subject`] with the functions that are compiled for one algorithm.
+//! Builds a [`Subject`], the table of constants and function pointers that stands for an algorithm `A` without its type.
 //!
 //! The rest of the lab calls an algorithm only through these functions, so it is compiled once. They take the nodes'
 //! configuration as JSON.
@@ -29,13 +29,16 @@ impl AlgorithmTable {
     const fn of<A: Simulated>() -> AlgorithmTable {
         AlgorithmTable {
             byzantine: ByzantineModel::of::<A>(),
+            // These functions serve runs in which nodes restart with other settings.
             mixing: Mixing::of::<A>(),
+            // This text is the fault scenario of `synod run --lecture`.
             lecture: A::LECTURE,
             boot_debugger: live::start::<A>,
             parse_request: requests::parse::<A>,
             format_request: requests::format::<A>,
             timed_run: timed_run::<A>,
             untimed_runs: untimed_runs::violation::<A>,
+            // This function turns the first steps of a timed run into untimed actions.
             convert_steps: convert_steps::<A>,
             model_check: None,
         }
@@ -48,7 +51,7 @@ impl Subject {
         // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions to them. `seed` makes a seed's
         // timed run, `moves` makes its untimed runs, and `stage` plays actions for the debugger.
         let adapters = Views {
-            seed: |config, node| compat::seed_view(timed_run::<A>(config, node)),
+            seed: |config, node_config| compat::seed_view(timed_run::<A>(config, node_config)),
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
             stage: |run, auto_steps, trace| {
                 compat::stage_view(stage::play::<A>, convert_steps::<A>, run, auto_steps, trace)
@@ -58,6 +61,8 @@ impl Subject {
         Subject {
             name: A::NAME,
             path: type_name::<A>,
+            // The next four fields give the algorithm's kinds of fault, its smallest cluster, its time to recover after the faults end,
+            // and the failures that it tolerates.
             faults: A::FAULTS,
             least_nodes: A::LEAST_NODES,
             serves_within: A::SERVES_WITHIN,
@@ -67,7 +72,8 @@ impl Subject {
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),
             drawn_load: |nodes, draws| {
-                // The built-in algorithms draw the settings of their snapshots themselves.
+                // Some seeds lower the node's size thresholds, so that a short run reaches them. The built-in algorithms draw those of
+                // their snapshots themselves.
                 let is_drawn = |(name, _): &(&str, usize)| !(A::IS_BUILT_IN && name.starts_with("snapshot_"));
                 let thresholds =
                     Vec::from_iter(<A::Node as Node>::THRESHOLDS.iter().copied().filter(is_drawn));
@@ -77,19 +83,24 @@ impl Subject {
             node: |config| node_config_to_json::<A>(&adapted_to_faults::<A>(config, A::config(config.nodes))),
             drawn_node: |config| node_config_to_json::<A>(&drawn_node_config::<A>(config)),
             // This closure adapts a node configuration to another cluster size.
-            resized: |node, from, to| {
-                node_config_to_json::<A>(&resized::<A>(&node_config_from_json::<A>(node), from, to))
+            resized: |node_config, old_size, new_size| {
+                node_config_to_json::<A>(&resized::<A>(
+                    &node_config_from_json::<A>(node_config),
+                    old_size,
+                    new_size,
+                ))
             },
             // The next two closures check that a node configuration parses, and that it suits a cluster of this size.
-            read_node: |node| try_node_config_from_json::<A>(node).map(drop),
-            validate: |node, nodes| A::validate(&try_node_config_from_json::<A>(node)?, nodes),
+            read_node: |node_config| try_node_config_from_json::<A>(node_config).map(drop),
+            validate: |node_config, nodes| A::validate(&try_node_config_from_json::<A>(node_config)?, nodes),
             // This closure returns how many nodes must be up to serve, if the configuration decides that.
-            needed: |node| A::needed(&node_config_from_json::<A>(node)),
+            needed: |node_config| A::needed(&node_config_from_json::<A>(node_config)),
             seed: adapters.seed,
             moves: adapters.moves,
+            // This function shrinks a violation that the untimed runs of a seed find.
             shrink_moves: untimed_runs::shrunk_violation::<A>,
-            run: |config, node| {
-                run::<A, _>(config, node_config_from_json::<A>(node), ()).map(|(ended, ..)| ended)
+            run: |config, node_config| {
+                run::<A, _>(config, node_config_from_json::<A>(node_config), ()).map(|(ended, ..)| ended)
             },
             // This function runs a configuration and measures it.
             sample: sample::<A>,
@@ -100,8 +111,11 @@ impl Subject {
             // Parse the actions of a replay file, and play them for the debugger.
             actions: actions::read_lines::<A::Node>,
             stage: adapters.stage,
-            properties: |node| {
-                try_node_config_from_json::<A>(node).map(|node| properties::<A>(&node)).unwrap_or_default()
+            // This closure lists the names of the checked properties.
+            properties: |node_config| {
+                try_node_config_from_json::<A>(node_config)
+                    .map(|node_config| properties::<A>(&node_config))
+                    .unwrap_or_default()
             },
             // Annotates the HTML timeline.
             interpreter: film::interpreter::<A>,

@@ -32,29 +32,33 @@ use crate::{
 
 mod fields;
 
-/// The private part of a [`Subject`]. Its public methods draw the Byzantine nodes (liars) of a run.
+/// The type of the field `Subject::liars`, which holds the whole private part of a [`Subject`]. Only its public methods concern liars,
+/// that is, Byzantine nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct Traits {
     table: AlgorithmTable,
     views: Views,
+    /// The reason why sweeps make no untimed runs of this algorithm, if they make none.
     #[doc(hidden)]
     pub only_timed: Option<&'static str>,
 }
 
-/// The public fields as the lab filled them. They are copies of the same pointers, so a comparison reveals a replacement.
+/// The original values of the public function fields. A field that differs from its copy here has been overwritten by the program.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Views {
-    /// Makes the timed run of a seed.
+    /// Simulates a seed in virtual time. The `Tally` counts the coverage goals, and also carries the verdict of each property.
     pub(crate) seed: TimedRunFn<(RunResult, Tally)>,
-    /// Makes the untimed runs of a seed.
+    /// Makes the untimed runs of a seed, which choose deliveries and timeouts without a clock.
     pub(crate) moves: fn(&Config) -> Option<Violation>,
     /// Plays a run for the debugger.
-    pub(crate) stage: StageFn,
+    pub(crate) stage: PlayFn,
     /// Model-checks one scope.
     pub(crate) explore: Option<ModelCheckFn<Exploration>>,
 }
 
-type StageFn = fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>);
+/// Plays a run, lets it continue unattended for at most `AutoSteps::most` actions, and writes its trace. The result has the debugger's
+/// state (`Scene`), and actions as lines of a replay file.
+type PlayFn = fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>);
 
 impl Traits {
     pub(crate) const fn new(table: AlgorithmTable, views: Views, only_timed: Option<&'static str>) -> Traits {
@@ -130,14 +134,14 @@ impl Subject {
         Ok(TimedRun { ended, verdicts, goals })
     }
 
-    /// Makes the untimed runs of a seed.
+    /// Makes the untimed runs of a seed. The callback `progress` gets the counts of the search, and returns whether it may go on.
     pub(crate) fn untimed_runs(&self, config: &Config, mut progress: OwnedProgress) -> Option<Violation> {
         if fn_addr_eq(self.moves, self.liars.views.moves) {
             return (self.table().untimed_runs)(config, &mut progress);
         }
-        let outer = PROGRESS_OF_VIEW.replace(Some(progress));
+        let outer_callback = PROGRESS_CALLBACK.replace(Some(progress));
         let violation = (self.moves)(config);
-        PROGRESS_OF_VIEW.set(outer);
+        PROGRESS_CALLBACK.set(outer_callback);
         violation
     }
 
@@ -187,7 +191,7 @@ fn removed() -> ! {
     panic!("this function was removed from the `Subject`")
 }
 
-/// Returns the result of [`Subject::seed`].
+/// Converts a timed run to the result type of [`Subject::seed`], by moving its verdicts into the tally of goals.
 pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(RunResult, Tally), ConfigError> {
     let TimedRun { ended, verdicts, mut goals } = run?;
     *goals.verdicts_mut() = verdicts;
@@ -195,19 +199,19 @@ pub(crate) fn seed_view(run: Result<TimedRun, ConfigError>) -> Result<(RunResult
 }
 
 thread_local! {
-    /// A program's own `moves` may call the lab's, and the signature of that field has no parameter for the progress.
-    static PROGRESS_OF_VIEW: RefCell<Option<OwnedProgress>> = const { RefCell::new(None) };
+    /// Carries the progress callback through an overwritten `moves`, which may call the original but has no parameter to pass it on.
+    static PROGRESS_CALLBACK: RefCell<Option<OwnedProgress>> = const { RefCell::new(None) };
 }
 
 /// Reports the progress of a search that [`Subject::moves`] has started, and returns whether it may go on.
 pub(crate) fn report_from_view(searched: Searched) -> bool {
-    PROGRESS_OF_VIEW.with_borrow_mut(|progress| progress.as_mut().is_none_or(|report| report(searched)))
+    PROGRESS_CALLBACK.with_borrow_mut(|progress| progress.as_mut().is_none_or(|report| report(searched)))
 }
 
 /// Implements [`Subject::stage`], which has two jobs. For a timed run, `most` asks to convert that many steps instead of playing them,
 /// and the message of the scene's violation is the node that has diverged.
 pub(crate) fn stage_view(
-    play: StageFn,
+    play: PlayFn,
     convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,
     run: &Counterexample,
     auto_steps: &AutoSteps,

@@ -1,5 +1,5 @@
-//! Runs a seed twice. An algorithm that is not deterministic makes a different run each time, so that no failure can be repeated, and a
-//! seed that passes today may fail tomorrow.
+//! A sweep's check that the algorithm under test (`Subject`) is deterministic: some seeds run twice, and their traces must have equal
+//! hashes. Otherwise no failure could be repeated, and a seed that passes today might fail tomorrow.
 use serde_json::Value as Json;
 use synod_protocol::Violation;
 use synod_simulator::Config;
@@ -15,11 +15,12 @@ use crate::{
 /// One in this many seeds is run twice, starting with the first.
 const REPEAT_EVERY: u64 = 64;
 
-/// Returns whether this seed is run twice. That depends on the whole range, so that parts of a sweep add up to the whole.
+/// Returns whether this seed is run twice. The count starts at the first seed of the whole sweep, so sharding does not change the choice.
 pub(super) fn is_run_twice(seed: u64, Seeds { from, .. }: Seeds) -> bool {
     seed.wrapping_sub(from).is_multiple_of(REPEAT_EVERY)
 }
 
+/// Returns the violation for two runs that differ, with the command that shows where.
 pub(super) fn violation(subject: &Subject) -> Violation {
     let program = commands::program();
     let name = subject.name;
@@ -31,11 +32,12 @@ pub(super) fn violation(subject: &Subject) -> Violation {
 }
 
 /// Returns the counterexample of a seed that violates only determinism, or `None` if its runs are equal.
-pub(super) fn counterexample_of(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
-    let hash = || subject.simulate(config, node).ok().map(|ended| ended.trace_hash);
-    if hash() == hash() {
+pub(super) fn counterexample_of(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
+    let run_and_hash = || subject.simulate(config, node_config).ok().map(|ended| ended.trace_hash);
+    if run_and_hash() == run_and_hash() {
         return None;
     }
-    let counterexample = Counterexample::timed(config.clone(), node.clone(), violation(subject));
+    let counterexample = Counterexample::timed(config.clone(), node_config.clone(), violation(subject));
+    // A run that does not repeat cannot be shrunk, so there is no length `before` shrinking, and no shrinking `effort`.
     Some(Found { counterexample, before: None, effort: Default::default() })
 }

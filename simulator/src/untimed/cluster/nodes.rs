@@ -1,4 +1,7 @@
-//! The nodes of an untimed cluster: their steps, disks, crashes and outputs.
+//! Runs the nodes of an `UntimedCluster`, which is driven by a list of actions (deliver, crash, boot) instead of a queue of timed events.
+//!
+//! `nodes` has the algorithm's state of each running node, and `hosts` has its disk, timers and unsent outputs. `flights` has the packets
+//! in flight, of which an `Address` selects one. `emit` reports a step to the observer, and returns its number.
 //!
 //! An output (message or reply) is in flight at once, but gets its packet id only when it leaves its node. It leaves after the disk records
 //! before it are synced, and the cluster syncs lazily, such as when the output is delivered. An early send waits for no record.
@@ -50,7 +53,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.set_sender_disk(link, flight.disk);
         }
         match (address.to, content) {
-            // The receiver may refuse a message because of the disk with which its sender has booted.
+            // If a replaced disk has booted again, two processes have the sender's id. The receiver may fence one off by its disk number.
             (Place::Node(to), Content::Input(input)) if self.is_fenced(to, flight.disk, &input) => {
                 self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
             }
@@ -66,6 +69,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
+    /// Lets a node handle one input, unless it is down, and carries out the effects. A panic of the node fails the run.
     pub(super) fn handle(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
         self.prepare_choices(id);
         let Some(node) = &mut self.nodes[node_index(id)] else { return };
@@ -93,10 +97,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     pub(super) fn boot(&mut self, id: NodeId) {
         self.prepare_choices(id);
-        // A synchronised clock may be behind by `bound`, but cannot be negative. Time starts at `bound`, so that no clock is stuck at
-        // zero.
-        let bound = N::clock_bound(&self.config);
-        self.now = self.now.max(synod_protocol::Time::ZERO.after(bound.unwrap_or_default()));
+        // A synchronised clock may be behind, but cannot be negative. Time starts at the maximum error, so that no clock is stuck at zero.
+        let max_clock_error = N::clock_bound(&self.config);
+        self.now = self.now.max(synod_protocol::Time::ZERO.after(max_clock_error.unwrap_or_default()));
         let host = &mut self.hosts[node_index(id)];
         // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading to tell the disks apart.
         if host.wipes > 0 {
@@ -106,7 +109,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let durable = host.durable.clone();
         let effects = &mut self.effects;
         let config = &self.config;
-        let clock = host.clock(id, self.now, bound);
+        let clock = host.clock(id, self.now, max_clock_error);
         effects.set_disk(host.wipes);
         let booted = catch_node_panic(|| {
             let node = effects.boot(clock, id, config, durable.clone());
@@ -171,10 +174,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                     } else {
                         self.queue_output(id, cause, effect_index, to, kind, content);
                     }
+                    // The message may outlast its sender's disk, so it carries that disk's number for fencing.
                     self.set_sender_disk((Place::Node(id), to), disk_number);
                 }
                 Effect::Reply(caller, answer) => {
-                    // A node that is a client of other nodes has no name in the list of actions.
+                    // Actions refer to a client by a name that stays when the client gets a new id. A node that calls others has none.
                     let name = self.names.get(&caller.client).copied().unwrap_or(caller.client);
                     let content = Content::Answer(caller, answer);
                     self.queue_output(id, cause, effect_index, Place::Client(name), Address::ANSWER, content);
@@ -193,6 +197,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             }
         }
         if self.has_connections() {
+            // On links like TCP, the node may have sent on a connection that broke without its knowledge.
             self.lose_sent_on_broken(id);
         }
         // Outputs that wait for no record leave now.
@@ -225,18 +230,19 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
             let PendingOutput { link, ticket, cause, effect, .. } = output;
+            let (_, receiver) = link;
             if let Some(flight) = self.flights.index.get_mut(link, ticket) {
                 flight.packet = Some(packet);
                 let flight = *flight;
-                // The client may have another name in the list of actions.
+                // The link has the client's name in the list of actions, but the step must report its id.
                 let to = match self.flights.content(&flight) {
                     Some(Content::Answer(caller, _)) => Place::Client(caller.client),
-                    _ => link.1,
+                    _ => receiver,
                 };
                 self.emit(Place::Node(id), StepKind::Sent { packet, to, cause, effect });
             } else {
                 // The connection of this message broke while the message waited.
-                self.emit(Place::Node(id), StepKind::Sent { packet, to: link.1, cause, effect });
+                self.emit(Place::Node(id), StepKind::Sent { packet, to: receiver, cause, effect });
                 self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
             }
         }
@@ -258,12 +264,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Crashes a node. Every output that waits for no lost record is sent, because an undelivered output is equivalent to an unsent one. So
     /// the number of lost records fully describes the crash.
-    pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
+    pub(super) fn crash(&mut self, id: NodeId, lost_records: u64) {
         let host = &self.hosts[node_index(id)];
-        let records = host.written() - lose.min(host.unsynced.len() as u64);
+        let records = host.written() - lost_records.min(host.unsynced.len() as u64);
         self.release_outputs(id, &|waiting| waiting.after_records <= records);
         self.sync(id, records);
         if self.has_connections() {
+            // A connection has no gaps, so the early sends behind an unsent message are lost with it.
             self.lose_sent_at_crash(id);
         }
         let host = &mut self.hosts[node_index(id)];
@@ -288,6 +295,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
         let host = &mut self.hosts[node_index(id)];
         let empty = NodeHost::empty(host.wipes + 1);
+        // The old disk is kept, because a later action may boot it again.
         self.replaced = Some((id, std::mem::replace(host, empty)));
         self.emit(Place::Node(id), StepKind::Wiped);
     }

@@ -28,12 +28,18 @@ const ENOUGH_COPIES: f64 = 16.0;
 /// The largest number of stale replies to one request.
 const MAX_STALE_REPLIES: usize = 8;
 
+/// With this probability, a paused broadcast is held entirely. Otherwise the number of its receivers is drawn.
+const HOLD_WHOLE_BROADCAST: f64 = 0.6;
+
+/// A message from before a crash is drawn among this many of the latest ones.
+const RECENT_PRE_CRASH: usize = 6;
+
 #[derive(Clone)]
 pub(super) struct Packet {
     pub(super) address: Address,
     /// A hash of the kind of message.
     kind: u64,
-    /// The step that sent it, as long as a move may resume that step's messages.
+    /// The number of the step that sent the packet. `resume` releases the held packets of one step together, and skips those with `None`.
     step: Option<u64>,
     /// How often its sender had changed its role or disk when it was sent. Later changes make the packet stale.
     sender_changes: ChangeCounts,
@@ -101,6 +107,7 @@ impl PendingFaults {
         PendingFaults { crashes_left: 2, stale_replies_left: 3, ..PendingFaults::default() }
     }
 
+    /// Returns the limits that apply while a restarted node recovers. No step triggers a further crash in that time.
     pub(super) fn of_a_recovery(is_network_healthy: bool) -> PendingFaults {
         PendingFaults { stale_replies_left: 2, is_network_healthy, ..PendingFaults::default() }
     }
@@ -108,7 +115,7 @@ impl PendingFaults {
 
 /// These methods inject the faults that a node's step triggers.
 impl Walk<'_> {
-    /// Takes note of what a node has just done, and draws the faults that this triggers.
+    /// Collects the messages of a node's step, and draws the faults that the step triggers. `cause` identifies its input for coverage.
     pub(super) fn after_step(&mut self, node: NodeId, cause: &impl Hash) {
         // `features` follows each node's changes of role and disk, and records coverage for a guided search.
         let has_new_role = self.walker.features.after_step(self.cluster, node, cause);
@@ -130,6 +137,7 @@ impl Walk<'_> {
         }
     }
 
+    /// Takes over the packets that the cluster has sent since the last call.
     pub(super) fn collect_sent(&mut self) {
         let step = Some(self.cluster.steps());
         for address in self.cluster.newly_sent() {
@@ -159,16 +167,16 @@ impl Walk<'_> {
         if peers.len() < 2 {
             return;
         }
-        let needed = majority(self.all_nodes.len()) - 1;
+        let peers_for_majority = majority(self.all_nodes.len()) - 1;
         let is_paused = self.draws.chance(pause_probability);
-        let reached = match is_paused {
-            true if self.draws.chance(0.6) => 0,
-            true => self.draws.below(needed as u64) as usize,
-            false if self.draws.chance(self.style.bare_majority) => needed,
+        let reached_peers = match is_paused {
+            true if self.draws.chance(HOLD_WHOLE_BROADCAST) => 0,
+            true => self.draws.below(peers_for_majority as u64) as usize,
+            false if self.draws.chance(self.style.bare_majority) => peers_for_majority,
             false => return,
         };
         self.draws.shuffle(&mut peers);
-        let missed = peers.get(reached..).unwrap_or_default();
+        let missed = peers.get(reached_peers..).unwrap_or_default();
         let is_missed = |packet: &mut Packet| packet.receiver().is_some_and(|id| missed.contains(&id));
         for packet in self.walker.deliverable.extract_if(first_new.., is_missed) {
             // A broadcast that has reached its majority needs no resuming.
@@ -178,21 +186,23 @@ impl Walk<'_> {
         }
     }
 
+    /// Carries out the crash and the stale replies that `after_step` has prepared.
     fn inject_pending_faults(&mut self) {
         if let Some((node, step)) = self.pending.crash.take()
             && self.pending.crashes_left > 0
         {
             self.pending.crashes_left -= 1;
-            let mut others = mem::take(&mut self.walker.deliverable);
+            let mut set_aside = mem::take(&mut self.walker.deliverable);
             if self.draws.chance(self.style.hold_pre_crash) {
-                for packet in others.extract_if(.., |it| it.step == Some(step) && it.receiver().is_some()) {
+                for packet in set_aside.extract_if(.., |it| it.step == Some(step) && it.receiver().is_some())
+                {
                     self.walker.held.pre_crash.push(packet.clone());
                     self.hold(packet);
                 }
             }
             let may_wipe = true;
             self.restart(node, may_wipe);
-            self.walker.deliverable.extend(others);
+            self.walker.deliverable.extend(set_aside);
         }
         while let Some((node, request_kind)) = self.pending.requests.pop() {
             if self.pending.stale_replies_left > 0 && self.draws.chance(self.style.stale_replies) {
@@ -213,13 +223,14 @@ impl Walk<'_> {
     }
 }
 
-/// Deliveries.
+/// These methods deliver and hold messages.
 impl Walk<'_> {
-    /// Delivers the new messages within the group, and those that they cause, until the group is silent.
+    /// Delivers the new messages within the group, and those that they cause, until the group is silent. The group is one side
+    /// of the partition, or all nodes. Messages from or to other nodes are held.
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
         let is_inside = |place| node_at(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
-        let mut next_move = Vec::new();
+        let mut delayed_to_self = Vec::new();
         self.inject_pending_faults();
         for _ in 0..MAX_HOPS {
             if self.walker.deliverable.is_empty() || deliveries > MAX_DELIVERIES {
@@ -230,7 +241,7 @@ impl Walk<'_> {
                 let Address { from, to, .. } = packet.address;
                 let is_slow = self.is_slow(&packet);
                 if from == to && is_slow {
-                    next_move.push(packet);
+                    delayed_to_self.push(packet);
                 } else if from != to
                     && packet.receiver().is_some()
                     && (is_slow || !is_inside(from) || !is_inside(to))
@@ -244,9 +255,10 @@ impl Walk<'_> {
             }
         }
         self.hold_deliverable();
-        self.walker.deliverable.extend(next_move);
+        self.walker.deliverable.extend(delayed_to_self);
     }
 
+    /// Draws whether a packet misses this move.
     fn is_slow(&mut self, packet: &Packet) -> bool {
         if self.pending.is_network_healthy || packet.receiver().is_none() {
             return false;
@@ -304,10 +316,11 @@ impl Walk<'_> {
         self.cluster.deliver(Address { again: leaves_copy, ..packet.address.clone() });
         let Some(receiver) = packet.receiver() else { return };
         let features = &self.walker.features;
-        let sender_since = features.changes(node_at(packet.address.from)).since(packet.sender_changes);
-        let receiver_since = features.changes(Some(receiver)).since(packet.receiver_changes);
+        let sender_changes_in_flight =
+            features.changes(node_at(packet.address.from)).since(packet.sender_changes);
+        let receiver_changes_in_flight = features.changes(Some(receiver)).since(packet.receiver_changes);
         let first_new = self.walker.deliverable.len();
-        self.after_step(receiver, &(packet.kind, sender_since, receiver_since));
+        self.after_step(receiver, &(packet.kind, sender_changes_in_flight, receiver_changes_in_flight));
         for reply in
             self.walker.deliverable[first_new..].iter().filter(|it| it.address.to == packet.address.from)
         {
@@ -323,7 +336,8 @@ impl Walk<'_> {
         kinds.retain(|(_, packets)| !packets.is_empty());
         let index = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
         let (_, packets) = &mut kinds[index];
-        let packet = packets.remove(draw_recent_index(packets.len(), 8, &mut self.draws)?);
+        let window_sizes = 8;
+        let packet = packets.remove(draw_recent_index(packets.len(), window_sizes, &mut self.draws)?);
         let leaves_copy = self.cluster.can_duplicate() && self.draws.chance(0.3);
         self.deliver(&packet, leaves_copy);
         let receiver = packet.receiver();
@@ -336,7 +350,7 @@ impl Walk<'_> {
     /// Delivers one of the latest messages that were sent right before a crash, and returns its receiver.
     pub(super) fn deliver_pre_crash(&mut self) -> Option<NodeId> {
         let packets = &mut self.walker.held.pre_crash;
-        let newer = self.draws.below(packets.len().min(6) as u64) as usize;
+        let newer = self.draws.below(packets.len().min(RECENT_PRE_CRASH) as u64) as usize;
         let packet = packets.remove(packets.len().checked_sub(newer + 1)?);
         self.deliver_keeping_copy(&packet);
         packet.receiver()
@@ -348,7 +362,8 @@ impl Walk<'_> {
         let mut steps: Vec<u64> = held.filter_map(|packet| packet.step).collect();
         steps.sort_unstable();
         steps.dedup();
-        let step = Some(steps[draw_recent_index(steps.len(), 4, &mut self.draws)?]);
+        let window_sizes = 4;
+        let step = Some(steps[draw_recent_index(steps.len(), window_sizes, &mut self.draws)?]);
         let first_new = self.walker.deliverable.len();
         for (_, packets) in &mut self.walker.held.kinds {
             self.walker.deliverable.extend(packets.extract_if(.., |packet| packet.step == step));
@@ -361,8 +376,8 @@ impl Walk<'_> {
     }
 }
 
-/// Draws an index below `len`, from among the last 1, 2, 4, … ones. `doublings` limits the number of these ranges.
-fn draw_recent_index(len: usize, doublings: u64, draws: &mut Draws) -> Option<usize> {
-    let among = len.min(1 << draws.below(doublings));
-    len.checked_sub(1 + draws.below(among as u64) as usize)
+/// Draws an index below `len`, with a bias to the end. With 3 `window_sizes`, it is among the last 1, 2 or 4, with equal probability.
+fn draw_recent_index(len: usize, window_sizes: u64, draws: &mut Draws) -> Option<usize> {
+    let window = len.min(1 << draws.below(window_sizes));
+    len.checked_sub(1 + draws.below(window as u64) as usize)
 }
