@@ -35,11 +35,11 @@ impl Engine<'_> {
         self.servers[node_index(id)].active_faults.until(fault, self.now).is_some()
     }
 
-    /// Applies the node's active faults to its disk and to its speed.
+    /// Makes the node's disk slow or full, and pauses, slows or resumes its process, as its active faults require.
     pub(crate) fn refresh_fault_effects(&mut self, id: NodeId) {
-        let is_slow = self.has_fault(id, FaultKind::Disk);
+        let is_disk_slow = self.has_fault(id, FaultKind::Disk);
         let server = &mut self.servers[node_index(id)];
-        server.disk.is_slow = is_slow;
+        server.disk.is_slow = is_disk_slow;
         server.disk.full_until = server.active_faults.until(FaultKind::FullDisk, self.now);
         self.update_stall(id);
     }
@@ -48,21 +48,25 @@ impl Engine<'_> {
     pub(crate) fn apply_clock_faults(&mut self, id: NodeId) {
         let is_strobed = self.has_fault(id, FaultKind::ClockStrobe);
         let server = &mut self.servers[node_index(id)];
-        if let Some(bound) = self.clock_bound {
-            server.clock.synchronise(id, self.now, bound);
+        // An algorithm that assumes synchronised clocks states their maximum error.
+        if let Some(max_error) = self.clock_bound {
+            server.clock.synchronise(id, self.now, max_error);
         }
-        server.clock.jump(server.clock_jumped);
+        let earlier_jumps_ns = server.clock_jumped;
+        server.clock.jump(earlier_jumps_ns);
         if is_strobed {
             // A strobed clock alternates between too slow and too fast. It restarts slow, until the fault next toggles it.
-            server.clock.strobe(self.now, false);
+            let runs_fast = false;
+            server.clock.strobe(self.now, runs_fast);
         }
     }
 
-    /// Keeps a crashed node down for at least `down_for` nanoseconds.
+    /// Keeps a crashed node down for at least `down_for` nanoseconds, and schedules its boot. `source` is the origin of the crash, such as
+    /// a scenario's rule.
     pub(crate) fn stay_down(&mut self, id: NodeId, down_for: u64, source: Option<FaultSource>) {
-        let back = Time(self.now.0.saturating_add(down_for));
-        self.servers[node_index(id)].active_faults.add(FaultKind::Crash, back);
-        self.queue.push(back, Event::Boot(id, source));
+        let boots_at = Time(self.now.0.saturating_add(down_for));
+        self.servers[node_index(id)].active_faults.add(FaultKind::Crash, boots_at);
+        self.queue.push(boots_at, Event::Boot(id, source));
     }
 
     /// Returns whether another crash or a pause keeps the node down. A paused machine does not boot.

@@ -1,7 +1,8 @@
-//! Checks what a scenario requires while its faults are injected: a bound on outages, and that the leader stays.
+//! Checks two optional requirements during fault injection (`Phase::Safety`): `require.max_outage` limits how long clients go without a
+//! successful call or write, and `require.stable_leader` forbids a change of leader.
 //!
 //! A cluster needs time to start, so both apply only from the first successful call or the first injected fault, whichever is earlier.
-//! If neither happens, the bound applies to the whole phase.
+//! If neither happens, the limit on outages applies to the whole phase.
 use std::time::Duration;
 
 use synod_protocol::verdicts::{Verdict, Verdicts};
@@ -39,7 +40,7 @@ impl Requirements {
 }
 
 impl Engine<'_> {
-    /// Ends the cluster's time to start, unless it has ended already.
+    /// Ends the grace period after the start, so that the requirements apply from now on. A later call does not move that time.
     pub(crate) fn activate_requirements(&mut self) {
         if let (Some(requirements), Phase::Safety) = (&mut self.requirements, &self.phase) {
             requirements.apply_from.get_or_insert(self.now);
@@ -47,26 +48,27 @@ impl Engine<'_> {
         }
     }
 
-    /// Checks the bound once more at the end of the faults. A cluster that has never served gets no time to start.
+    /// Checks for an outage once more when fault injection ends. If the grace period never ended, the limit applies from time zero.
     pub(crate) fn end_requirements(&mut self) {
         let Some(requirements) = &mut self.requirements else { return };
         requirements.apply_from.get_or_insert(Time::default());
-        if let Some(violation) = self.long_outage().filter(|_| !self.stream.has_failed()) {
+        if let Some(violation) = self.outage_violation().filter(|_| !self.stream.has_failed()) {
             self.stream.fail(violation);
         }
     }
 
+    /// Fails the run if a requirement is violated now, unless the run has already failed.
     #[cold]
     pub(crate) fn check_requirements(&mut self) {
         if self.phase == Phase::Safety
             && !self.stream.has_failed()
-            && let Some(violation) = self.long_outage().or_else(|| self.change_of_leader())
+            && let Some(violation) = self.outage_violation().or_else(|| self.leader_violation())
         {
             self.stream.fail(violation);
         }
     }
 
-    fn long_outage(&self) -> Option<Violation> {
+    fn outage_violation(&self) -> Option<Violation> {
         let requirements = self.requirements.as_ref()?;
         let max = requirements.max_outage?;
         let apply_from = requirements.apply_from?;
@@ -77,7 +79,7 @@ impl Engine<'_> {
         Some(Violation::new(AVAILABILITY, format!("{outage}, and {MAX_OUTAGE} is {max:?}")))
     }
 
-    fn change_of_leader(&mut self) -> Option<Violation> {
+    fn leader_violation(&mut self) -> Option<Violation> {
         let requirements = self
             .requirements
             .as_mut()

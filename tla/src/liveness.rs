@@ -32,7 +32,9 @@ pub(crate) struct Graph {
     pub targets: Vec<u32>,
 }
 
-/// A temporal formula over truth tables. `And(vec![])` is TRUE and `Or(vec![])` is FALSE.
+/// A temporal formula whose atoms were evaluated in advance: `tables[i]` has the value of atom `i` in each state, or on each edge.
+///
+/// `And(vec![])` is TRUE and `Or(vec![])` is FALSE.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Formula {
     /// The value `tables[i][state]`.
@@ -100,6 +102,7 @@ pub(crate) fn counterexample<B: Budget>(
     Ok(best)
 }
 
+/// Finds a fair behaviour that fails in the way of `case`. Without `wants_cycle`, only one that ends in stuttering counts.
 fn search<B: Budget>(
     graph: &Graph,
     tables: &[Vec<bool>],
@@ -109,20 +112,24 @@ fn search<B: Budget>(
 ) -> Result<Option<Lasso>, B::Error> {
     let tableau = Tableau::new(&case.formula, meter)?;
     let product = Product::new(graph, tables, &tableau, &case.conditions);
-    let tree = product.explore(meter)?;
-    if let Some(end) = tree.stutters_at {
-        let states = product.path(&tree, end);
+    let bfs_tree = product.explore(meter)?;
+    if let Some(end) = bfs_tree.stutters_at {
+        let states = product.path(&bfs_tree, end);
         return Ok(Some(Lasso { repeats_from: states.len() - 1, states }));
     }
     if !wants_cycle {
         return Ok(None);
     }
-    let Some((entry, component)) = components::nearest_fair(&product, &tree, meter)? else { return Ok(None) };
-    let cycle = lasso::cycle(&product, &component, tree.nodes[entry], meter)?;
-    Ok(Some(Lasso::new(product.path(&tree, entry), cycle)))
+    let Some((entry, component)) = components::nearest_fair(&product, &bfs_tree, meter)? else {
+        return Ok(None);
+    };
+    let cycle = lasso::cycle(&product, &component, bfs_tree.nodes[entry], meter)?;
+    Ok(Some(Lasso::new(product.path(&bfs_tree, entry), cycle)))
 }
 
-/// A counter that reports to the budget in batches.
+const WORK_PER_REPORT: usize = 4096;
+
+/// Counts the work and the memory of a search, and reports them to the budget in batches.
 struct Meter<'a, B> {
     budget: &'a mut B,
     work: usize,
@@ -132,19 +139,22 @@ struct Meter<'a, B> {
 impl<B: Budget> Meter<'_, B> {
     fn tick(&mut self, work: usize) -> Result<(), B::Error> {
         self.work += work;
-        if self.work < 4096 { Ok(()) } else { self.reserve(0) }
+        if self.work < WORK_PER_REPORT { Ok(()) } else { self.reserve(0) }
     }
 
+    /// Charges the budget for the unreported work, and for bytes that are about to be allocated.
     fn reserve(&mut self, bytes: usize) -> Result<(), B::Error> {
         self.bytes = self.bytes.saturating_add(bytes);
         self.budget.spend(std::mem::take(&mut self.work), self.bytes)
     }
 
+    /// Returns `vec![value; len]` if the budget allows it.
     fn filled<T: Clone>(&mut self, value: T, len: usize) -> Result<Vec<T>, B::Error> {
         self.reserve(len.saturating_mul(size_of::<T>()))?;
         Ok(vec![value; len])
     }
 
+    /// Appends an item, and counts the memory by which the list grows.
     fn push<T>(&mut self, list: &mut Vec<T>, item: T) -> Result<(), B::Error> {
         if list.len() == list.capacity() {
             let more = (list.len() / 2).max(4);

@@ -14,17 +14,21 @@ use crate::{
 
 pub mod short;
 
+const DEFAULT_KEYS: u32 = 10;
+const DEFAULT_READ_PERCENT: u32 = 50;
+
 /// The default workload. Half of the calls read, and most calls use a few of the ten keys. No value is written twice, so a history shows
 /// which write a read saw.
 static DEFAULT_WORKLOAD: LazyLock<Workload> =
-    LazyLock::new(|| Workload::new(10, Skew::Zipf, 50, Values::Unique));
+    LazyLock::new(|| Workload::new(DEFAULT_KEYS, Skew::Zipf, DEFAULT_READ_PERCENT, Values::Unique));
 
 /// Returns the command for a client's `nth` call in the default workload.
 pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     DEFAULT_WORKLOAD.command(client, nth, || draws.bits())
 }
 
-/// Implements [`Simulated::renumber`](crate::Simulated::renumber) for the commands of the workload.
+/// Replaces the value that a command writes by `number(value)`, so that the debugger can show short values. This function implements
+/// [`Simulated::renumber`](crate::Simulated::renumber).
 pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
     match command {
         Command::Put { value: Value::Number(value), .. } => *value = number(*value),
@@ -33,7 +37,7 @@ pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
                 *text = format!(".{}", number(value));
             }
         }
-        // The workload expects a value that was written shortly before, so the distance between the two stays.
+        // A generated compare-and-set expects a value that was written shortly before, so `from` keeps its distance from `to`.
         Command::Cas { from: Value::Number(from), to: Value::Number(to), .. } => {
             let distance = to.saturating_sub(*from);
             *to = number(*to);
@@ -56,37 +60,40 @@ pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
 /// # Errors
 /// Fails on an unknown parameter or an invalid value. The error lists what is allowed.
 pub fn read(params: &WorkloadParams) -> Result<Workload, KnobError> {
-    let mut keys = 10;
+    let mut keys = DEFAULT_KEYS;
     let mut skew = Skew::Zipf;
-    let mut reads = 50;
+    let mut reads = DEFAULT_READ_PERCENT;
     let mut values = Values::Unique;
     for (name, value) in params {
-        let wrong =
+        let invalid_value =
             |expected| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due: expected };
         match name.as_str() {
             "keys" => {
                 let expected = "a number of keys from 1 to 10000";
-                keys =
-                    value.parse().ok().filter(|keys| (1..=10_000).contains(keys)).ok_or(wrong(expected))?;
+                keys = value
+                    .parse()
+                    .ok()
+                    .filter(|keys| (1..=10_000).contains(keys))
+                    .ok_or(invalid_value(expected))?;
             }
             "skew" => {
                 skew = match value.as_str() {
                     "zipf" => Skew::Zipf,
                     "uniform" => Skew::Uniform,
-                    _ => return Err(wrong("zipf or uniform")),
+                    _ => return Err(invalid_value("zipf or uniform")),
                 }
             }
             "reads" => {
                 let percent = value.strip_suffix('%').unwrap_or(value).parse().ok();
                 reads = percent
                     .filter(|percent| *percent <= 100)
-                    .ok_or(wrong("the percentage of calls that read"))?;
+                    .ok_or(invalid_value("the percentage of calls that read"))?;
             }
             "values" => {
                 values = match (value.as_str(), value.strip_prefix("few ").map(str::parse)) {
                     ("unique", _) => Values::Unique,
                     (_, Some(Ok(few @ 1..))) => Values::Few(few),
-                    _ => return Err(wrong("unique, or few 5")),
+                    _ => return Err(invalid_value("unique, or few 5")),
                 }
             }
             KEEPS_ID => {}
@@ -135,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_drawn_is_known_and_what_is_not_is_told() {
+    fn drawn_parameters_parse_and_invalid_ones_are_reported() {
         for seed in 0..50 {
             let mut draws = Draws::new(seed, synod_simulator::Site::Swarm, 0, 0);
             assert!(read(&drawn(&mut draws)).is_ok());

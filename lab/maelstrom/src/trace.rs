@@ -1,6 +1,7 @@
 //! Records a Maelstrom test as a `Trace` of Synod's `Step`s, from which timelines and spans are made.
 //!
-//! A `Step` is generic over a `Node`, so `ExternalNode` stands in for the external programs.
+//! A `Step` is generic over a `Node`, so `ExternalNode` stands in for the external programs. Maelstrom's built-in services, such as
+//! `lin-kv`, appear as further nodes.
 use std::{
     borrow::Cow,
     collections::BTreeMap,
@@ -24,12 +25,13 @@ use crate::{
     message::{ReservedFields, truncate_for_report},
 };
 
-/// A trace keeps this many steps, and this many bytes of messages, from the start of the run. The verdict decides which are written.
+/// A trace keeps this many steps, and this many bytes of messages, in memory. Only an excerpt, such as the steps before a violation, is
+/// written to a file.
 const MAX_STEPS: usize = 1_000_000;
 const MAX_BYTES: usize = 256 << 20;
-/// The steps that are written have about this many bytes of messages.
-const BYTES_WRITTEN: usize = 16 << 20;
-/// A program that makes up a new type for each message gets this many names.
+/// An excerpt has at most about this many bytes of messages on each side of its focus.
+const MAX_EXCERPT_BYTES: usize = 16 << 20;
+/// At most this many message types are interned, because a program could invent one for each message. Later ones are shown as `message`.
 const MAX_KINDS: usize = 256;
 
 /// The types of a trace. No value of this type exists, because the nodes are other processes.
@@ -56,7 +58,7 @@ impl Node for ExternalNode {
     fn view(&self) {}
 }
 
-/// The cause of output that does not answer an input at once.
+/// The input of a step in which a program prints something without having received a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Timer {
     Wakes,
@@ -112,19 +114,19 @@ pub(crate) struct Trace {
     pub(crate) length: u64,
     /// The nodes, and then the services in the order of their first use.
     pub(crate) names: Vec<String>,
-    /// Whether the run has files. Otherwise its steps are only counted.
-    is_kept: bool,
+    /// Whether steps are stored. A run that writes no files only counts them.
+    keeps_steps: bool,
     bytes: usize,
 }
 
 impl Trace {
-    pub(crate) fn new(is_kept: bool) -> Trace {
-        Trace { is_kept, ..Trace::default() }
+    pub(crate) fn new(keeps_steps: bool) -> Trace {
+        Trace { keeps_steps, ..Trace::default() }
     }
 
-    /// Returns the number of the step.
+    /// Appends a step, and returns its number.
     pub(crate) fn push(&mut self, at: Duration, place: Place, what: StepKind<'static, ExternalNode>) -> u64 {
-        if self.is_kept && self.steps.len() < MAX_STEPS && self.bytes < MAX_BYTES {
+        if self.keeps_steps && self.steps.len() < MAX_STEPS && self.bytes < MAX_BYTES {
             self.bytes += message_bytes(&what);
             self.steps.push(Step { number: self.length, at: Time::ZERO.after(at), place, what });
         }
@@ -138,7 +140,8 @@ impl Trace {
         after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
     }
 
-    /// Chooses up to `max` steps: the first ones, unless they lack the step `focus`. Then up to `max_before` of them come before it.
+    /// Chooses up to `max` steps to write. The range starts at 0 if it then includes the step `focus`, and otherwise up to `max_before`
+    /// steps before that one.
     pub(crate) fn excerpt(&self, max: usize, focus: usize, max_before: usize) -> Range<usize> {
         let first = count_steps_that_fit(&mut self.steps.iter().take(max));
         if focus < first || focus >= self.steps.len() {
@@ -195,7 +198,9 @@ fn message_bytes(what: &StepKind<'static, ExternalNode>) -> usize {
 /// Counts the steps that fit into a file.
 fn count_steps_that_fit(steps: &mut dyn Iterator<Item = &Step<'static, ExternalNode>>) -> usize {
     let mut sum = 0;
-    steps.take_while(|step| (sum < BYTES_WRITTEN).then(|| sum += message_bytes(&step.what)).is_some()).count()
+    steps
+        .take_while(|step| (sum < MAX_EXCERPT_BYTES).then(|| sum += message_bytes(&step.what)).is_some())
+        .count()
 }
 
 /// Labels the calls in a timeline.
@@ -224,6 +229,7 @@ impl Narrator<ExternalNode> for SpanNames<'_> {
         self.0[node.0 as usize - 1].clone()
     }
 
+    /// Labels a request's span with the `type` of its message.
     fn question(&self, message: &Body) -> Option<&'static str> {
         Some(synod_protocol::Message::kind(message))
     }

@@ -2,7 +2,7 @@
 //! without it.
 //!
 //! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
-//! answers each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
+//! answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if the caller is a peer with the same first members.
 //!
 //! A node has *begun* once it has stored the cluster's first members in its data folder.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
@@ -59,7 +59,7 @@ impl Startup<'_> {
             return Ok(true);
         }
         let listener = listener::bind(&self.options.config.require(self.options.id)?.listen)?;
-        let routes = routes(Arc::new((data_folder.greeting.clone(), self.members.clone())));
+        let routes = refusing_routes(Arc::new((data_folder.greeting.clone(), self.members.clone())));
         let serving = async {
             match tls {
                 None => serve(listener, routes, |socket| async { Ok(socket) }).await,
@@ -73,6 +73,7 @@ impl Startup<'_> {
         }
     }
 
+    /// Sends the handshake to all peers in rounds until the node may begin, and then stores the first members in its data folder.
     async fn greet_until_admitted(
         &self,
         data_folder: &mut OpenedFolder,
@@ -81,16 +82,18 @@ impl Startup<'_> {
         let id = self.options.id;
         let config = &self.options.config;
         let mut pause = MIN_PAUSE;
-        let mut logged = String::new();
+        let mut last_warning = String::new();
         loop {
             let answers = outbound::greet(config, tls, &data_folder.greeting, PING_TIMEOUT).await?;
             data_folder.check_refusals(&answers)?;
-            // Spares count, because they may have become members. Earlier answers do not, because their nodes may have begun since.
+            // Every node of the config must answer, because one outside the first members may have been added since. Each round starts
+            // afresh, because a node that waited earlier may have begun.
             let mut missing: BTreeSet<NodeId> =
                 config.nodes.iter().map(|it| it.id).filter(|it| *it != id).collect();
             let mut reasons = BTreeSet::new();
             for (peer, answer) in answers {
                 match answer {
+                    // A peer that has begun admits this node, which ends the wait.
                     Ok(_) => missing.clear(),
                     Err(status) if status.metadata().contains_key(WAITS) => drop(missing.remove(&peer)),
                     Err(status) => drop(reasons.insert(format!(". {peer}: {}", reason(&status)))),
@@ -105,9 +108,9 @@ impl Startup<'_> {
                 String::from_iter(reasons)
             );
             // Nodes that start together are not all up at once, which needs no warning.
-            if pause == MAX_PAUSE && line != logged {
+            if pause == MAX_PAUSE && line != last_warning {
                 tracing::warn!("{line}");
-                logged = line;
+                last_warning = line;
             }
             sleep(pause).await;
             pause = MAX_PAUSE.min(pause * 2);
@@ -115,7 +118,7 @@ impl Startup<'_> {
     }
 }
 
-fn routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
+fn refusing_routes(own: Arc<(Greeting, FirstMembers)>) -> Routes {
     let answer = move |headers: HeaderMap| {
         let (greeting, members) = &*own;
         let status = refusal(&MetadataMap::from_headers(headers), &greeting.hello, members);
@@ -144,14 +147,14 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     status
 }
 
-/// Answers until it is dropped. The port is free then, and the open connections are closed, so that their clients find the real node.
+/// Runs a temporary gRPC server. Dropping the future frees the port and closes the connections, so that clients reconnect to the real one.
 async fn serve<S, F>(listener: TcpListener, routes: Routes, handshake: impl Fn(TcpStream) -> F)
 where
     S: AsyncRead + AsyncWrite + Connected + Unpin + Send + 'static,
     F: Future<Output = io::Result<S>> + Send + 'static,
 {
     let (connections, incoming) = mpsc::channel::<io::Result<S>>(16);
-    let (_running, stopped) = tokio::sync::oneshot::channel::<()>();
+    let (_stop_on_drop, stopped) = tokio::sync::oneshot::channel::<()>();
     let stopped = async move { drop(stopped.await) };
     let server = Server::builder().add_routes(routes);
     tokio::spawn(server.serve_with_incoming_shutdown(ReceiverStream::new(incoming), stopped));

@@ -97,7 +97,7 @@ impl Fault {
     /// An operator's legitimate changes. They overlap with the faults of [`Fault::ALL`].
     pub const CHANGES: &[Fault] = &[Fault::Members, Fault::Settings];
 
-    /// The simulator has the same names for [`Fault::ALL`].
+    /// Returns the fault's name on the command line. The simulator has the same names for [`Fault::ALL`].
     pub fn name(self) -> &'static str {
         [
             "crash",
@@ -133,7 +133,7 @@ pub(super) struct Nemesis<'a> {
     connections: &'a Connections,
     /// The ports for the extra processes that some mistakes start.
     spare_ports: Option<Range<u16>>,
-    members: MemberChanges<'a>,
+    member_changes: MemberChanges<'a>,
     /// The alternative settings through which `Fault::Settings` cycles.
     settings: &'a [Settings],
     rng: Xoshiro256PlusPlus,
@@ -165,7 +165,7 @@ impl<'a> Nemesis<'a> {
             links,
             connections,
             spare_ports,
-            members: MemberChanges::new(&plan.config, connections),
+            member_changes: MemberChanges::new(&plan.config, connections),
             settings,
             rng,
             remaining_faults: Vec::new(),
@@ -176,13 +176,13 @@ impl<'a> Nemesis<'a> {
     /// Injects one or two faults at a time, and leaves the cluster healed and all nodes started.
     pub(super) async fn inject_until(
         &mut self,
-        ends: Instant,
+        deadline: Instant,
         report: &mut Report,
         log: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
         let plan = self.plan;
-        let is_over = || Instant::now() >= ends || plan.interrupted.load(Relaxed);
-        let wait = |time| wait_until(ends.min(Instant::now() + time), &plan.interrupted);
+        let is_over = || Instant::now() >= deadline || plan.interrupted.load(Relaxed);
+        let wait = |time| wait_until(deadline.min(Instant::now() + time), &plan.interrupted);
         loop {
             wait(Duration::from_millis(self.rng.random_range(700..2_000))).await;
             let leader = self.observe(report).await;
@@ -227,13 +227,13 @@ impl<'a> Nemesis<'a> {
                 self.heal(report)?;
                 self.announce(&FaultEvent::AllEnded, "healed", log);
             }
-            match self.members.finish().await {
+            match self.member_changes.finish().await {
                 Ok(outcome) => outcome.iter().for_each(|it| log(it)),
                 Err(failure) => report.missing.push(failure),
             }
         }
         if report.missing.is_empty() {
-            report.missing.extend(self.members.restore().await.err());
+            report.missing.extend(self.member_changes.restore().await.err());
         }
         // At the end all nodes are killed at once, so that only their disks can have kept anything.
         if plan.faults.contains(&Fault::Crash) {
@@ -253,8 +253,9 @@ impl<'a> Nemesis<'a> {
     ) -> Result<(), Error> {
         let victims = self.victims(fault, leader);
         let count = report.faults.get(&fault).copied().unwrap_or(0);
-        let what = if fault == Fault::Members {
-            self.members.begin(victims[0], self.rng.random_ratio(1, 3)).await
+        let description = if fault == Fault::Members {
+            let demotes_to_learner = self.rng.random_ratio(1, 3);
+            self.member_changes.begin(victims[0], demotes_to_learner).await
         } else if let Some(settings) = self.settings.iter().cycle().nth(count as usize) {
             write_settings(&self.launch, &self.plan.config, settings)?;
             self.inject(Fault::Crash, &victims, report);
@@ -264,11 +265,11 @@ impl<'a> Nemesis<'a> {
         } else {
             None
         };
-        if let Some(what) = what {
+        if let Some(description) = description {
             report.faults.insert(fault, count + 1);
-            log(&what);
+            log(&description);
         }
-        // The next fault is to hit any phase of the change.
+        // The random pause lets the next fault hit any phase of the change.
         sleep(Duration::from_millis(self.rng.random_range(0..50))).await;
         Ok(())
     }
@@ -281,7 +282,8 @@ impl<'a> Nemesis<'a> {
         report: &mut Report,
         log: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
-        report.missing.extend(self.members.restore().await.err());
+        // These faults may destroy a disk, so all nodes are first made voters again.
+        report.missing.extend(self.member_changes.restore().await.err());
         let config = &self.plan.config;
         let connections = self.connections;
         let any = NodeId(self.rng.random_range(1..=config.nodes.len() as u32));
@@ -294,19 +296,19 @@ impl<'a> Nemesis<'a> {
             report,
             id,
         };
-        let what = match fault {
+        let description = match fault {
             Fault::AddedNodes => injector.add_nodes(self.spare_ports.clone()).await?,
             Fault::OldDisk => {
                 // A trace has one process for each node, so no message of the old one may arrive in a recorded run.
-                let may_split = self.plan.record.is_none();
-                injector.boot_old_disk(&self.links, self.spare_ports.clone(), may_split).await?
+                let may_partition = self.plan.record.is_none();
+                injector.boot_old_disk(&self.links, self.spare_ports.clone(), may_partition).await?
             }
             _ if Fault::MACHINE.contains(&fault) => injector.break_machine(fault).await?,
             _ => injector.make_mistake(fault).await?,
         };
-        if let Some(what) = what {
+        if let Some(description) = description {
             *report.faults.entry(fault).or_default() += 1;
-            log(&what);
+            log(&description);
         }
         self.heal(report)
     }

@@ -1,4 +1,4 @@
-//! Finds the fewest deviations with which a run still fails, in the smallest cluster, with the roundest values.
+//! Shrinks a failing run whose violation depends on timing: to fewer deviations, a smaller cluster, and rounder values.
 //!
 //! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a client's call, or a random value
 //! (`Draw`), such as the delay of one packet. A draw's `site` says what the value is for.
@@ -71,7 +71,7 @@ fn run_passes(
     loop {
         let last = shrinker.config.clone();
         shrinker.shrink_config(smaller);
-        shrinker.remove_groups();
+        shrinker.remove_whole_kinds();
         shrinker.remove(remove_chunks);
         if shrinker.deviations().len() <= PAIRS_UP_TO {
             shrinker.remove(remove_pairs);
@@ -138,13 +138,13 @@ impl Shrinker<'_> {
         Config { deviations: Some(deviations), ..self.config.clone() }
     }
 
-    fn try_without(&mut self, which: &dyn Fn(&Deviation) -> bool) -> bool {
-        let left = self.deviations().iter().filter(|deviation| !which(deviation)).cloned().collect();
+    fn try_without(&mut self, is_removed: &dyn Fn(&Deviation) -> bool) -> bool {
+        let left = self.deviations().iter().filter(|deviation| !is_removed(deviation)).cloned().collect();
         self.keep_if_failing(self.config_with(left))
     }
 
     /// Removes all deviations of a kind at once. In most runs the delay of no packet matters, nor when clients called.
-    fn remove_groups(&mut self) {
+    fn remove_whole_kinds(&mut self) {
         let mut groups: Vec<u64> = self.deviations().iter().map(removal_rank).collect();
         groups.sort_unstable();
         groups.dedup();
@@ -164,7 +164,8 @@ impl Shrinker<'_> {
         self.config = config;
     }
 
-    /// Tries fewer nodes, clients and calls, and less time.
+    /// Tries fewer nodes, clients and calls, and a shorter phase of fault injection (`safety`). The first two reductions cut the calls
+    /// that must succeed after that phase.
     fn shrink_config(&mut self, smaller: RemoveNode<'_>) {
         let reductions: [fn(&mut Config); 8] = [
             |config| config.liveness.operations = 0,
@@ -246,7 +247,7 @@ impl Shrinker<'_> {
     }
 }
 
-/// Tries some of the deviations at a time.
+/// Adapts the shrinker to delta debugging, which names a subset of the deviations by their indices in `all`.
 struct Removal<'s, 'a> {
     shrinker: &'s mut Shrinker<'a>,
     base: Config,
@@ -294,6 +295,7 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
     match deviation {
         Deviation::Draw(draw) => {
             let values = match draw.site {
+                // The value is a count, such as that of the unsynced records that survive the crash.
                 Site::Crash => (0..draw.value).collect(),
                 // A drift is in parts per million.
                 Site::Clock if draw.is_drift() => rounded_candidates(draw.value, &[100_000, 10_000, 1_000]),
@@ -301,7 +303,7 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
                 _ => rounded_candidates(draw.value, &UNITS),
             };
             let values = values.into_iter().map(|value| Draw { value, ..*draw });
-            // An earlier packet or timer may do as well, and the ones before it can go then. `k` is its sequence number.
+            // Moving the deviation to an earlier packet or timer may allow a shorter run. `k` is that packet's or timer's sequence number.
             let earlier = match draw.site {
                 Site::Crash | Site::Clock => Vec::new(),
                 _ => vec![0, draw.k / 4, draw.k / 2, draw.k.saturating_sub(1)],
@@ -319,6 +321,7 @@ fn simpler_deviations(deviation: &Deviation) -> Vec<Deviation> {
 
 fn simpler_strikes(strike: &Strike) -> Vec<Strike> {
     let mut simpler = Vec::new();
+    // An immediate crash is simpler than one that waits for a point such as a write.
     if let StrikeKind::Crash { point: Some(_) } = strike.kind {
         simpler.push(Strike { kind: StrikeKind::Crash { point: None }, ..strike.clone() });
     }

@@ -1,9 +1,10 @@
-//! Removes what is not needed from a list: delta debugging (Zeller & Hildebrandt 2002), with the pieces in an order
-//! that suits lists of actions.
+//! Delta debugging (Zeller & Hildebrandt 2002): the passes with which a shrinker removes actions from a failing run.
+//!
+//! Each pass takes the indices of a run's actions, and returns a subset with which the run still fails.
 
-/// Tries parts of a list that fails. A part is given as indices into the list.
+/// Replays a subset of a failing run's actions, which is given by their indices.
 pub(crate) trait Trial {
-    /// Runs these actions. If the run fails, returns those that were executed.
+    /// Runs these actions. If the run fails, returns those that were executed, so that skipped ones are removed too.
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>>;
 
     /// Returns whether shrinking has reached its limit, after which no list is tried.
@@ -33,14 +34,14 @@ pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32>
 
 /// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history, which a longer list cannot repair.
 pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
-    let mut holds = 0;
-    let mut fails = list.len();
+    let mut passing_length = 0;
+    let mut failing_length = list.len();
     let mut best = list.clone();
-    while fails - holds > 1 {
-        let middle = holds.midpoint(fails);
+    while failing_length - passing_length > 1 {
+        let middle = passing_length.midpoint(failing_length);
         match trial.fails(&list[..middle]) {
-            Some(executed) => (fails, best) = (middle, executed),
-            None => holds = middle,
+            Some(executed) => (failing_length, best) = (middle, executed),
+            None => passing_length = middle,
         }
     }
     best
@@ -93,7 +94,7 @@ pub(crate) fn remove_pairs(mut list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32
 pub(super) mod tests {
     use super::*;
 
-    /// Fails if these are in it, in order.
+    /// Returns a trial that fails if the list contains `needed` as a subsequence.
     fn fails_if_it_contains(needed: &'static [u32]) -> impl FnMut(&[u32]) -> Option<Vec<u32>> {
         move |list| {
             let mut rest = list.iter();
@@ -136,7 +137,7 @@ pub(super) mod tests {
         }
     }
 
-    /// 1 and 2 hold only together or not at all, so that neither can go alone.
+    /// The trial fails only if the list has both 1 and 2 or neither, so removing one at a time makes no progress.
     #[test]
     fn actions_are_removed_in_pairs_that_cannot_be_removed_alone() {
         let mut trial = |list: &[u32]| {

@@ -1,7 +1,7 @@
 //! Builds the summary trace of each leader change, from the loss of one leader to the election of the next.
 //!
-//! Its spans, the [`SummaryRow`]s, are derived from the message traces and from the nodes' changes of role ([`LeadershipChange`]). A trace
-//! viewer shows:
+//! Its spans, the [`SummaryRow`]s, are derived from the message traces, which have a span for each packet and step, and from the nodes'
+//! changes of role ([`LeadershipChange`]). A trace viewer shows:
 //!
 //! ```text
 //! term 04: n2 leads after n1
@@ -44,6 +44,7 @@ struct Vacancy {
     why: String,
 }
 
+/// The state of the scan through a run's changes of role, with the summaries that it has completed.
 #[derive(Default)]
 struct LeaderHistory {
     /// The leader, and the time of its election.
@@ -57,17 +58,17 @@ struct LeaderHistory {
 }
 
 /// Returns all leader changes, in order.
-pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
-    let mut state = LeaderHistory {
-        leader: recorded.summary_input.first_leader.zip(Some(Time::ZERO)),
+pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
+    let mut history = LeaderHistory {
+        leader: message_traces.summary_input.first_leader.zip(Some(Time::ZERO)),
         ..LeaderHistory::default()
     };
-    for role_change in &recorded.summary_input.role_changes {
+    for role_change in &message_traces.summary_input.role_changes {
         let at = role_change.at;
         let node = role_change.node;
         match &role_change.change {
             LeadershipChange::Asks { question: request_kind, election } => {
-                state.record_vote_request(
+                history.record_vote_request(
                     at,
                     node,
                     Phase { kind: request_kind, step: role_change.step },
@@ -75,46 +76,52 @@ pub(super) fn summaries(recorded: &MessageTraces<'_>, algorithm: &str) -> Vec<Su
                 );
             }
             LeadershipChange::Leads { term, reign: leader_trace } => {
-                let title = match state.leader {
+                let title = match history.leader {
                     Some((before, _)) if before == node => format!("{term}: {node} leads again"),
                     Some((before, _)) => format!("{term}: {node} leads after {before}"),
                     None => format!("{term}: {node} leads"),
                 };
-                let mut row = state.change_row(recorded, algorithm, title, at, Some(node));
-                row.links
-                    .extend(leader_trace.as_ref().and_then(|trace_key| recorded.link_to_messages(trace_key)));
-                state.leader_changes.push(row);
-                state.leader = Some((node, at));
-                state.vacancy = None;
-                state.campaigns = Vec::new();
+                let mut row = history.change_row(message_traces, algorithm, title, at, Some(node));
+                row.links.extend(
+                    leader_trace.as_ref().and_then(|trace_key| message_traces.link_to_messages(trace_key)),
+                );
+                history.leader_changes.push(row);
+                history.leader = Some((node, at));
+                history.vacancy = None;
+                history.campaigns = Vec::new();
             }
             LeadershipChange::Misses { leader } => {
-                state.lost_contact.insert(node, (at, *leader));
+                history.lost_contact.insert(node, (at, *leader));
             }
             LeadershipChange::Resigns { why } => {
                 let went_down = false;
-                state.end_campaign(at, node, why, went_down);
-                state.begin_vacancy_if_leader(at, node, why);
+                history.end_campaign(at, node, why, went_down);
+                history.begin_vacancy_if_leader(at, node, why);
             }
             LeadershipChange::GoesDown { how } => {
                 let went_down = true;
-                state.end_campaign(at, node, how, went_down);
-                state.begin_vacancy_if_leader(at, node, how);
+                history.end_campaign(at, node, how, went_down);
+                history.begin_vacancy_if_leader(at, node, how);
             }
         }
     }
     // The run ended during a campaign.
-    let before = state.leader.map(|(node, _)| format!(" after {node}")).unwrap_or_default();
-    if state.vacancy.is_some() && state.campaigns.iter().any(|campaign| campaign.election.is_some()) {
-        let mut row =
-            state.change_row(recorded, algorithm, format!("nobody leads{before}"), recorded.end, None);
+    let after_old_leader = history.leader.map(|(node, _)| format!(" after {node}")).unwrap_or_default();
+    if history.vacancy.is_some() && history.campaigns.iter().any(|campaign| campaign.election.is_some()) {
+        let mut row = history.change_row(
+            message_traces,
+            algorithm,
+            format!("nobody leads{after_old_leader}"),
+            message_traces.end,
+            None,
+        );
         row.error = Some("the run ended without a leader".to_owned());
-        state.leader_changes.push(row);
-    } else if let Some(last) = state.leader_changes.last_mut() {
+        history.leader_changes.push(row);
+    } else if let Some(last) = history.leader_changes.last_mut() {
         // Link to the unsuccessful campaigns since the last change.
-        last.links.extend(state.campaigns.iter().flat_map(|campaign| campaign.links(recorded)));
+        last.links.extend(history.campaigns.iter().flat_map(|campaign| campaign.links(message_traces)));
     }
-    state.leader_changes
+    history.leader_changes
 }
 
 impl LeaderHistory {
@@ -159,7 +166,7 @@ impl LeaderHistory {
     /// Builds the summary of one leader change, from the loss of the leader until now.
     fn change_row(
         &self,
-        recorded: &MessageTraces<'_>,
+        message_traces: &MessageTraces<'_>,
         algorithm: &str,
         title: String,
         at: Time,
@@ -168,15 +175,17 @@ impl LeaderHistory {
         let reached_election = |campaign: &&Campaign| campaign.election.is_some();
         // An algorithm such as PBFT elects by rounds of broadcast votes, and not by campaigns. The rounds that were reported in the
         // winning step become children of this row.
-        let round_times = recorded
+        let round_times = message_traces
             .summary_input
             .rounds
             .get(super::ELECTIONS)
             .into_iter()
             .flatten()
             .map(|(step_at, ..)| *step_at);
-        let rounds =
-            recorded.round_rows(super::ELECTIONS).zip(round_times).filter(|(_, step_at)| *step_at == at);
+        let rounds = message_traces
+            .round_rows(super::ELECTIONS)
+            .zip(round_times)
+            .filter(|(_, step_at)| *step_at == at);
         let mut rows: Vec<SummaryRow> = rounds.map(|((_, row), _)| row).collect();
         let began = self.campaigns.iter().filter(reached_election).map(|campaign| campaign.began);
         let first_campaign_at = began.chain(rows.iter().map(|row| row.start)).min().unwrap_or(at);
@@ -185,10 +194,12 @@ impl LeaderHistory {
             (None, None) => (first_campaign_at, "the first election".to_owned()),
             // The old leader does not know that it was replaced, and may go on leading for a while.
             (None, Some((leader, elected_at))) => {
-                let missed = winner.and_then(|winner| Some((winner, self.lost_contact.get(&winner)?)));
-                match missed.filter(|(_, (missed_at, whom))| *whom == leader && *missed_at > elected_at) {
-                    Some((winner, (missed_at, _))) => {
-                        (*missed_at, format!("{winner} hears nothing from {leader}"))
+                let lost_contact = winner.and_then(|winner| Some((winner, self.lost_contact.get(&winner)?)));
+                match lost_contact
+                    .filter(|(_, (lost_at, lost_leader))| *lost_leader == leader && *lost_at > elected_at)
+                {
+                    Some((winner, (lost_at, _))) => {
+                        (*lost_at, format!("{winner} hears nothing from {leader}"))
                     }
                     None => (first_campaign_at, format!("{leader} is not heard")),
                 }
@@ -198,33 +209,41 @@ impl LeaderHistory {
         let mut row = SummaryRow::new(algorithm, title, start, at).with_attribute(key::WHY, why.clone());
         row.attributes.push(Attribute::new(key::UNTIL, at.to_string()));
         // The row says so if the recording omits steps of this period.
-        row.attributes.extend(recorded.gap_attribute(start, at));
+        row.attributes.extend(message_traces.gap_attribute(start, at));
         row.events.push(Event { at: since, name: why.into(), attributes: Vec::new() });
-        let faults = recorded.summary_input.faults.iter().filter(|fault| (start..=at).contains(&fault.at));
+        let faults =
+            message_traces.summary_input.faults.iter().filter(|fault| (start..=at).contains(&fault.at));
         row.events.extend(faults.cloned());
         row.events.extend(winner.map(|_| Event { at, name: LEADS.into(), attributes: Vec::new() }));
         row.links.extend(
-            self.leader_changes.len().checked_sub(1).map(|before| link_to_summary(recorded.ids, before)),
+            self.leader_changes
+                .len()
+                .checked_sub(1)
+                .map(|before| link_to_summary(message_traces.ids, before)),
         );
-        rows.extend(self.failed_pre_votes(recorded, start, at));
+        rows.extend(self.failed_pre_votes(message_traces, start, at));
         for campaign in self.campaigns.iter().filter(reached_election) {
             let is_won = winner == Some(campaign.node) && campaign.ended.is_none();
-            rows.push(campaign.election_row(recorded, at, is_won));
+            rows.push(campaign.election_row(message_traces, at, is_won));
         }
         rows.sort_by_key(|row| row.start);
         row.children = rows;
         // These pre-votes failed while the leader was still healthy.
-        let before =
-            self.campaigns.iter().filter(|it| !reached_election(it) && it.last_activity(recorded) < start);
-        row.links.extend(before.flat_map(|it| it.links(recorded)));
+        let earlier_pre_votes = self
+            .campaigns
+            .iter()
+            .filter(|it| !reached_election(it) && it.last_activity(message_traces) < start);
+        row.links.extend(earlier_pre_votes.flat_map(|it| it.links(message_traces)));
         row
     }
 
     /// Returns a row for each server that held pre-votes but no election, with the last replies that it received.
-    fn failed_pre_votes(&self, recorded: &MessageTraces<'_>, start: Time, at: Time) -> Vec<SummaryRow> {
+    fn failed_pre_votes(&self, message_traces: &MessageTraces<'_>, start: Time, at: Time) -> Vec<SummaryRow> {
         let mut by_node = BTreeMap::<NodeId, Vec<&Campaign>>::new();
-        for campaign in
-            self.campaigns.iter().filter(|it| it.election.is_none() && it.last_activity(recorded) >= start)
+        for campaign in self
+            .campaigns
+            .iter()
+            .filter(|it| it.election.is_none() && it.last_activity(message_traces) >= start)
         {
             by_node.entry(campaign.node).or_default().push(campaign);
         }
@@ -233,14 +252,15 @@ impl LeaderHistory {
             let began = campaigns[0].began.max(start);
             let name = "no majority would vote for it";
             let mut row = SummaryRow::new(
-                recorded.summary_input.nodes.get(&node)?,
+                message_traces.summary_input.nodes.get(&node)?,
                 name,
                 began,
-                last.last_activity(recorded),
+                last.last_activity(message_traces),
             );
             row.attributes.push(Attribute::new(key::TRIES, campaigns.len() as u64));
-            row.links = campaigns.iter().flat_map(|it| it.links(recorded)).collect();
-            row.children = last.votes(recorded, at).into_iter().map(|(_, exchange)| exchange.row).collect();
+            row.links = campaigns.iter().flat_map(|it| it.links(message_traces)).collect();
+            row.children =
+                last.votes(message_traces, at).into_iter().map(|(_, exchange)| exchange.row).collect();
             Some(row.truncated_at(at))
         };
         by_node.into_iter().filter_map(row).collect()
@@ -249,8 +269,8 @@ impl LeaderHistory {
 
 impl Campaign {
     /// Returns when the last reply arrived, or the last request was lost.
-    fn last_activity(&self, recorded: &MessageTraces<'_>) -> Time {
-        self.votes(recorded, recorded.end)
+    fn last_activity(&self, message_traces: &MessageTraces<'_>) -> Time {
+        self.votes(message_traces, message_traces.end)
             .iter()
             .map(|(_, exchange)| exchange.row.end)
             .max()
@@ -258,22 +278,26 @@ impl Campaign {
     }
 
     /// Returns links to the traces with the campaign's messages.
-    fn links(&self, recorded: &MessageTraces<'_>) -> Vec<Link> {
+    fn links(&self, message_traces: &MessageTraces<'_>) -> Vec<Link> {
         let steps = self.phases.iter().filter_map(|phase| phase.step);
         let mut traces: Vec<usize> = steps.map(|(trace, _)| trace).collect();
         traces.dedup();
         let root_span = 0;
-        traces.into_iter().map(|trace| recorded.link((trace, root_span))).collect()
+        traces.into_iter().map(|trace| message_traces.link((trace, root_span))).collect()
     }
 
     /// Returns the vote requests and their outcomes.
-    fn votes<'a>(&self, recorded: &MessageTraces<'a>, until: Time) -> Vec<(&'static str, Exchange<'a>)> {
+    fn votes<'a>(
+        &self,
+        message_traces: &MessageTraces<'a>,
+        until: Time,
+    ) -> Vec<(&'static str, Exchange<'a>)> {
         let mut votes = Vec::new();
         for phase in &self.phases {
-            let requests = phase.step.into_iter().flat_map(|step| recorded.children_of(step));
+            let requests = phase.step.into_iter().flat_map(|step| message_traces.children_of(step));
             // Each exchange pairs a request with its reply. The candidate acts on its own, so none of its messages answers a requester.
             let requester = None;
-            let exchanges = recorded.exchanges(requests, requester);
+            let exchanges = message_traces.exchanges(requests, requester);
             votes.extend(exchanges.into_iter().map(|exchange| (phase.kind, exchange)));
         }
         votes.retain(|(_, exchange)| exchange.row.start < until);
@@ -281,8 +305,8 @@ impl Campaign {
     }
 
     /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
-    fn election_row(&self, recorded: &MessageTraces<'_>, until: Time, is_won: bool) -> SummaryRow {
-        let votes = self.votes(recorded, until);
+    fn election_row(&self, message_traces: &MessageTraces<'_>, until: Time, is_won: bool) -> SummaryRow {
+        let votes = self.votes(message_traces, until);
         let last_phase = self.phases.last().map_or("", |phase| phase.kind);
         let of_last_phase =
             || votes.iter().filter(|(kind, _)| *kind == last_phase).map(|(_, exchange)| exchange);
@@ -291,7 +315,7 @@ impl Campaign {
         // The candidate votes for itself. If it sent no request, its fsync did not finish in time.
         let yes = 1 + of_last_phase().filter(in_time).filter(|exchange| exchange.yes == Some(true)).count();
         let voters = match of_last_phase().count() {
-            0 => recorded.summary_input.nodes.len(),
+            0 => message_traces.summary_input.nodes.len(),
             others => 1 + others,
         };
         let is_recorded = self.phases.iter().all(|phase| phase.step.is_some());
@@ -309,10 +333,10 @@ impl Campaign {
             (false, Some((_, how))) if self.went_down => how,
             (false, _) => "lost",
         };
-        let service = recorded.summary_input.nodes.get(&self.node).cloned().unwrap_or_default();
+        let service = message_traces.summary_input.nodes.get(&self.node).cloned().unwrap_or_default();
         let mut row = SummaryRow::new(service, format!("election: {outcome}, {tally}"), self.began, end);
         row.attributes.extend(self.election.clone().map(|term| Attribute::new(key::ELECTION, term)));
-        row.links = self.links(recorded);
+        row.links = self.links(message_traces);
         let why = self.ended.map_or("another node won", |(_, why)| why);
         row.error = (!is_won).then(|| format!("{tally}: {why}"));
         let vote_rows = votes.into_iter().map(|(_, exchange)| {

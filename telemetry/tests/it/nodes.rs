@@ -46,7 +46,10 @@ fn batches(node: NodeId, narrator: impl Narrator<ToyNode> + 'static) -> Vec<Batc
     let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
     let settings = Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
     let mut span_builder = NodeSpans::new(settings, Box::new(narrator));
-    for step in toy::run(toy::fault_free(1, 2)).iter().filter(|step| step.place == Place::Node(node)) {
+    let seed = 1;
+    let seconds = 2;
+    for step in toy::run(toy::fault_free(seed, seconds)).iter().filter(|step| step.place == Place::Node(node))
+    {
         span_builder.step(step, None);
     }
     drop(span_builder);
@@ -59,7 +62,8 @@ pub(crate) fn batch() -> Batch {
     largest.filter(|batch| batch.count() > 3).expect("n1 has spans")
 }
 
-/// Names a leader of each term that sends nothing, like a primary of PBFT that is cut off.
+/// Claims that the node at index `term` of this list leads that term. The tests list nodes outside the cluster, so these leaders send
+/// nothing, like a primary of PBFT that is cut off.
 struct SilentLeaders(&'static [u32]);
 
 impl Narrator<ToyNode> for SilentLeaders {
@@ -93,27 +97,34 @@ fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() 
 #[test]
 fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
     let batch = batch();
-    let mut all = Vec::new();
+    const REJECTED_SPANS: i64 = 2;
+    let mut spans_per_export = Vec::new();
     for protocol in ["grpc", "http/protobuf", "http/json"] {
         for compression in ["none", "gzip"] {
             let (received, address) =
-                if protocol == "grpc" { grpc_collector } else { http_collector }(|_| Reply::Rejects(2));
+                if protocol == "grpc" { grpc_collector } else { http_collector }(|_| {
+                    Reply::Rejects(REJECTED_SPANS)
+                });
             let variables = [("PROTOCOL", protocol), ("COMPRESSION", compression), ("HEADERS", "x-key=a")];
             let (export, log) = start_export(&address.to_string(), &variables);
             export.sink()(batch.clone());
             export.finish(TIMEOUT);
-            assert_eq!((export.dropped(), received.requests().len()), (2, 1), "{variables:?}");
+            assert_eq!(
+                (export.dropped(), received.requests().len()),
+                (REJECTED_SPANS as u64, 1),
+                "{variables:?}"
+            );
             let lines: Vec<_> = log.try_iter().collect();
             assert!(matches!(&lines[..], [line] if line.ends_with(" rejects spans: too old")), "{lines:?}");
             let head = &received.heads()[0];
             assert!(head.contains("x-key: a\r\n"), "{head}");
             assert_eq!(head.contains("-encoding: gzip"), compression == "gzip", "{head}");
-            all.push(normalized::from_otlp(&received.requests()));
+            spans_per_export.push(normalized::from_otlp(&received.requests()));
         }
     }
-    assert_eq!(all[0].len() as u64, batch.count());
-    assert!(all[0].iter().any(|span| span.service == "toy-n1"));
-    assert!(all.iter().all(|spans| *spans == all[0]));
+    assert_eq!(spans_per_export[0].len() as u64, batch.count());
+    assert!(spans_per_export[0].iter().any(|span| span.service == "toy-n1"));
+    assert!(spans_per_export.iter().all(|spans| *spans == spans_per_export[0]));
 }
 
 #[test]
@@ -135,13 +146,13 @@ fn measured(name: &str, peer: Option<&str>, value: Measured) -> Measurement {
     Measurement { name: name.into(), help: format!("About {name}."), label, value }
 }
 
-fn syncs(counts: [u64; 3], sum: f64) -> Measurement {
+fn fsync_histogram(counts: [u64; 3], sum: f64) -> Measurement {
     let value = Measured::Histogram { bounds: vec![0.001, 0.01], counts: counts.into(), sum };
     measured("synod_sync_seconds", None, value)
 }
 
-/// Writes each data point as a line, and sorts the lines.
-fn points(request: &ExportMetricsServiceRequest) -> Vec<String> {
+/// Formats each data point as `name unit kind(peer) value`, or a histogram's as `name unit [counts] sum`, and sorts the lines.
+fn data_point_lines(request: &ExportMetricsServiceRequest) -> Vec<String> {
     let of_node = &request.resource_metrics[0];
     let resource = &of_node.resource.as_ref().expect("a resource").attributes;
     assert_eq!(value_of(resource, "service.name"), "toy-n1");
@@ -183,9 +194,9 @@ fn each_snapshot_of_the_metrics_arrives_as_it_was_measured() {
         [("grpc", grpc_metrics_collector()), ("http/protobuf", http_collector(|_| Reply::Accepts))]
     {
         let (export, log) = start_export(&address.to_string(), &[("PROTOCOL", protocol)]);
-        let mut meter = export.meter();
-        meter(vec![up("n2", 1.0), up("n3", 0.0), steps(5.0), syncs([2, 1, 0], 0.0111)]);
-        meter(vec![up("n2", 0.0), steps(8.0), syncs([3, 4, 2], 7.25)]);
+        let mut send_metrics = export.meter();
+        send_metrics(vec![up("n2", 1.0), up("n3", 0.0), steps(5.0), fsync_histogram([2, 1, 0], 0.0111)]);
+        send_metrics(vec![up("n2", 0.0), steps(8.0), fsync_histogram([3, 4, 2], 7.25)]);
         export.finish(TIMEOUT);
         assert_eq!(log.try_recv().ok(), None);
         let dropped = "synod.spans.dropped {span} counter() 0";
@@ -203,7 +214,7 @@ fn each_snapshot_of_the_metrics_arrives_as_it_was_measured() {
             "synod.sync s [3, 4, 2] 7.250000000",
         ];
         assert_eq!(
-            received.metrics().iter().map(points).collect::<Vec<_>>(),
+            received.metrics().iter().map(data_point_lines).collect::<Vec<_>>(),
             [&first[..], &second],
             "{protocol}"
         );

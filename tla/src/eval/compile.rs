@@ -110,7 +110,7 @@ pub(crate) struct Compiler {
     pub(super) definitions: Definitions,
     /// One copy of each literal, so that equal ones are compared by their addresses.
     pub(crate) literals: HashSet<Value>,
-    /// Whether this is a model check. In a trace, numbers have 64 bits, and few values recur.
+    /// Whether this is a model check, whose integers have 32 bits as in TLC. Trace validation allows 64 bits, and caches less.
     pub(super) is_model_check: bool,
     pub(super) mode: Mode,
     /// Answers each `Expr::HostQuery` with data from outside the spec, such as a log's values.
@@ -174,7 +174,8 @@ impl Compiler {
         self.primed.values().any(|slot| input == Input::Slot(*slot))
     }
 
-    /// Returns compiled code with its inputs. The caller adds those that the enclosing expression has too.
+    /// Runs `body`, and returns its code with the inputs that it recorded. They are taken out of `self.inputs`, so the caller must put back
+    /// those on which the enclosing expression depends.
     pub(super) fn with_inputs<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> (T, Vec<Input>) {
         let first = self.inputs.len();
         let code = body(self);
@@ -239,6 +240,7 @@ impl Compiler {
             Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => {
                 self.compile_value(inner)
             }
+            // This is a use of an argument or a `LET` definition, whose value is cached under `number`.
             Expr::Shared(number, inner) => self.shared(*number, inner),
             _ => {
                 let (code, inputs) = self.with_inputs(|it| match it.connective(expr) {
@@ -246,6 +248,7 @@ impl Compiler {
                     None => it.compile_operator(expr),
                 });
                 self.inputs.extend(&inputs);
+                // The code gets a cache only if the expression is constant or costly.
                 self.cached(expr, code, &inputs)
             }
         }
@@ -285,12 +288,14 @@ impl Compiler {
                     m.with_binding(slot, value, |m| body.run(m))
                 })
             }
+            // Each evaluation of the body starts with empty caches for the `Expr::Shared` with these numbers.
             Expr::Scope(numbers, body) => {
                 let (slots, body) = self.scope(numbers, |it| it.compile_value(body));
                 Code::new(move |m| m.with_empty_slots(slots.clone(), |m| body.run(m)))
             }
             Expr::Recursive(..) | Expr::Call(..) => {
-                let call = self.call(expr, None);
+                let position_in_action = None;
+                let call = self.call(expr, position_in_action);
                 Code::new(move |m| call.value(m))
             }
             Expr::Fail(spec_error) => {
@@ -319,7 +324,9 @@ impl Compiler {
                 })
             }
             Expr::HostQuery(query, operands) => self.query(*query, operands),
+            // The host is told if more than one element may satisfy the `CHOOSE`.
             Expr::Choose(choice) if let Some(host) = self.host.clone() => self.reported_choice(choice, host),
+            // The remaining operators work on sets and functions.
             _ => self.collection(expr),
         }
     }

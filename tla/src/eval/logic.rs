@@ -20,7 +20,7 @@ impl Compiler {
         if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
             return self.compile_predicate(inner);
         }
-        // A loop is compiled as a value, which gives it a cache.
+        // An expression that iterates over a set, such as a quantifier, goes through `compile_value`, which gives it a cache.
         if !is_loop(expr)
             && let Some(predicate) = self.connective(expr)
         {
@@ -100,7 +100,8 @@ impl Compiler {
         Box::new(move |m| Ok(holds(&a.number(m)?, &b.number(m)?)))
     }
 
-    fn equality(&mut self, a: &Expr, b: &Expr, is_equal: bool) -> Predicate {
+    /// Compiles `a = b` if `expects_equal`, and otherwise `a # b`.
+    fn equality(&mut self, a: &Expr, b: &Expr, expects_equal: bool) -> Predicate {
         let is_atom = |it: &Expr| matches!(it, Expr::Lit(_) | Expr::Var(_) | Expr::Prime(_));
         // Most guards have the form `pc[self] = "label"` or `m.type = "1a"`, which needs no copy of any value.
         if let Expr::FnApp(function, key) = a
@@ -108,7 +109,8 @@ impl Compiler {
         {
             let [function, key, b] = [function, key, b].map(|it| self.compile_value(it));
             return Box::new(move |m| {
-                Ok(m.order.equal(values::apply(function.read(m)?, key.read(m)?)?, b.read(m)?)? == is_equal)
+                Ok(m.order.equal(values::apply(function.read(m)?, key.read(m)?)?, b.read(m)?)?
+                    == expects_equal)
             });
         }
         let a = self.compile_value(a);
@@ -116,12 +118,13 @@ impl Compiler {
         Box::new(move |m| {
             let a = a.run(m)?;
             let b = b.run(m)?;
-            Ok(m.order.equal(&a, &b)? == is_equal)
+            Ok(m.order.equal(&a, &b)? == expects_equal)
         })
     }
 
     fn membership(&mut self, element: &Expr, set: &Expr) -> Predicate {
         let element = self.compile_value(element);
+        // `x \in DOMAIN f` is a lookup. After a miss, the domain is built only to detect a type error.
         if let Expr::Domain(function) = set
             && !matches!(function.unshared(), Expr::FnDef(..))
         {
@@ -188,6 +191,7 @@ impl Compiler {
             // TLC evaluates the action first, and does not look at the subscript of a true `[A]_v`.
             let holds = action(m)?;
             if !(holds && may_stutter) {
+                // The values differ, so this comparison only raises TLC's error if they are incomparable.
                 m.order.equal(&before, &after)?;
             }
             Ok(holds)
@@ -216,6 +220,7 @@ impl Compiler {
         let search = ElementSearch { slot, body, deciding_value: matches!(expr, Expr::Exists(..)) };
         Box::new(move |m| {
             let set = set.run(m)?;
+            // While a variable has no next value, TLC branches at each element of an `\E` in a guard, so an error at any of them counts.
             let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
                 search.any_from(0, &set, m)?
             } else if visits.is_some() || m.order.mixes_types {
@@ -260,7 +265,7 @@ const UNCERTAIN_CHOICE: &str =
     "a CHOOSE among values whose order in TLC is uncertain, such as computed strings";
 const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition";
 
-/// Looks for an element for which the body has the value `deciding_value`.
+/// Looks for an element for which the body has the value `deciding_value`: true for `\E` and `CHOOSE`, and false for `\A`.
 struct ElementSearch {
     /// The machine's slot for the bound name.
     slot: usize,

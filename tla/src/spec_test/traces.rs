@@ -30,11 +30,13 @@ pub(super) struct TraceWriter<'a> {
     folder: &'a Path,
     /// New files wait here, so that an error in the model leaves the old ones as they are.
     staging: TempDir,
-    old: Vec<PathBuf>,
+    old_files: Vec<PathBuf>,
+    /// The start of each file's name, before its number.
     prefix: String,
-    head: String,
+    json_header: String,
+    /// The states of the current path, as JSON.
     states: Vec<String>,
-    written: usize,
+    files_written: usize,
 }
 
 impl<'a> TraceWriter<'a> {
@@ -42,30 +44,39 @@ impl<'a> TraceWriter<'a> {
         let kind = if test.replay.is_some() { ".counterexample" } else { "" };
         let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
         fs::create_dir_all(folder).map_err(file_error(folder))?;
-        let old = old_traces(folder, &prefix)?;
+        let old_files = old_traces(folder, &prefix)?;
         let staging = TempDir::new_in(folder).map_err(file_error(folder))?;
         let source = json!(test.tla.file_name().unwrap_or_default().to_string_lossy());
         let vars: Json = graph.model.spec.vars.iter().map(|it| &**it).chain([ACTION, ARGUMENTS]).collect();
-        let head = format!(r#"{FILE_SIGNATURE}"source":{source}}},"vars":{vars},"states":["#);
-        Ok(TraceWriter { folder, staging, old, prefix, head, states: Vec::new(), written: 0 })
+        let json_header = format!(r#"{FILE_SIGNATURE}"source":{source}}},"vars":{vars},"states":["#);
+        Ok(TraceWriter {
+            folder,
+            staging,
+            old_files,
+            prefix,
+            json_header,
+            states: Vec::new(),
+            files_written: 0,
+        })
     }
 
     /// Replaces the old traces with the new ones.
     pub(super) fn publish(self) -> Result<(), TestError> {
-        self.old.iter().try_for_each(|path| fs::remove_file(path).map_err(file_error(path)))?;
-        for name in (1..=self.written).map(|it| self.name(it)) {
+        self.old_files.iter().try_for_each(|path| fs::remove_file(path).map_err(file_error(path)))?;
+        for name in (1..=self.files_written).map(|it| self.file_name(it)) {
             fs::rename(self.staging.path().join(&name), self.folder.join(name))
                 .map_err(file_error(self.folder))?;
         }
         Ok(())
     }
 
-    fn name(&self, number: usize) -> String {
+    fn file_name(&self, number: usize) -> String {
         format!("{}{number:06}{EXTENSION}", self.prefix)
     }
 }
 
 impl SystemUnderTest for TraceWriter<'_> {
+    /// Appends the target state of the planned edge to the current path. Unlike real code, the writer always takes exactly that edge.
     fn take(
         &mut self,
         graph: &mut Graph<'_>,
@@ -85,16 +96,17 @@ impl SystemUnderTest for TraceWriter<'_> {
     }
 
     fn end_path(&mut self) -> Result<(), Halt> {
-        self.written += 1;
-        let text = format!("{}\n{}\n]}}\n", self.head, self.states.join(",\n"));
+        self.files_written += 1;
+        let text = format!("{}\n{}\n]}}\n", self.json_header, self.states.join(",\n"));
         self.states.clear();
-        Ok(fs::write(self.staging.path().join(self.name(self.written)), text)
+        Ok(fs::write(self.staging.path().join(self.file_name(self.files_written)), text)
             .map_err(file_error(self.folder))?)
     }
 }
 
+/// Lists the traces that an earlier export of this model left in the folder. Fails if another file has the name of such a trace.
 fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
-    let mut old = Vec::new();
+    let mut old_files = Vec::new();
     for entry in fs::read_dir(folder).map_err(file_error(folder))? {
         let path = entry.map_err(file_error(folder))?.path();
         let number =
@@ -109,9 +121,9 @@ fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
             let why = "this file is not a trace as Synod wrote it; move it, or name another folder".into();
             return Err(TlaError::BadModule { path, why }.into());
         }
-        old.push(path);
+        old_files.push(path);
     }
-    Ok(old)
+    Ok(old_files)
 }
 
 fn file_error(path: &Path) -> impl Fn(io::Error) -> TestError {

@@ -157,6 +157,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
+    /// Translates one syntax node with its children, and raises `self.level` to the level of the result.
     pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, SpecError> {
         self.size += 1;
         self.depth += 1;
@@ -228,6 +229,7 @@ impl<'a> Lowering<'a> {
                 self.used_action_bodies.insert(&definition.body);
             }
         }
+        // Inside an `ENABLED`, the context records whether this symbol is an argument or a `LET` definition from outside it.
         let cx = self.context_for_symbol(symbol, cx);
         match self.names.symbols[symbol].meaning.clone() {
             // This is a variable of an instantiated module, which `INSTANCE … WITH` replaces.
@@ -261,6 +263,7 @@ impl<'a> Lowering<'a> {
             },
             Meaning::Defined { definition, scope, is_recursive } => {
                 let (expr, ty) = match &definition.body.form {
+                    // A recursive `f[x \in S] == …` that is used as a whole becomes `[x \in S |-> f[x]]`.
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
                         let (name, domain, key_type, _) = self.as_one_binder(binders, cx.within(scope))?;
                         let (body, value_type) =
@@ -342,11 +345,11 @@ impl<'a> Lowering<'a> {
         if cx.enabled_scope.is_some() || action.parameters.iter().any(|it| it.arity > 0) {
             return None;
         }
-        let before = (self.level, self.at, self.depth, self.is_in_action);
+        let saved = (self.level, self.at, self.depth, self.is_in_action);
         let recursions = self.recursions.len();
         let values =
             arguments.iter().map(|it| Some(self.call(*it, &[], cx.with(Role::Value)).ok()?.0)).collect();
-        (self.level, self.at, self.depth, self.is_in_action) = before;
+        (self.level, self.at, self.depth, self.is_in_action) = saved;
         self.recursions.truncate(recursions);
         values
     }
@@ -360,7 +363,8 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
+    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value. Any other equation is marked as
+    /// `non_assigning`, so that it only compares.
     pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: &Expr, before: &Expr) -> Expr {
             match (after.unshared(), before.unshared()) {
@@ -378,6 +382,7 @@ impl<'a> Lowering<'a> {
         Ok(if is_whole { non_assigning(binary_op(Expr::Eq, after, before)) } else { equal(&after, &before) })
     }
 
+    /// Translates `node'`, by priming each variable in it.
     pub(super) fn primed(&mut self, node: &'a Node, cx: Context) -> Lowered {
         if cx.is_primed {
             return Err(self.at.unsupported("a prime on a primed expression"));

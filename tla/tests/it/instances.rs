@@ -1,8 +1,12 @@
-//! `ENABLED` and fairness within an `INSTANCE` bind its variables before the substitution. The verdicts here are TLC's.
+//! Tests the built-in TLA+ engine on `ENABLED` and fairness in an instantiated module. The expected verdicts are TLC's.
+//!
+//! `ENABLED` binds the module's primed variables before `WITH` replaces them. So under `done <- FALSE`, the action `Finish` below stays
+//! enabled, although no step can satisfy it. Its fairness condition is therefore violated.
 use synod_tla::{Engine, Module, TlaError};
 
 use crate::modules::{empty_spec_dir, verdict_text};
 
+/// The abstract spec that the worker should refine: a job that can finish once.
 const JOB: &str = r"---- MODULE Job ----
 VARIABLE done
 Finish == ~done /\ done' = TRUE
@@ -13,6 +17,7 @@ Fair(A) == WF_done(A)
 Passed == Fair(Finish)
 ====";
 
+/// This module wraps `Job`, to test two levels of instances.
 const TEAM: &str = "---- MODULE Team ----\nVARIABLE over\nJ == INSTANCE Job WITH done <- over\n====";
 
 /// Checks the property `Refines` of a worker that retries for ever. Returns `"Refines"` if it is violated, the number of states if it
@@ -62,7 +67,7 @@ fn a_refinement_with_fairness_can_hold() {
 }
 
 #[test]
-fn the_other_routes_into_an_instance_have_no_verdict() {
+fn action_arguments_and_parameterised_or_let_instances_are_unsupported() {
     for lines in [
         "J == INSTANCE Job WITH done <- FALSE  Refines == J!Passed",
         "J == INSTANCE Job WITH done <- FALSE  Refines == J!Fair(J!Finish)",

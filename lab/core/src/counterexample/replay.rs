@@ -59,16 +59,23 @@ fn replay_actions<A: Simulated>(
     };
     let lanes = counterexample.places();
     let observers = RefCell::new((Diagram::<A>::new(lanes), safety_checks::<A>()));
+    // A node's replaced disk may boot again as an extra process, and the diagram needs to know whose it is.
     observers.borrow_mut().0.rows.old_disk_of = counterexample.old_disk_of();
     let diagram = || Ref::map(observers.borrow(), |(diagram, _)| &diagram.rows);
-    let list = actions::from_lines(lines);
-    let mut cluster =
-        untimed::Judge::world(&checker, counterexample.nodes, &observers, actions::random_choices(&list));
+    let scheduled_actions = actions::from_lines(lines);
+    // This call boots the nodes, with the random choices that the list records for them.
+    let mut cluster = untimed::Judge::world(
+        &checker,
+        counterexample.nodes,
+        &observers,
+        actions::random_choices(&scheduled_actions),
+    );
     let max_rows = until.row.unwrap_or(usize::MAX);
+    // This flag is set if the replay reaches `max_rows` before its last action.
     let mut stopped = false;
     // This is the first action that cannot be performed, with its number.
     let mut skipped = None;
-    for ((scheduled, line), number) in list.iter().zip(lines).zip(1..) {
+    for ((scheduled, line), number) in scheduled_actions.iter().zip(lines).zip(1..) {
         let action = &scheduled.action;
         stopped = diagram().len() >= max_rows;
         if stopped || cluster.violation().is_some() {
@@ -93,16 +100,17 @@ fn replay_actions<A: Simulated>(
         }
     }
     let state = until.state.map(|id| node_state(cluster.nodes(), id));
-    // The run continues after the last action for the liveness check. The diagram shows only what is still pending at its end.
+    // `Judge::end` makes the final checks, and may continue the run to check liveness. The rows are copied first, to omit those steps.
     let mut rows = diagram().clone();
     let violation =
         if stopped { cluster.violation().cloned() } else { untimed::Judge::end(&checker, &mut cluster) };
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max_rows {
+        let is_failing_step = false;
         let waiting = unanswered_call_rows::<A>(&cluster.open_calls());
         unfinished_work_rows::<A>(cluster.nodes())
             .into_iter()
             .chain(waiting)
-            .for_each(|row| rows.add_extra(row, false));
+            .for_each(|row| rows.add_extra(row, is_failing_step));
     }
     let has_answers = cluster.calls().iter().any(|call| call.returned.is_some());
     let end = RunEnd { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
@@ -135,7 +143,7 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     content: Option<String>,
 ) -> ExtraRow {
     let node = |place| if let Place::Node(id) = place { Some(id) } else { None };
-    let at = |id: &NodeId, text: String| ExtraRow { at: Some(*id), from: None, text };
+    let row_at = |id: &NodeId, text: String| ExtraRow { at: Some(*id), from: None, text };
     let text = content.unwrap_or_else(|| action.to_string());
     match action {
         Action::Deliver(address) => {
@@ -144,20 +152,20 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
             let text = if is_fenced { format!("{text}; is fenced") } else { text };
             ExtraRow { at: node(address.to), from: node(address.from), text }
         }
-        Action::Fire { node, timer } => at(node, format!("{} fires", crate::readable(timer))),
-        Action::Boot { node } => at(node, "boots".to_owned()),
+        Action::Fire { node, timer } => row_at(node, format!("{} fires", crate::readable(timer))),
+        Action::Boot { node } => row_at(node, "boots".to_owned()),
         Action::Request { client, via, request, arrives } => {
             let client = cluster.caller(*client);
             let asked = A::format_request(request);
             match arrives {
-                true => at(via, format!("{client} asks: {asked}")),
+                true => row_at(via, format!("{client} asks: {asked}")),
                 false => ExtraRow { text: format!("{client} calls {via}: {asked}"), ..ExtraRow::default() },
             }
         }
         Action::Retry { client, via, .. } => {
             ExtraRow { text: format!("{} calls {via} again", cluster.caller(*client)), ..ExtraRow::default() }
         }
-        Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => at(node, text),
+        Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => row_at(node, text),
         Action::Drop(_) | Action::Crash { .. } | Action::Wipe { .. } => {
             ExtraRow { text, ..ExtraRow::default() }
         }
@@ -212,6 +220,7 @@ fn replay_timed<A: Simulated>(
         verdicts = checked.verdicts;
         let kind = checked.failure.as_ref().map(Failure::kind);
         rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
+        // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work is not shown.
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
         if rows.len() < max_rows {
             if let Some(ViolationKind::Panic(panic)) = kind {
@@ -222,7 +231,12 @@ fn replay_timed<A: Simulated>(
                 // Timeouts that are shorter than a round trip may explain the lack of progress, so the diagram points them out.
                 let hint = short_timers.hint(config, &counterexample.node);
                 let hint = hint.map(|text| ExtraRow { text, ..ExtraRow::default() });
-                unfinished.into_iter().chain(waiting).chain(hint).for_each(|row| rows.add_extra(row, false));
+                let is_failing_step = false;
+                unfinished
+                    .into_iter()
+                    .chain(waiting)
+                    .chain(hint)
+                    .for_each(|row| rows.add_extra(row, is_failing_step));
             }
         }
         checked.ended.violation

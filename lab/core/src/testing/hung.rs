@@ -1,6 +1,6 @@
 //! Detects a sweep that hangs because a handler never returns.
 //!
-//! A counter ends every other kind of endless run. A handler that only computes cannot be counted or stopped from outside. The sweep
+//! Limits such as that on steps end all other endless runs, but a handler that loops cannot be stopped from outside. The sweep
 //! therefore runs on its own threads; if no seed ends for a minute, the test abandons them and fails. Only here does the wall clock matter:
 //! it decides whether there is a verdict, but never which one.
 use std::{
@@ -64,9 +64,10 @@ pub(super) fn sweep(
     poll_interval: Duration,
 ) -> Result<(Swept, Coverage), u64> {
     let (beat, beats) = mpsc::channel();
-    let mut seed = options.seeds.from;
+    let mut unfinished_seed = options.seeds.from;
     // The thread takes the test's name, so that a panic is reported under it.
     let name = thread::current().name().unwrap_or("main").to_owned();
+    // The new thread inherits the test's `tracing` subscriber, and the thread-local value that may describe its algorithm.
     let subscriber = step_log::subscriber();
     let context = context::current();
     let prefix = format!("progress: {name}");
@@ -74,7 +75,8 @@ pub(super) fn sweep(
         let mut beat = HeartbeatSender(beat);
         let print = move |line: &str| print_uncaptured(&format!("{prefix}: {line}"));
         let mut progress = ProgressLog::new(&mut beat, options.seeds.count(options.shard), print);
-        sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut progress)
+        let never_interrupted = AtomicBool::new(false);
+        sweep::sweep_with_coverage(subject, &options, &never_interrupted, &mut progress)
     };
     let sweeping = thread::Builder::new()
         .name(name)
@@ -83,9 +85,9 @@ pub(super) fn sweep(
     let mut idle_polls = 0;
     while idle_polls < MAX_IDLE_POLLS {
         match beats.recv_timeout(poll_interval) {
-            // Seeds end in their order.
+            // Seeds run in parallel, but are reported in ascending order.
             Ok(Heartbeat::SeedEnded) => {
-                seed += 1;
+                unfinished_seed += 1;
                 idle_polls = 0;
             }
             Ok(Heartbeat::Searching) => idle_polls = 0,
@@ -96,28 +98,28 @@ pub(super) fn sweep(
             }
         }
     }
-    Err(seed)
+    Err(unfinished_seed)
 }
 
-/// Repeats a run that hangs, and returns the last step that finished.
+/// Repeats a run that hangs, and returns the input of the last step that finished.
 pub(super) fn last_step(
     collect_steps: CollectSteps,
     config: Config,
     poll_interval: Duration,
 ) -> Option<String> {
-    let lines: Arc<Mutex<Vec<StepText>>> = Arc::default();
-    let shared_lines = lines.clone();
+    let steps: Arc<Mutex<Vec<StepText>>> = Arc::default();
+    let shared_steps = steps.clone();
     let context = context::current();
-    thread::spawn(move || context::with(context, || collect_steps(&config, &shared_lines)));
+    thread::spawn(move || context::with(context, || collect_steps(&config, &shared_steps)));
     let mut previous_count = 0;
     let mut idle_polls = 0;
     // The run has reached the handler that hangs once its list of steps stops growing.
     while idle_polls < MAX_IDLE_POLLS / 10 {
         thread::park_timeout(poll_interval);
-        let count = lines.lock().ok()?.len();
+        let count = steps.lock().ok()?.len();
         (previous_count, idle_polls) = (count, if count == previous_count { idle_polls + 1 } else { 0 });
     }
-    let last = lines.lock().ok()?.pop()?;
+    let last = steps.lock().ok()?.pop()?;
     Some(last.input)
 }
 

@@ -13,10 +13,10 @@ use crate::{
 /// Where failures are kept, beside `Cargo.toml`.
 const FOLDER: &str = "synod-failures";
 
-/// A test, and the folder with what it has found.
+/// Identifies a `#[test]` function, and the folder in which its failures are saved.
 #[derive(Clone, Debug)]
 pub struct Test {
-    /// Its path, with `-` for `::`, because it becomes the name of a file.
+    /// The test's module path, with `-` for `::`, because it becomes the name of a file.
     pub(super) name: String,
     folder: PathBuf,
 }
@@ -75,7 +75,7 @@ impl SavedFailure {
     /// Reads the file. A user may have renamed something in it, so an edit that changes only names is accepted.
     pub(super) fn read(&self, subject: &Subject) -> Result<Counterexample, String> {
         let text = fs::read(&self.path).map_err(|error| error.to_string())?;
-        let read = |edited| Counterexample::read(subject, &mut text.as_slice(), edited);
+        let read = |accepts_edits| Counterexample::read(subject, &mut text.as_slice(), accepts_edits);
         // A wrong checksum counts as a rename if the file still has as many actions (`found`) as its end marker says (`said`).
         let was_renamed = |error: &ReplayFileError| match error {
             ReplayFileError::Edited { found, said } => found == said,
@@ -115,10 +115,11 @@ impl SavedFailure {
 }
 
 /// Writes a failure's replay file and its HTML timeline.
-pub(super) fn save_failure(subject: &Subject, found: &Counterexample, path: &Path) -> io::Result<()> {
+pub(super) fn save_failure(subject: &Subject, failure: &Counterexample, path: &Path) -> io::Result<()> {
     fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
-    fs::write(timeline_path(path), found.film(subject))?;
-    fs::write(path, found.recording(subject))
+    let timeline_html = failure.film(subject);
+    fs::write(timeline_path(path), timeline_html)?;
+    fs::write(path, failure.recording(subject))
 }
 
 pub(super) fn timeline_path(path: &Path) -> PathBuf {

@@ -54,10 +54,10 @@ pub(crate) struct Raft {
     votes: Vec<u64>,
     /// A leader has an entry for each node, and any other node has none.
     progress: BTreeMap<u64, Progress>,
-    /// Each read begins a round of appends, and waits until a majority has answered it. It has its ticket and its read index.
+    /// The ticket and the read index of each pending read, by the round of appends that a majority must answer to confirm it.
     reads: BTreeMap<u64, (Vec<u8>, usize)>,
     round: u64,
-    ticks_left: u64,
+    ticks_to_election: u64,
     /// The maximum number of entries in one `Append`.
     batch: usize,
 }
@@ -65,6 +65,12 @@ pub(crate) struct Raft {
 /// The term, the vote, how many entries stay, and the entries after them.
 type Record = (u64, u64, usize, Vec<Entry>);
 
+/// Turns a random number into a timeout of 3 to 6 ticks.
+fn election_timeout(random: u64) -> u64 {
+    3 + random % 4
+}
+
+/// Describes a cluster with this bug to Synod: how a node boots from its disk, and the batch sizes to test.
 pub(crate) fn cluster(bug: &'static str) -> Cluster {
     let boot = move |boot: &Boot| {
         let mut term = 0;
@@ -79,7 +85,7 @@ pub(crate) fn cluster(bug: &'static str) -> Cluster {
         let id = boot.id;
         let peers = boot.peers();
         let disk = boot.disk.clone();
-        let ticks_left = 3 + boot.seed % 4;
+        let ticks_to_election = election_timeout(boot.seed);
         let (votes, progress, reads) = Default::default();
         let batch = boot.setting("batch") as usize;
         Raft {
@@ -95,7 +101,7 @@ pub(crate) fn cluster(bug: &'static str) -> Cluster {
             progress,
             reads,
             round: 0,
-            ticks_left,
+            ticks_to_election,
             batch,
         }
     };
@@ -118,7 +124,11 @@ impl Raft {
     }
 
     fn position(&self, index: usize) -> Position {
-        (index.checked_sub(1).map_or(0, |at| self.log[at].0), index)
+        (self.term_at(index), index)
+    }
+
+    fn term_at(&self, index: usize) -> u64 {
+        index.checked_sub(1).map_or(0, |at| self.log[at].0)
     }
 
     fn quorum(&self) -> usize {
@@ -150,7 +160,7 @@ impl Raft {
         if from > self.log.len() {
             return Err(self.log.len());
         } else if self.position(from) != after && self.bug != "previous-term-not-compared" {
-            return Err(self.log.iter().take_while(|entry| entry.0 < self.position(from).0).count());
+            return Err(self.log.iter().take_while(|entry| entry.0 < self.term_at(from)).count());
         }
         let matching = self.log[from..].iter().zip(&entries).take_while(|(own, new)| own.0 == new.0).count();
         if matching < entries.len() || self.bug == "cut-without-conflict" && !entries.is_empty() {
@@ -185,7 +195,7 @@ impl Library for Raft {
                 };
                 if is_up_to_date || bug == "log-not-compared" {
                     self.vote = peer;
-                    self.ticks_left = 3 + io.random() % 4;
+                    self.ticks_to_election = election_timeout(io.random());
                     self.persist(self.log.len());
                     self.send(peer, "Voted", Message::Voted, io);
                 }
@@ -199,7 +209,7 @@ impl Library for Raft {
                     self.vote = NO_VOTE;
                 }
                 self.votes = Vec::new();
-                self.ticks_left = 3 + io.random() % 4;
+                self.ticks_to_election = election_timeout(io.random());
                 let result = self.on_append(after, entries, commit);
                 self.send(peer, "Appended", Message::Appended { result, round }, io);
             }
@@ -228,12 +238,12 @@ impl Library for Raft {
         if self.leads() {
             return self.replicate(&self.peers.clone(), io);
         }
-        self.ticks_left -= 1;
-        if self.ticks_left == 0 {
+        self.ticks_to_election -= 1;
+        if self.ticks_to_election == 0 {
             self.term += 1;
             self.vote = self.id;
             self.votes = vec![self.id];
-            self.ticks_left = 3 + io.random() % 4;
+            self.ticks_to_election = election_timeout(io.random());
             self.persist(self.log.len());
             for peer in &self.peers {
                 self.send(*peer, "Vote", Message::Vote(self.position(self.log.len())), io);
@@ -241,6 +251,7 @@ impl Library for Raft {
         }
     }
 
+    /// Becomes the leader if the votes suffice, advances the commit index, releases the confirmed reads, and applies committed entries.
     fn flush(&mut self, io: &mut Io) {
         if self.votes.len() >= self.quorum().max(1) {
             let start = Progress { sent: self.log.len(), ..Progress::default() };
@@ -252,7 +263,7 @@ impl Library for Raft {
             self.progress.insert(self.id, Progress { sent: 0, matched: self.log.len(), round: self.round });
             let index = self.quorum_value(|it| it.matched);
             let round = self.quorum_value(|it| it.round);
-            if self.position(index).0 == self.term || self.bug == "old-term-committed" {
+            if self.term_at(index) == self.term || self.bug == "old-term-committed" {
                 self.commit = self.commit.max(index);
             }
             for (_, (ticket, index)) in self.reads.extract_if(..=round, |_, _| true) {
@@ -275,8 +286,9 @@ impl Log for Raft {
         self.replicate(&self.peers.clone(), io);
     }
 
+    /// Begins a ReadIndex read. If this returns `false`, Synod proposes the read like a write.
     fn read(&mut self, ticket: &[u8], io: &mut Io) -> bool {
-        let has_committed = self.position(self.commit).0 == self.term;
+        let has_committed = self.term_at(self.commit) == self.term;
         let may_read = self.leads() && (has_committed || self.bug == "read-before-first-commit");
         if may_read && self.bug == "endless-lease" {
             io.may_read(ticket, self.commit as u64);

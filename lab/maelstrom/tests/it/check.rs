@@ -50,12 +50,14 @@ impl NodeStep {
     }
 }
 
-fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
-    let start = |_| {
+/// Model-checks `program` in place of a child process. The checker passes the node's state in the input's field `synod`, and takes the
+/// next state from the step's `done`.
+fn check_with_bounds(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
+    let start_process = |_| {
         let steps = Cell::new(0);
-        Ok(Box::new(move |message: &str, extra: &str| {
+        Ok(Box::new(move |message: &str, synod_fields: &str| {
             let mut input: Value = serde_json::from_str(message).unwrap();
-            input["synod"] = serde_json::from_str(&format!("{{{extra}}}")).unwrap();
+            input["synod"] = serde_json::from_str(&format!("{{{synod_fields}}}")).unwrap();
             let state = input["synod"]["state"].clone();
             let steps_of_process = steps.replace(steps.get() + 1);
             let mut node =
@@ -67,13 +69,18 @@ fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut N
     };
     Test::new(vec!["node".into()], workload.with(Options::default()), nodes).check_with(
         bounds,
-        &start,
+        &start_process,
         &|_| {},
     )
 }
 
 fn check(workload: Name, nodes: usize, budget: &str, program: fn(&mut NodeStep)) -> Checked {
-    check_within(workload, nodes, Bounds { budget: budget.parse().unwrap(), most_states: 100_000 }, program)
+    check_with_bounds(
+        workload,
+        nodes,
+        Bounds { budget: budget.parse().unwrap(), most_states: 100_000 },
+        program,
+    )
 }
 
 #[track_caller]
@@ -81,6 +88,7 @@ fn assert_valid(checked: &Checked) {
     assert_eq!(checked.problem, None, "{checked:#?}");
 }
 
+/// Asserts that the check has this verdict, and returns its explanation.
 #[track_caller]
 fn reason(checked: &Checked, verdict: Verdict) -> String {
     match &checked.problem {
@@ -93,7 +101,7 @@ fn list(value: &Value) -> Vec<Value> {
     value.as_array().cloned().unwrap_or_default()
 }
 
-fn insert(set: &mut Value, value: &Value) {
+fn insert_sorted(set: &mut Value, value: &Value) {
     let mut values = list(set);
     values.insert(values.partition_point(|other| other.as_i64() < value.as_i64()), value.clone());
     values.dedup();
@@ -111,7 +119,7 @@ fn gossip(node: &mut NodeStep) {
             node.state = json!({"seen": [], "owed": {}});
             list(&node.input["synod"]["records"])
                 .iter()
-                .for_each(|value| insert(&mut node.state["seen"], value));
+                .for_each(|value| insert_sorted(&mut node.state["seen"], value));
         }
         "topology" => {
             for peer in list(&node.field("topology")[node.input["dest"].as_str().unwrap()]) {
@@ -122,9 +130,11 @@ fn gossip(node: &mut NodeStep) {
             let seen = list(&node.state["seen"]);
             for value in values.iter().filter(|value| !seen.contains(value)) {
                 node.step.records.push(value.to_string());
-                insert(&mut node.state["seen"], value);
+                insert_sorted(&mut node.state["seen"], value);
                 let owed = node.state["owed"].as_object_mut().unwrap();
-                owed.iter_mut().filter(|(peer, _)| **peer != src).for_each(|(_, owed)| insert(owed, value));
+                owed.iter_mut()
+                    .filter(|(peer, _)| **peer != src)
+                    .for_each(|(_, owed)| insert_sorted(owed, value));
             }
             node.reply(if kind == "gossip" { json!({"values": values}) } else { json!({}) });
         }
@@ -132,6 +142,7 @@ fn gossip(node: &mut NodeStep) {
             node.state["owed"][&src].as_array_mut().unwrap().retain(|value| !values.contains(value))
         }
         "read" => node.reply(json!({"messages": node.state["seen"]})),
+        // The timer has fired.
         _ => {
             for (peer, owed) in node.state["owed"].as_object().cloned().unwrap() {
                 if owed != json!([]) {
@@ -145,7 +156,7 @@ fn gossip(node: &mut NodeStep) {
     }
 }
 
-/// `scripts/any-language` pins the same counts for Python and Go.
+/// The counts are of states, transitions and distinct steps of the program. `scripts/any-language` pins the same for Python and Go.
 #[test]
 #[ignore = "slow"]
 fn gossip_survives_a_loss_and_a_crash() {
@@ -192,7 +203,7 @@ fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
     "#);
 }
 
-/// Serves every other workload from the records of one node, and tells no other node.
+/// Serves the workloads other than broadcast from a local log of writes. Nothing is replicated, so two such servers disagree.
 fn isolated_server(node: &mut NodeStep) {
     if node.kind() == "init" {
         node.state = node.input["synod"]["records"].clone();
@@ -201,7 +212,7 @@ fn isolated_server(node: &mut NodeStep) {
     let mut log = list(&node.state);
     let before = log.len();
     let last = log.last().cloned().unwrap_or_default();
-    let (reply, new) = match &*node.kind() {
+    let (reply, new_record) = match &*node.kind() {
         "echo" => (json!({"echo": node.field("echo")}), None),
         "generate" => (json!({"id": before}), Some(json!(0))),
         "add" => (json!({}), Some(node.field("delta"))),
@@ -215,6 +226,7 @@ fn isolated_server(node: &mut NodeStep) {
         "cas" => (json!({"type": "error", "code": error_code::PRECONDITION_FAILED}), None),
         "send" => (json!({"offset": before}), Some(node.field("msg"))),
         "poll" => (json!({"msgs": {"k": log.iter().enumerate().collect::<Vec<_>>()}}), None),
+        // This is a `txn`, whose operations have the form `["r" | "w" | "append", key, value]`.
         _ => {
             let mut operations = list(&node.field("txn"));
             let write = operations.iter().find(|operation| operation[0] != "r").cloned();
@@ -225,8 +237,8 @@ fn isolated_server(node: &mut NodeStep) {
             (json!({"txn": operations}), write)
         }
     };
-    node.step.records.extend(new.iter().map(Value::to_string));
-    log.extend(new);
+    node.step.records.extend(new_record.iter().map(Value::to_string));
+    log.extend(new_record);
     node.state = log.into();
     node.reply(reply);
 }
@@ -319,5 +331,5 @@ fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
     let checked = check(Name::LinKv, 1, "requests=2", never_reads);
     assert_snapshot!(reason(&checked, Verdict::Unknown), @"no `read` request was served; raise --timers or --requests");
     let bounds = Bounds { budget: "requests=2,timers=2".parse().unwrap(), most_states: 50 };
-    assert_snapshot!(reason(&check_within(Name::Broadcast, 2, bounds, gossip), Verdict::Unknown), @"the search reached its limit without a violation; lower the budget, or raise --max-states");
+    assert_snapshot!(reason(&check_with_bounds(Name::Broadcast, 2, bounds, gossip), Verdict::Unknown), @"the search reached its limit without a violation; lower the budget, or raise --max-states");
 }

@@ -1,5 +1,11 @@
 //! `Session` exchanges lines with a stepped program: a child process that handles one JSON input at a time, and ends its output with
-//! `done`. The program sets timers and writes durable records by messages to the address `synod`.
+//! `done`. The program sets timers and writes durable records by messages to the address `synod`:
+//!
+//! ```text
+//! stdin    {"src":"synod","dest":"n0","body":{"type":"timer","name":"gossip"},"synod":{"now":137000000}}
+//! stdout   {"src":"n0","dest":"synod","body":{"type":"set_timer","name":"gossip","min_ms":100}}
+//! stdout   {"src":"n0","dest":"synod","body":{"type":"done"}}
+//! ```
 use std::{
     sync::mpsc::{self, Receiver, RecvTimeoutError},
     time::{Duration, Instant},
@@ -15,12 +21,12 @@ use crate::{
 /// A record that starts with this text holds a snapshot, which replaces all records before it.
 const SNAPSHOT: &str = "{\"synod_snapshot\":";
 /// The longest timer is about 30 years, so its nanoseconds fit into 64 bits.
-const MAX_MS: f64 = 1e12;
+const MAX_TIMER_MS: f64 = 1e12;
 
 /// A running program that speaks the stepped protocol.
 #[derive(Debug)]
 pub struct Session {
-    // The receiver is dropped first, which frees a reader that waits for room.
+    /// The program's output. This field is dropped before `process`, which unblocks the reading thread if the channel is full.
     printed: Receiver<Printed>,
     process: Process,
     step_timeout: Duration,
@@ -64,14 +70,15 @@ impl Session {
         Ok(Session { printed, process, step_timeout: launch.step_timeout, has_greeted: false })
     }
 
-    /// Sends the program `message`, which is a JSON object, with the key `"synod":{EXTRA}` added. Waits for its `done`.
+    /// Sends the program `message`, which is a JSON object, and waits for its `done`. `extra` has fields such as `"now":0`, which are
+    /// added to the message under the key `synod`.
     ///
     /// # Errors
     /// Fails if the program ends, takes too long, floods its output or breaks the protocol.
     pub fn exchange(&mut self, message: &str, extra: &str) -> Result<Step, Stopped> {
         let message = message.trim_end();
-        let open = message.strip_suffix('}').unwrap_or(message);
-        self.process.send(&format!("{open},\"synod\":{{{extra}}}}}"));
+        let without_closing_brace = message.strip_suffix('}').unwrap_or(message);
+        self.process.send(&format!("{without_closing_brace},\"synod\":{{{extra}}}}}"));
         let began = Instant::now();
         let mut step = Step::default();
         let mut bytes = 0;
@@ -94,7 +101,7 @@ impl Session {
                     step.done = body;
                     return Ok(step);
                 }
-                step.add(&body).map_err(|why| Stopped::BadLine { line, why: why.into() })?;
+                step.add_command(&body).map_err(|why| Stopped::BadLine { line, why: why.into() })?;
             } else {
                 step.lines.push(line);
             }
@@ -104,13 +111,14 @@ impl Session {
 }
 
 impl Step {
-    fn add(&mut self, body: &Value) -> Result<(), &'static str> {
+    /// Records a message to `synod`. The error says what is wrong with its line.
+    fn add_command(&mut self, body: &Value) -> Result<(), &'static str> {
         let name = || body["name"].as_str().map(str::to_owned).ok_or("has no string `name`");
         let value = || body.get("value").map(Value::to_string).ok_or("has no `value`");
         match body["type"].as_str().unwrap_or_default() {
             "set_timer" => {
                 let delay = |ms: &Value| {
-                    let ms = ms.as_f64().filter(|ms| (0.0..=MAX_MS).contains(ms))?;
+                    let ms = ms.as_f64().filter(|ms| (0.0..=MAX_TIMER_MS).contains(ms))?;
                     Some(Duration::from_nanos((ms * 1e6).round() as u64))
                 };
                 let min = &body["min_ms"];

@@ -1,7 +1,7 @@
 //! Validates each change of a cluster's members at the leader. The gRPC calls `Members` and `EditMembers`, and requests in JSON, all
 //! become an `Edit`, and pass through `change_members`.
 //!
-//! This guard finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the
+//! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the
 //! edit. In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -32,7 +32,7 @@ use crate::{
 /// first try of any call.
 const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 
-/// This has the JSON of Raft's `MembersEdit`. A client cannot set the fields that the guard fills in.
+/// A change of members, which serializes like Raft's `MembersEdit`. A client cannot set the fields that the leader fills in.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Edit {
@@ -154,6 +154,7 @@ impl Services {
         })
     }
 
+    /// Serves the gRPC method at `path`. A node that does not lead forwards or redirects the call.
     pub(super) async fn serve_members_edit(
         &self,
         path: &'static str,
@@ -161,11 +162,13 @@ impl Services {
         rpc: Request<impl SessionRequest>,
     ) -> RpcResult<Done> {
         let path_without_slash = &path[1..];
-        let answer = self.change_members((path_without_slash, codes::code_name_of_answer), &rpc, edit).await;
-        let read = |json: String| {
+        let method: Method = (path_without_slash, codes::code_name_of_answer);
+        let answer = self.change_members(method, &rpc, edit).await;
+        // A response of another kind than `Done` belongs to an earlier call with the same session and number.
+        let expect_done = |json: String| {
             Ok(done(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
         };
-        self.respond_or_forward(answer.and_then(read), path, rpc).await
+        self.respond_or_forward(answer.and_then(expect_done), path, rpc).await
     }
 
     /// Checks a change of members, passes it to the algorithm, and returns the answer in JSON.
@@ -194,7 +197,7 @@ impl Services {
             return Ok(denial_json(json!({ "Stranger": unknown })));
         }
 
-        // A stream outlives a frozen peer by seconds, so each peer is asked now.
+        // The connection to a frozen peer stays open for seconds, so only a fresh probe shows that a peer is live.
         let may_be_up =
             |node: &NodeId| connected_peers.contains(node) || edit.addresses.iter().any(|(it, _)| it == node);
         let peers: Vec<_> = involved.iter().copied().filter(may_be_up).collect();
@@ -361,7 +364,7 @@ impl Services {
     }
 }
 
-/// An empty list passes, so that the algorithm says what is wrong with it.
+/// Returns whether a majority of `voters` is live. An empty list passes, so that the algorithm can refuse it with its own error.
 fn has_majority(voters: &[NodeId], live: &[NodeId]) -> bool {
     voters.is_empty() || voters.iter().filter(|voter| live.contains(voter)).count() >= majority(voters.len())
 }

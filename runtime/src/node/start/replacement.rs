@@ -1,7 +1,8 @@
 //! Decides whether a node keeps its data folder, and which number a new disk gets.
 //!
 //! A node's first disk has the number 0, and each replacement a higher one, which shuts the earlier ones out. So a folder is replaced
-//! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer.
+//! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer. Peers recognise a
+//! folder by its `Identity`, which has that `disk` number, a random `folder` id, and a count of `boots`.
 //!
 //! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk and what it knows of this node
 //! (`your_last_disk`, `you_are_member`). A peer refuses a folder if it knows the node with a different or newer one.
@@ -46,7 +47,7 @@ impl Startup<'_> {
 
     /// Returns the number for a new folder, unless it is a first disk.
     pub(super) fn disk_of_empty_folder(&self) -> Result<Option<u64>, Error> {
-        // The log explains what is wrong with the folder of another node.
+        // A folder with another node's identity is not empty. Opening its log reports that mistake.
         let is_empty = identity(self.data).is_none();
         if is_empty && (self.is_declared_lost() || self.is_newcomer()) { self.new_disk() } else { Ok(None) }
     }
@@ -55,7 +56,9 @@ impl Startup<'_> {
     /// that those are out of use. Peers that know an earlier disk then refuse the node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
-        if let Some(disk) = given_disk.filter(|_| !self.members.changes_are_in_log()) {
+        // Raft replicates its members in its log. Other algorithms take them from the config file.
+        let has_fixed_members = !self.members.changes_are_in_log();
+        if let Some(disk) = given_disk.filter(|_| has_fixed_members) {
             return Ok(Some(disk));
         }
         let records = 0;
@@ -80,7 +83,7 @@ impl Startup<'_> {
         // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
         let silent_peer =
             config.nodes.iter().find(|peer| peer.id != id && profiles.iter().all(|(it, _)| *it != peer.id));
-        if let Some(peer) = silent_peer.filter(|_| !self.members.changes_are_in_log()) {
+        if let Some(peer) = silent_peer.filter(|_| has_fixed_members) {
             return Err(Error::Setup(format!(
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
                  any that {id} has had. The peers that answer know none above {}",
@@ -88,7 +91,9 @@ impl Startup<'_> {
                 last_disk.unwrap_or(0)
             )));
         }
-        Ok(Some(next_disk(config, id).max(last_disk.unwrap_or(0).saturating_add(1))).max(given_disk))
+        let next_by_local_folders = next_disk(config, id);
+        let next_by_peers = last_disk.unwrap_or(0).saturating_add(1);
+        Ok(Some(next_by_local_folders.max(next_by_peers)).max(given_disk))
     }
 
     /// Clears a stored refusal if the refusing peer had the wrong folder itself, and now runs with another one that admits this node.
@@ -146,7 +151,8 @@ impl Startup<'_> {
         }
         if let Some(why) = meta.refused {
             match meta.refusal {
-                // The old machine may have the option that was meant for its replacement, and must not replace that in turn.
+                // This disk was already replaced. If its machine is started with the successor's `--replaced-disk`, it must not shut the
+                // successor out.
                 Some(Refusal { replaced_by: Some(disk), .. }) if given_disk <= Some(disk) => {
                     return Err(Error::Refused(why));
                 }
@@ -155,6 +161,7 @@ impl Startup<'_> {
             }
         }
         if is_empty {
+            // A node without records may have met only other empty nodes, so it discards what it has stored about its peers' folders.
             self.peer_table.forget().map_err(Error::file(self.data))?;
         }
         let disk = self.new_disk()?;

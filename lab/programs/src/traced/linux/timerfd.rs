@@ -22,8 +22,10 @@ use super::{
 };
 
 pub(super) struct Timer {
+    /// The writing end of the pipe.
     writer: File,
-    identity: FileId,
+    /// The pipe's device and inode, by which a file descriptor of the program is matched to this timer.
+    pipe_id: FileId,
     /// The virtual time of the next expiration in nanoseconds, or `None` if the timer is disarmed.
     pub(super) next: Option<u64>,
     /// The period, or zero for a timer that fires once.
@@ -39,6 +41,7 @@ impl Timer {
         !events_of(&self.writer, PollFlags::empty()).contains(PollFlags::POLLERR)
     }
 
+    /// Returns a path that opens the pipe again, from this process or from the program.
     fn path(&self) -> String {
         format!("/proc/{}/fd/{}", process::id(), self.writer.as_raw_fd())
     }
@@ -52,36 +55,40 @@ impl Timer {
 }
 
 impl TracedProgram {
+    /// Emulates `timerfd_create`, whose result is the descriptor of a new pipe's reading end.
     pub(super) fn create_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         self.timers.retain(Timer::is_open);
         let writer = File::from(OwnedFd::from(io::pipe()?.1));
-        let timer = Timer { identity: identity(&writer.metadata()?), writer, next: None, interval: 0 };
+        let timer = Timer { pipe_id: identity(&writer.metadata()?), writer, next: None, interval: 0 };
         // The flags of `timerfd_create` have the values of those of `open`.
         let flags = call.arguments[1] & (libc::O_NONBLOCK | libc::O_CLOEXEC) as u64;
         let arguments = [call.memory.scratch(), flags, 0, 0, 0, 0];
         let path = timer.path() + "\0";
         // In place of its `timerfd_create`, the program opens the driver's pipe. `execute_with` puts the path into its scratch memory.
-        let file = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
+        let descriptor = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
         self.timers.push(timer);
-        Ok(Decision::Answer(file))
+        Ok(Decision::Answer(descriptor))
     }
 
     /// Emulates `timerfd_settime` and `timerfd_gettime`. Both write the previous setting to an `itimerspec`, unless its address is null.
     pub(super) fn set_or_get_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [_, flags, new_address, old_address, ..] = call.arguments;
         let memory = &call.memory;
-        let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else {
+        let descriptor_path = self.path_in_proc(call, "fd");
+        let Ok(file) = fs::metadata(descriptor_path) else {
+            // The kernel executes the call, and reports the invalid descriptor itself.
             return Ok(Decision::Pass);
         };
         let index =
-            self.timers.iter().position(|timer| timer.identity == identity(&file)).ok_or(Errno::EINVAL)?;
+            self.timers.iter().position(|timer| timer.pipe_id == identity(&file)).ok_or(Errno::EINVAL)?;
         let Timer { next, interval, .. } = self.timers[index];
         let old_address =
             if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old_address };
         if call.number == libc::SYS_timerfd_settime {
             let interval = memory.time(new_address, NANOS)?.ok_or(Errno::EFAULT)?;
             let value = memory.time(new_address + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
-            let next = self.deadline(value, flags as i32 & libc::TFD_TIMER_ABSTIME != 0);
+            let is_absolute = flags as i32 & libc::TFD_TIMER_ABSTIME != 0;
+            let next = self.deadline(value, is_absolute);
             let timer = &mut self.timers[index];
             timer.take_unread()?;
             timer.next = next;
@@ -98,6 +105,7 @@ impl TracedProgram {
         Ok(Decision::Answer(0))
     }
 
+    /// Adds the expirations up to the current virtual time to the count in each timer's pipe.
     pub(super) fn fire_timers(&mut self) -> TraceResult<()> {
         let mut has_fired = false;
         for timer in &mut self.timers {
