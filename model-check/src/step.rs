@@ -89,6 +89,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let may_crash = state.budget_left.crashes > 0;
         let mut key = Digest::new(STEP_SEED);
         (id, &before, input_digest, may_crash).hash(&mut key);
+        // Only an algorithm that declares a bound on clock skew has a clock here. Its time advances with each timer that fires.
         let now = crate::clock::reading(&self.scope, state.budget_left, id);
         now.inspect(|now| key.word(now.0));
         choice_values.iter().for_each(|value| key.word(u64::from(*value) + 1));
@@ -100,6 +101,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 self.run_node(&before, id, input, may_crash, now, effects)
             }))
         });
+        // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with values for them.
         if result.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
             self.has_met_choice.store(true, Ordering::Relaxed);
         }
@@ -118,16 +120,20 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             servers: &state.servers,
             liars: &self.scope.liars,
         };
-        let watched = self.run_watch(state, key, transition);
-        state.watch = watched.watch;
-        state.reached_goals |= watched.reached_goals;
+        let watch_result = self.run_watch(state, key, transition);
+        state.watch = watch_result.watch;
+        state.reached_goals |= watch_result.reached_goals;
         if state.violation.is_none() {
-            state.violation = watched.violation;
+            state.violation = watch_result.violation;
         }
         let has_output = self.send_outputs(state, id, &result.outputs);
         state.servers[index] = after.clone();
-        let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
-        has_output || result.wrote_record || result.is_changed || has_ticked || state.violation.is_some()
+        let has_advanced_time = now.is_some() && matches!(input, Some(Input::Timer(_)));
+        has_output
+            || result.wrote_record
+            || result.is_changed
+            || has_advanced_time
+            || state.violation.is_some()
     }
 
     /// Lets the node handle the input, or boots it if there is none.
@@ -147,7 +153,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             (Some(input), Some(mut node)) => {
                 catch_node_panic(|| effects.step(clock, &mut node, input)).map(|()| node)
             }
-            (Some(_), None) => return StepResult::failed(None),
+            (Some(_), None) => return StepResult::without_successor(None),
             (None, _) => {
                 let durable = N::Durable::clone(&before.disk);
                 effects.set_disk(before.wipes.into());
@@ -159,20 +165,24 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Err(assertion) => {
                 let input = input.map(Input::summary);
                 let message = compat::panic_text(id, None, input.as_deref(), &assertion);
-                return StepResult { effects, ..StepResult::failed(violated(ASSERTION, message)) };
+                return StepResult { effects, ..StepResult::without_successor(violated(ASSERTION, message)) };
             }
         };
         if effects.clock_was_read() && now.is_none() {
             let message = format!("{id}, {}, called now()", describe_step(input));
-            return StepResult { effects, ..StepResult::failed(violated(READS_THE_CLOCK, message)) };
+            return StepResult {
+                effects,
+                ..StepResult::without_successor(violated(READS_THE_CLOCK, message))
+            };
         }
         // Once no crash is left, no node will boot from this disk again. The placeholder then lets more states merge.
         let Some(input) = input else {
             let disk = if may_crash { &before.disk } else { &self.placeholder_disk };
             let mut after = Server::down(disk.clone(), before.wipes);
             after.set_node(node);
-            return StepResult::of(after, id, effects, may_crash);
+            return StepResult::from_effects(after, id, effects, may_crash);
         };
+        // The new server starts out as only a disk and its count of replacements (`wipes`). `set_node` below makes it a running one.
         let mut after = Server::down(before.disk.clone(), before.wipes);
         after.timers = before.timers.clone();
         after.unsynced = before.unsynced.clone();
@@ -181,7 +191,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let timers = after.timers.clone();
         after.set_node(node);
-        let mut result = StepResult::of(after, id, effects, may_crash);
+        let mut result = StepResult::from_effects(after, id, effects, may_crash);
         if let Some(after) = &result.after {
             result.is_changed = after.digest() != before.digest()
                 || (after.timers != timers && after.timers != before.timers);
@@ -219,7 +229,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     ) -> bool {
         // The order of outputs matters only if a crash can still cut them off at any point. With `CrashModel::Records`, it cuts only the
         // records.
-        let is_ordered = state.budget_left.crashes > 0 && self.scope.cursors != CrashModel::Records;
+        let tracks_send_order = state.budget_left.crashes > 0 && self.scope.cursors != CrashModel::Records;
         let mut has_output = false;
         for (packet, awaited_records) in outputs {
             match packet.to {
@@ -232,7 +242,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 continue;
             }
             has_output = true;
-            let send_order = if is_ordered && awaited_records.is_some() {
+            let send_order = if tracks_send_order && awaited_records.is_some() {
                 let from_this_node =
                     state.network.iter().filter(|flight| flight.packet.from == Place::Node(id));
                 from_this_node.map(|flight| flight.send_order).max().unwrap_or(0) + 1
@@ -255,7 +265,7 @@ fn describe_step<N: Node>(input: Option<&Input<N>>) -> String {
 }
 
 impl<N: Node> StepResult<N> {
-    fn failed(violation: Option<Arc<Violation>>) -> Self {
+    fn without_successor(violation: Option<Arc<Violation>>) -> Self {
         let effects = Effects::default();
         StepResult {
             after: None,
@@ -268,7 +278,8 @@ impl<N: Node> StepResult<N> {
         }
     }
 
-    /// Takes a step with these choices. A step that makes more of them fails, and lists the combinations that it needs.
+    /// Runs a step with these values for its random choices. A step that needs more values has no successor. If none were given, its
+    /// result lists the combinations to try, unless there are too many.
     fn with_choices(
         id: NodeId,
         input: Option<&Input<N>>,
@@ -291,11 +302,11 @@ impl<N: Node> StepResult<N> {
         );
         let open_choices =
             all_combinations.map(|all_combinations| Arc::new(Choosing::Open(id, all_combinations)));
-        StepResult { open_choices, ..StepResult::failed(violated(TOO_MANY_CHOICES, message)) }
+        StepResult { open_choices, ..StepResult::without_successor(violated(TOO_MANY_CHOICES, message)) }
     }
 
     /// Applies the effects: writes records, arms timers, and turns outputs into packets.
-    fn of(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
+    fn from_effects(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
         let mut outputs = Vec::new();
         let mut wrote_record = false;
         for (index, effect) in effects.as_slice().iter().enumerate() {

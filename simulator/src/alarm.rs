@@ -25,12 +25,13 @@ const HELD: Ticket = Ticket { at: NEVER, order: 1 };
 impl Alarm {
     pub(crate) const OFF: Alarm = Alarm { due: NEVER, event: NO_EVENT };
 
+    /// Sets the deadline. A new event is queued only if there is none, or if the queued one would come too late.
     #[inline]
-    pub(crate) fn set<E>(&mut self, due: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) {
+    pub(crate) fn set<E>(&mut self, due: Time, queue: &mut Queue<E>, make_event: impl FnOnce() -> E) {
         self.due = due;
         if due < self.event.at {
             self.cancel_event(queue);
-            self.event = queue.push_with(due, event);
+            self.event = queue.push_with(due, make_event);
         }
     }
 
@@ -58,31 +59,41 @@ impl Alarm {
         (self.due != NEVER).then_some(self.due)
     }
 
-    /// Handles the alarm's event, and returns whether the alarm is due. A postponed alarm is queued again.
+    /// Handles the alarm's event after it was popped, and returns whether the alarm fires. A postponed alarm is queued again.
     #[inline]
-    pub(crate) fn ring<E>(&mut self, now: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) -> bool {
+    pub(crate) fn ring<E>(
+        &mut self,
+        now: Time,
+        queue: &mut Queue<E>,
+        make_event: impl FnOnce() -> E,
+    ) -> bool {
         let is_due = self.due <= now;
         if is_due {
             self.due = NEVER;
             self.event = NO_EVENT;
         } else {
-            self.event = queue.push_with(self.due, event);
+            self.event = queue.push_with(self.due, make_event);
         }
         is_due
     }
 
     /// Updates the ticket after the event has moved to another queue.
-    pub(crate) fn moved(&mut self, event: Ticket) {
-        self.event = event;
+    pub(crate) fn moved(&mut self, ticket: Ticket) {
+        self.event = ticket;
     }
 }
 
-/// For nodes that are paused or busy.
+/// A node that is paused or busy cannot handle a timer. These methods defer the alarm until the node resumes.
 impl Alarm {
     /// Works like [`ring`](Alarm::ring), but an alarm that is due stays set until the node handles its event.
-    pub(crate) fn hold<E>(&mut self, now: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) -> bool {
+    pub(crate) fn hold<E>(
+        &mut self,
+        now: Time,
+        queue: &mut Queue<E>,
+        make_event: impl FnOnce() -> E,
+    ) -> bool {
         let due = self.due;
-        let is_due = self.ring(now, queue, event);
+        let is_due = self.ring(now, queue, make_event);
         if is_due {
             self.due = due;
             self.event = HELD;
@@ -90,11 +101,16 @@ impl Alarm {
         is_due
     }
 
-    /// Queues the event again when the node resumes, unless the alarm was reset or cancelled meanwhile.
-    pub(crate) fn release<E>(&mut self, now: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) -> bool {
+    /// Queues the event again when the node resumes, unless the alarm was reset or cancelled meanwhile. Returns whether it was queued.
+    pub(crate) fn release<E>(
+        &mut self,
+        now: Time,
+        queue: &mut Queue<E>,
+        make_event: impl FnOnce() -> E,
+    ) -> bool {
         let is_held = self.event == HELD;
         if is_held {
-            self.event = queue.push_with(now, event);
+            self.event = queue.push_with(now, make_event);
         }
         is_held
     }
@@ -118,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_held_rings_when_it_is_released() {
+    fn a_held_alarm_fires_when_it_is_released() {
         let (mut alarm, mut queue) = held_alarm();
         assert!(alarm.release(Time(9), &mut queue, || ()));
         assert_eq!(queue.pop(), (Time(9), Some(())));
@@ -126,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_held_is_not_released_if_it_was_set_anew_or_cancelled() {
+    fn a_held_alarm_is_not_released_if_it_was_reset_or_cancelled() {
         let (mut alarm, mut queue) = held_alarm();
         alarm.set(Time(20), &mut queue, || ());
         assert!(!alarm.release(Time(9), &mut queue, || ()));

@@ -1,7 +1,7 @@
 //! The phases of a run. First, faults are injected, and the invariants must hold. Then a quorum is healed, and must serve calls and finish
 //! its work. If the algorithm has a convergence check, the other nodes are healed last, and all must converge.
 //!
-//! An observer cannot check liveness, because it sees only steps, and a stuck cluster lacks them.
+//! An observer cannot check liveness, because it sees only steps, and a stuck cluster may take none.
 use std::time::Duration;
 
 use synod_protocol::fault::{self, FaultEvent};
@@ -21,14 +21,10 @@ pub(crate) enum Phase {
     /// The healed nodes must serve.
     Liveness(Progress),
     /// The healed nodes have served, and clients have stopped. The nodes must finish their work by this deadline.
-    Settling {
-        healed: Vec<NodeId>,
-        until: Time,
-    },
+    Settling { healed: Vec<NodeId>, until: Time },
     /// All nodes are healed, and clients have stopped. The nodes must converge by this deadline.
-    Converging {
-        until: Time,
-    },
+    Converging { until: Time },
+    /// The run has ended.
     Over,
 }
 
@@ -36,7 +32,7 @@ pub(crate) enum Phase {
 pub const CONVERGENCE: &str = "Convergence after the heal";
 
 /// The interval between checks for unfinished work and for convergence.
-const CHECKS_EVERY: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Engine<'_> {
     /// Ends all faults. As many nodes as the algorithm needs are healed and booted, and their links are clean. The others stay as
@@ -45,6 +41,7 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
+        // If the run limits the length of outages, this checks that limit a last time.
         self.end_requirements();
         self.availability.faults_ended = Some(self.now);
         let skips_liveness_check = self.config.liveness.operations == 0;
@@ -68,6 +65,7 @@ impl Engine<'_> {
         if self.end_if_too_few_are_left(&healed) {
             return;
         }
+        // The scenario's rules stop waiting for their triggers, so none injects another fault.
         self.nemesis.waiting_rules = 0;
         self.begin_liveness(healed.clone());
         self.links.model = LinkModel::fault_free(&self.config);
@@ -96,39 +94,43 @@ impl Engine<'_> {
     fn end_if_too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
         let lacks_quorum = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if lacks_quorum {
-            let ended = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;
+            let failed_nodes = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;
             self.phase = Phase::Over;
-            self.liveness = Liveness::TooFewLeft { ended };
+            self.liveness = Liveness::TooFewLeft { ended: failed_nodes };
         }
         lacks_quorum
     }
 
     /// Gives the healed nodes time to finish their work, now that they have served.
     pub(crate) fn begin_settling(&mut self, healed: Vec<NodeId>) {
-        self.phase = Phase::Settling { healed, until: self.now.after(self.settles_within()) };
+        self.phase = Phase::Settling { healed, until: self.now.after(self.settling_timeout()) };
         self.check_settled();
     }
 
     /// Returns the time allowed for unfinished work: the liveness deadline for every 3,000 calls, because a longer run can leave a larger
     /// backlog.
-    fn settles_within(&self) -> Duration {
+    fn settling_timeout(&self) -> Duration {
         self.config.liveness.within.saturating_mul((self.clients.calls / 3_000).max(1) as u32)
     }
 
-    /// Ends the phase if no healed node has unfinished work, or at the deadline.
+    /// Ends the phase if no healed node has unfinished work, or at the deadline. In the next phase, checks for convergence instead.
     pub(crate) fn check_settled(&mut self) {
-        let within = self.settles_within();
+        let within = self.settling_timeout();
         let Phase::Settling { healed, until } = &mut self.phase else {
             return self.check_convergence();
         };
         let unfinished = |id: &NodeId| Some((*id, self.cluster.unfinished_work(*id)?));
-        if let Some((node, work)) = healed.iter().find_map(unfinished) {
+        if let Some((node, unfinished_work)) = healed.iter().find_map(unfinished) {
             if self.now < *until {
-                self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
+                self.queue.push(self.now.after(CHECK_INTERVAL), Event::CheckSettled);
                 return;
             }
-            self.liveness =
-                Liveness::Unsettled { core: std::mem::take(healed), who: node, owes: work, within };
+            self.liveness = Liveness::Unsettled {
+                core: std::mem::take(healed),
+                who: node,
+                owes: unfinished_work,
+                within,
+            };
             self.phase = Phase::Over;
         } else if self.cluster.must_converge() {
             let healed = std::mem::take(healed);
@@ -140,7 +142,7 @@ impl Engine<'_> {
 
     /// Heals the remaining nodes, so that all can converge. Permanently failed nodes stay down.
     fn heal_the_others(&mut self, healed: &[NodeId]) {
-        self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
+        self.phase = Phase::Converging { until: self.now.after(self.convergence_timeout()) };
         self.links.cuts = Cuts::none(self.config.nodes);
         let is_to_be_healed =
             |id: &NodeId| !healed.contains(id) && !self.servers[node_index(*id)].has_failed_for_good;
@@ -153,7 +155,7 @@ impl Engine<'_> {
 
     /// Returns the time allowed for convergence: the liveness deadline for every eight nodes, because gossip with one peer at a time takes
     /// longer in a larger cluster.
-    fn converges_within(&self) -> Duration {
+    fn convergence_timeout(&self) -> Duration {
         self.config.liveness.within.saturating_mul(self.config.nodes.div_ceil(8))
     }
 
@@ -162,10 +164,10 @@ impl Engine<'_> {
         let Phase::Converging { until } = self.phase else { return };
         if let Some(disagreement) = self.cluster.disagreement() {
             if self.now < until {
-                self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
+                self.queue.push(self.now.after(CHECK_INTERVAL), Event::CheckSettled);
                 return;
             }
-            let within = self.converges_within();
+            let within = self.convergence_timeout();
             self.stream.fail(Violation::new(
                 CONVERGENCE,
                 format!("{within:?} after all were healed, {disagreement}"),

@@ -1,10 +1,9 @@
-//! The JSON that Jaeger's page loads with no backend: `{"data":[{traceID,spans,processes}…]}`.
+//! Writes a run's spans as the JSON file that Jaeger's UI loads without a backend: `{"data":[{traceID,spans,processes}…]}`.
 //!
-//! Times are microseconds. The tree's parent is the first reference that is in the trace, so the parent
-//! comes before links.
+//! Times are microseconds. Jaeger takes a span's first reference within its trace as the parent, so the parent comes before the links.
 //!
-//! The page lists the traces of a file by their time, the latest first, and a run ends with calls and heartbeats. So the file has what happened to
-//! the cluster, such as elections, two days after the messages, and calls one day after them. The time of day is that of the run.
+//! The UI lists the latest traces first, which would put a run's last heartbeats on top. The file therefore shifts the dates: summaries of
+//! elections and other cluster events by two days, summaries of calls by one, and detailed traces not at all. The time of day stays.
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::{self, Write},
@@ -59,7 +58,7 @@ fn write_trace(out: &mut impl Write, run: &Spans, trace: &Trace) -> io::Result<(
     out.write_all(b"}")
 }
 
-/// A service, called by its name.
+/// Jaeger's term for a service, such as one node.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Process<'a> {
@@ -100,9 +99,9 @@ struct Log<'a> {
     fields: Tags<'a>,
 }
 
-/// Tags as Jaeger has them. `first` are those that are not attributes here: the kind and the error of a span, or the name of an event.
+/// A list of Jaeger tags. Before the attributes come the `special` tags: the kind and the error of a span, or the name of an event.
 struct Tags<'a> {
-    first: [Option<Tag<'a>>; 3],
+    special: [Option<Tag<'a>>; 3],
     attributes: &'a [Attribute],
 }
 
@@ -118,7 +117,7 @@ struct Tag<'a> {
 #[serde(untagged)]
 enum TagValue<'a> {
     Text(&'a str),
-    Digits(String),
+    LargeInteger(String),
     Number(i64),
     Decimal(f64),
     Truth(bool),
@@ -126,10 +125,10 @@ enum TagValue<'a> {
 
 impl<'a> JaegerSpan<'a> {
     fn new(run: &'a Spans, trace: &Trace, span: &'a Span) -> JaegerSpan<'a> {
-        let microseconds = |at| epoch_of(trace).nanos(at) / 1_000;
+        let microseconds = |at| shifted_start_date(trace).nanos(at) / 1_000;
         let log = |Event { at, name, attributes }: &'a Event| {
             let name = Some(Tag::text("event", name));
-            Log { timestamp: microseconds(*at), fields: Tags { first: [name, None, None], attributes } }
+            Log { timestamp: microseconds(*at), fields: Tags { special: [name, None, None], attributes } }
         };
         let reference = |ref_type, trace, span| Reference { ref_type, trace: Text(trace), span: Text(span) };
         let parent = span.parent.map(|parent| reference("CHILD_OF", trace.id, parent));
@@ -140,7 +139,7 @@ impl<'a> JaegerSpan<'a> {
             Kind::Consumer => "consumer",
         };
         let error = span.error.as_deref();
-        let first = [
+        let special = [
             Some(Tag::text("span.kind", kind)),
             error.map(|_| Tag { key: "error", value_type: "bool", value: TagValue::Truth(true) }),
             error.map(|error| Tag::text("otel.status_description", error)),
@@ -155,7 +154,7 @@ impl<'a> JaegerSpan<'a> {
             references: parent.into_iter().chain(links).collect(),
             start_time,
             duration: end - start_time,
-            tags: Tags { first, attributes: &span.attributes },
+            tags: Tags { special, attributes: &span.attributes },
             logs: span.events.iter().map(log).collect(),
         }
     }
@@ -163,13 +162,13 @@ impl<'a> JaegerSpan<'a> {
 
 impl<'a> Tags<'a> {
     fn of(attributes: &'a [Attribute]) -> Tags<'a> {
-        Tags { first: [None, None, None], attributes }
+        Tags { special: [None, None, None], attributes }
     }
 }
 
 impl Serialize for Tags<'_> {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        to.collect_seq(self.first.iter().flatten().cloned().chain(self.attributes.iter().map(Tag::of)))
+        to.collect_seq(self.special.iter().flatten().cloned().chain(self.attributes.iter().map(Tag::of)))
     }
 }
 
@@ -180,11 +179,11 @@ impl<'a> Tag<'a> {
 
     fn of(attribute: &'a Attribute) -> Tag<'a> {
         /// JavaScript, which reads this file, would round greater numbers, so they are written as texts.
-        const EXACT: u64 = 1 << 53;
+        const MAX_EXACT_INTEGER: u64 = 1 << 53;
         let (value_type, value) = match &attribute.value {
             Value::Text(text) => ("string", TagValue::Text(text)),
-            Value::Number(number) if number.unsigned_abs() > EXACT => {
-                ("string", TagValue::Digits(number.to_string()))
+            Value::Number(number) if number.unsigned_abs() > MAX_EXACT_INTEGER => {
+                ("string", TagValue::LargeInteger(number.to_string()))
             }
             Value::Number(number) => ("int64", TagValue::Number(*number)),
             Value::Decimal(decimal) => ("float64", TagValue::Decimal(*decimal)),
@@ -195,7 +194,7 @@ impl<'a> Tag<'a> {
 }
 
 /// Returns the date at which a trace's times start.
-fn epoch_of(trace: &Trace) -> Epoch {
+fn shifted_start_date(trace: &Trace) -> Epoch {
     match (trace.is_summary(), trace.is_call()) {
         (true, false) => Epoch::FILE.days_later(2),
         (true, true) => Epoch::FILE.days_later(1),

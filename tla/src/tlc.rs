@@ -1,4 +1,7 @@
-//! Runs TLC from a `tla2tools.jar`, as a process.
+//! Runs TLC, the standard model checker of TLA+, as a Java process from a `tla2tools.jar`, and parses its output into a `Report`.
+//!
+//! `run` checks one of Synod's own models, and `check` a module of the user's. Both pass a counterexample through `with_calls`, which
+//! repeats its steps in the built-in engine to find the action and the arguments of each.
 use std::{
     env,
     ffi::OsString,
@@ -22,7 +25,7 @@ mod calls;
 use calls::with_calls;
 
 /// The environment variable that says where the jar is.
-const JAR: &str = "TLA2TOOLS_JAR";
+const JAR_VARIABLE: &str = "TLA2TOOLS_JAR";
 
 pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
     let (report, _) = run_with_output(specs, model)?;
@@ -39,12 +42,13 @@ pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
 pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report, String), TlaError> {
     let attempt =
         || run_once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
-    let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
+    let to_error = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
     let (mut report, printed) = match attempt()? {
         Ok(found) => found,
-        Err(_) => attempt()?.map_err(bad)?,
+        Err(_) => attempt()?.map_err(to_error)?,
     };
-    // One counterexample may violate several temporal properties, and the expected one need not be the first.
+    // A model may be expected to violate the property `breaks`. One counterexample may violate several temporal properties, and the
+    // expected one need not be the first.
     if let Verdict::Violated(violation) = &mut report.outcome.verdict
         && report.verdicts.iter().any(|it| Some(&it.property) == model.breaks.as_ref())
     {
@@ -52,14 +56,14 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report,
     }
     // The report has only those warnings of TLC that invalidate a verdict.
     match report.warnings.first() {
-        Some(warning) => Err(bad(format!("{warning}; so its verdict does not count"))),
+        Some(warning) => Err(to_error(format!("{warning}; so its verdict does not count"))),
         None => Ok((report, printed)),
     }
 }
 
 /// Checks a module of the user's.
 pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, TlaError> {
-    let bad = |why: String| {
+    let to_error = |why: String| {
         let is_missing = why.contains("Cannot find source file");
         let remedy = if is_missing {
             "\nPut the module beside the spec, or its jar or folder into CLASSPATH"
@@ -69,7 +73,9 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
         TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
     };
     // The size of a user's model is unknown, so it gets the JVM options for a large one.
-    Ok(with_calls(module, run_once(module, checks_deadlock, true)?.map_err(bad)?.0))
+    let is_large = true;
+    let (report, _printed) = run_once(module, checks_deadlock, is_large)?.map_err(to_error)?;
+    Ok(with_calls(module, report))
 }
 
 /// Returns whether the environment names an existing jar, and has a Java to run it.
@@ -79,7 +85,7 @@ pub(crate) fn is_installed() -> bool {
     jar().is_ok() && env::split_paths(&path).any(|folder| folder.join(&java).is_file())
 }
 
-/// Returns the report with all that TLC printed, or TLC's error message.
+/// Returns the report with all that TLC printed. The inner error is TLC's own message, and the outer one means that TLC could not run.
 fn run_once(
     module: &Module,
     checks_deadlock: bool,
@@ -90,8 +96,8 @@ fn run_once(
     let folder = folder_of(&module.tla);
     let temporary = temporary_folder("synod-tlc-")?;
     let scratch = temporary.path();
-    let plain_cfg = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
-    fs::write(&plain_cfg, cfg::without_deadlock_setting(&cfg))
+    let cfg_copy = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
+    fs::write(&cfg_copy, cfg::without_deadlock_setting(&cfg))
         .map_err(|source| TlaError::Files { path: scratch.to_owned(), source })?;
     let output = Command::new("java")
         .args(jvm_options(is_large))
@@ -108,13 +114,13 @@ fn run_once(
         .arg("-metadir")
         .arg(scratch)
         .arg("-config")
-        .arg(&plain_cfg)
+        .arg(&cfg_copy)
         .args(module.tla.file_name())
         .current_dir(folder)
         .output();
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
     let text = String::from_utf8_lossy(&output.stdout)
-        .replace(&*plain_cfg.to_string_lossy(), &module.cfg.to_string_lossy());
+        .replace(&*cfg_copy.to_string_lossy(), &module.cfg.to_string_lossy());
     match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
         // TLC printed no message at all, so Java could not start it.
@@ -128,10 +134,10 @@ fn run_once(
 
 /// Returns the jar of TLC, and then `CLASSPATH`, which may have the community modules.
 fn class_path() -> Result<OsString, TlaError> {
-    let further = env::var_os("CLASSPATH").unwrap_or_default();
-    let further = env::split_paths(&further).filter_map(|path| std::path::absolute(path).ok());
-    env::join_paths([jar()?].into_iter().chain(further))
-        .map_err(|error| TlaError::NoTlc { why: format!("{JAR}: {error}") })
+    let user_paths = env::var_os("CLASSPATH").unwrap_or_default();
+    let user_paths = env::split_paths(&user_paths).filter_map(|path| std::path::absolute(path).ok());
+    env::join_paths([jar()?].into_iter().chain(user_paths))
+        .map_err(|error| TlaError::NoTlc { why: format!("{JAR_VARIABLE}: {error}") })
 }
 
 fn temp_folder_option(folder: &Path) -> OsString {
@@ -151,14 +157,14 @@ fn jvm_options(is_large: bool) -> &'static [&'static str] {
 }
 
 fn jar() -> Result<PathBuf, TlaError> {
-    let jar: OsString = env::var_os(JAR)
+    let jar: OsString = env::var_os(JAR_VARIABLE)
         .filter(|jar| !jar.is_empty())
-        .ok_or_else(|| TlaError::NoTlc { why: format!("{JAR} is not set") })?;
+        .ok_or_else(|| TlaError::NoTlc { why: format!("{JAR_VARIABLE} is not set") })?;
     let jar = PathBuf::from(jar);
     if jar.is_file() {
         // TLC runs in the folder of the spec.
         Ok(std::path::absolute(&jar).unwrap_or(jar))
     } else {
-        Err(TlaError::NoTlc { why: format!("{JAR} names {}, which is not a file", jar.display()) })
+        Err(TlaError::NoTlc { why: format!("{JAR_VARIABLE} names {}, which is not a file", jar.display()) })
     }
 }

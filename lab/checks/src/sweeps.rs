@@ -10,12 +10,14 @@ use synod_lab_core::{
 };
 use synod_simulator::Tally as Goals;
 
+/// Returns the number of seeds that the environment asks for, if any. For example,
 /// `SYNOD_SEEDS=2000 cargo test --release -p synod-raft-lab sweep -- --include-ignored` runs that many seeds.
 pub fn seeds() -> Option<u64> {
     env::var("SYNOD_SEEDS").ok().map(|seeds| seeds.parse().expect("SYNOD_SEEDS is a number"))
 }
 
-/// A sweep that reports nothing needs no shrinker, diagram or timeline, and they would take longer to compile than the sweep takes to run.
+/// Returns the algorithm's table of functions, with stubs for those that shrink, replay and draw a violation. These tests never call
+/// them, and they would take longer to compile than the sweep takes to run.
 pub const fn without_reports<A: Simulated>() -> Subject {
     Subject {
         shrink_moves: |_| unreachable!(),
@@ -30,39 +32,44 @@ pub const fn without_reports<A: Simulated>() -> Subject {
 }
 
 /// Sweeps the first seeds under these faults and settings, and goes on after a violation.
-pub fn run_sweep<A: Simulated>(seeds: u64, faults: &[Fault], set: &[(&str, &str)]) -> Tally {
-    run_sweep_with_coverage::<A>(seeds, faults, set).0
+pub fn run_sweep<A: Simulated>(seeds: u64, faults: &[Fault], settings: &[(&str, &str)]) -> Tally {
+    run_sweep_with_coverage::<A>(seeds, faults, settings).0
 }
 
 /// Sweeps as [`run_sweep`] does, and also returns in how many seeds each property was checked.
 pub fn run_sweep_with_coverage<A: Simulated>(
     seeds: u64,
     faults: &[Fault],
-    set: &[(&str, &str)],
+    settings: &[(&str, &str)],
 ) -> (Tally, Coverage) {
     let subject = const { without_reports::<A>() };
-    let set = set.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
+    let settings = settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let options = Options {
         faults: faults.to_vec(),
-        overrides: Overrides { scenario: None, set },
+        overrides: Overrides { scenario: None, set: settings },
         keep_going: true,
         ..Options::new(&subject, Seeds { from: 0, to: seeds })
     };
-    let (swept, coverage) = sweep_with_coverage(&subject, &options, &AtomicBool::new(false), &mut ());
+    let interrupted = AtomicBool::new(false);
+    let mut no_progress = ();
+    let (swept, coverage) = sweep_with_coverage(&subject, &options, &interrupted, &mut no_progress);
+    // A sweep refuses a seed whose configuration is invalid.
     assert!(swept.refused.is_none(), "{}: {:?}", A::NAME, swept.refused);
     (swept.tally, coverage)
 }
 
 /// Checks that a short sweep finds no violation.
 pub fn sweep_holds<A: Simulated>() {
-    sweep_without_violation::<A>(seeds().unwrap_or(6), 2);
+    let lost_disk_seeds = 2;
+    sweep_without_violation::<A>(seeds().unwrap_or(6), lost_disk_seeds);
 }
 
 /// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and checks each property in
 /// some seed. It belongs in a slow test.
 pub fn sweep_reaches_every_goal<A: Simulated>() {
     let name = A::NAME;
-    let (goals, coverage) = sweep_without_violation::<A>(seeds().unwrap_or(60), 20);
+    let lost_disk_seeds = 20;
+    let (goals, coverage) = sweep_without_violation::<A>(seeds().unwrap_or(60), lost_disk_seeds);
     assert_eq!(goals.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {goals:?}");
     for checked in coverage.iter() {
         assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
@@ -76,7 +83,7 @@ fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (G
     let (tally, coverage) = run_sweep_with_coverage::<A>(seeds, A::FAULTS, &[]);
     let mut tallies = vec![tally];
     if A::FAULTS.contains(&Fault::Wipe) {
-        // So few seeds hardly ever draw a cluster that can tolerate a lost disk, and then lose one.
+        // The few seeds above rarely lose a disk, because that needs a cluster that can tolerate the loss.
         tallies.push(run_sweep::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
     }
     let mut goals = Goals::default();

@@ -1,4 +1,4 @@
-//! The numbers that an algorithm adds to `synod measure`.
+//! Lets an algorithm add its own metrics, such as hops per lookup, as columns to the table of `synod measure`.
 use std::time::Duration;
 
 use synod_protocol::{Node, Observer, Time};
@@ -20,7 +20,10 @@ impl Readings {
     /// Adds `amount` to the numerator of a column, and `per` to its denominator: hops per lookup, or messages per node.
     pub fn ratio(&mut self, name: &'static str, amount: f64, per: f64) {
         match self.columns.iter_mut().find(|(known, ..)| *known == name) {
-            Some((_, amounts, pers)) => (*amounts, *pers) = (*amounts + amount, *pers + per),
+            Some((_, numerator, denominator)) => {
+                *numerator += amount;
+                *denominator += per;
+            }
             None => self.columns.push((name, amount, per)),
         }
     }
@@ -47,7 +50,7 @@ impl Readings {
 
     /// Returns the average of a column; `None` if it has no samples.
     pub fn mean(&self, name: &str) -> Option<f64> {
-        let (_, amount, per) = self.columns.iter().find(|(known, ..)| *known == name)?;
-        (*per > 0.0).then(|| amount / per)
+        let (_, numerator, denominator) = self.columns.iter().find(|(known, ..)| *known == name)?;
+        (*denominator > 0.0).then(|| numerator / denominator)
     }
 }

@@ -33,13 +33,14 @@ pub(crate) struct ReservedFields {
 }
 
 impl ReservedFields {
+    /// Reads the fields from a body in JSON. A missing field is null, and so are all fields of an invalid body.
     pub(crate) fn of(body: &str) -> ReservedFields {
         serde_json::from_str(body).unwrap_or_default()
     }
 }
 
 impl Message {
-    /// The error completes the sentence "n1 printed a line that …".
+    /// Parses a line that a node has printed. The error completes the sentence "n1 printed a line that …".
     pub(crate) fn read(line: &str) -> Result<Message, String> {
         let line = line.trim_start_matches(['\u{feff}', ' ']);
         match serde_json::from_str::<Envelope<'_>>(line) {
@@ -61,11 +62,12 @@ impl Message {
         let fields: BTreeMap<Cow<'_, str>, &RawValue> = serde_json::from_str(line).unwrap_or_default();
         fields.iter().all(|(name, value)| match &**name {
             "id" => value.get().parse::<i64>().is_ok(),
-            // A stepped node may send its input's envelope back, which has no such key under Maelstrom.
+            // In the stepped mode, Synod adds the key `synod` to each input. A node may reuse that envelope for its reply.
             name => ["src", "dest", "body", "synod"].contains(&name),
         })
     }
 
+    /// Formats the message as a line for a node's stdin, with this `id` in its envelope.
     pub(crate) fn line(&self, id: u64) -> String {
         let Message { src, dest, body } = self;
         format!(r#"{{"id":{id},"src":"{src}","dest":"{dest}","body":{body}}}"#)

@@ -1,4 +1,4 @@
-//! The streams from the other nodes: who may open one, and which envelopes count.
+//! The gRPC server for the other nodes: authenticates each peer, and passes the messages of its stream to the event loop.
 //!
 //! A peer identifies itself in metadata: `Hello` has its id, cluster and incarnation, and `Origin` the members that its cluster began
 //! with. A *probe* is a stream that only asks whether it would be accepted. Each envelope carries one message. Apart from the stream, a
@@ -34,10 +34,11 @@ use crate::{
     tls, warn,
 };
 
-/// These are keys of gRPC metadata. A peer sets `SENDS_REPORTS` to announce that it will report its `Standing`.
+// These are the keys of the gRPC metadata in which a peer describes itself.
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const ADDRESS: &str = "synod-address";
+/// A peer sets this key to announce that it will report its `Standing`.
 pub(super) const SENDS_REPORTS: &str = "synod-reports";
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 /// A peer that does not set this key must be sent the compact encoding, without the names of fields and variants.
@@ -56,12 +57,12 @@ pub(super) struct InboundMessage {
 pub(super) struct Stream {
     pub(super) hello: Hello,
     /// The response stream, which carries only the error that ends the call.
-    end: mpsc::Sender<Result<Nothing, Status>>,
+    error_sender: mpsc::Sender<Result<Nothing, Status>>,
 }
 
 impl Stream {
     pub(super) fn refuse(&self, why: Status) {
-        let _ = self.end.try_send(Err(why));
+        let _ = self.error_sender.try_send(Err(why));
     }
 }
 
@@ -102,9 +103,10 @@ impl Service {
         }
         let origin: Option<Origin> = metadata(request, ORIGIN);
         // A node with an empty folder sends a probe without an algorithm, to learn how often its disk was replaced.
-        let asks_for_disk = hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
+        let asks_for_replacement_count =
+            hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
         if (&hello.cluster, hello.to) != (&config.name, id.0)
-            || hello.algorithm != *algorithm && !asks_for_disk
+            || hello.algorithm != *algorithm && !asks_for_replacement_count
         {
             let expected =
                 printable(&format!("n{} of the {} cluster {}", hello.to, hello.algorithm, hello.cluster));
@@ -114,18 +116,19 @@ impl Service {
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
         // A peer may announce its address only if the members are replicated, that is, kept in the algorithm's log.
-        let announced =
+        let announced_address =
             address.filter(|it| members.changes_are_in_log() && self.info.check_address(from, it).is_ok());
-        if from == *id || announced.is_none() && live_config.get().config.member(from).is_none() {
+        if from == *id || announced_address.is_none() && live_config.get().config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is not a peer of {id} in its config")));
         }
+        // The profile describes the peer's data folder. The peer table compares the handshake with what it last saw of that peer.
         let profile = DiskProfile::read(request.metadata());
         let handshake =
             PeerHandshake { hello, origin, profile, reported_records, reads_addresses: address.is_some() };
         self.check_address_of_new_disk(&handshake).await?;
         let admitted = self.peer_table.admit(&handshake, self.takes_replaced_disks).await;
         admitted.map_err(|refusal| self.peer_table.with_profile(from.0, refusal))?;
-        if let Some(address) = announced.filter(|_| !handshake.is_probe()) {
+        if let Some(address) = announced_address.filter(|_| !handshake.is_probe()) {
             live_config.edit_addresses(|addresses| addresses.announce(from, address, Instant::now()));
             self.links.update().map_err(|error| Status::internal(error.to_string()))?;
         }
@@ -137,8 +140,8 @@ impl Service {
     async fn check_address_of_new_disk(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let NodeInfo { id, members, live_config, greeting, .. } = &*self.info;
         // The profile identifies the peer's data folder. A peer of an earlier release sends none, so probing it would prove nothing.
-        let can_be_asked = handshake.profile.is_some() && !handshake.is_probe();
-        if members.changes_are_in_log() || !can_be_asked || !self.peer_table.is_new_disk(&handshake.hello) {
+        let can_be_probed = handshake.profile.is_some() && !handshake.is_probe();
+        if members.changes_are_in_log() || !can_be_probed || !self.peer_table.is_new_disk(&handshake.hello) {
             return Ok(());
         }
         let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
@@ -194,10 +197,10 @@ impl Peer for Service {
         let (request, envelopes) = split(request);
         let remote =
             request.extensions().get::<Remote>().map(|remote| remote.ip.to_string()).unwrap_or_default();
-        let refused =
+        let log_refusal =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
         let reported_records = 0;
-        let handshake = self.admit(&request, reported_records).await.inspect_err(refused)?;
+        let handshake = self.admit(&request, reported_records).await.inspect_err(log_refusal)?;
         let (hello, is_probe) = (handshake.hello.clone(), handshake.is_probe());
         // A leader asks by a probe whether it can rely on this node.
         if is_probe && self.info.is_disk_slow.load(Relaxed) {
@@ -221,19 +224,20 @@ impl Peer for Service {
             remote.slot.claim_for_peer();
         }
         let span = debug_span!("inbound", peer = %NodeId(hello.from), address = remote);
-        let (end, ending) = mpsc::channel(1);
-        let stream = Arc::new(Stream { hello, end });
+        let (error_sender, error_receiver) = mpsc::channel(1);
+        let stream = Arc::new(Stream { hello, error_sender });
         let to_node = self.to_node.clone();
         tokio::spawn(async move {
             tokio::select! {
                 Err(why) = read_envelopes(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
-                () = stream.end.closed() => {}
+                () = stream.error_sender.closed() => {}
             }
         });
-        Ok(self.response_with_profile(&handshake, ReceiverStream::new(ending)))
+        Ok(self.response_with_profile(&handshake, ReceiverStream::new(error_receiver)))
     }
 }
 
+/// Forwards the messages of a stream to the event loop. Always ends with an error, which is the status that closes the call.
 async fn read_envelopes(
     mut envelopes: Streaming<Envelope>,
     stream: &Arc<Stream>,
@@ -251,9 +255,9 @@ async fn read_envelopes(
             return Err(Status::permission_denied(why));
         }
         let Ok(permit) = byte_budget.clone().acquire_many_owned(payload.len() as u32).await else { break };
-        let life = incarnation(hello.disk, hello.boots);
+        let sender_incarnation = incarnation(hello.disk, hello.boots);
         let context = Context::from_envelope(&traceparent);
-        let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };
+        let parcel = Parcel { life: sender_incarnation, sequence, kind: kind.into(), context, payload };
         if to_node.send(InboundMessage { stream: stream.clone(), parcel, permit }).await.is_err() {
             break;
         }

@@ -1,4 +1,7 @@
-//! Validates a configuration.
+//! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and faults.
+//!
+//! An error names the invalid setting in its field `knob`. The newer settings are stored in `Config` as text, so the checks take their
+//! decoded form, `ExtraSettings`, beside it.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -24,11 +27,12 @@ impl Config {
             return Err(ConfigError::TooLong { knob });
         }
         if let Some(rate) = &extra.rate {
-            rate.check(self.safety)?;
+            let fault_phase_limit = self.safety;
+            rate.check(fault_phase_limit)?;
         }
         self.check_extra_syntax()?;
         extra.scripted_calls.iter().try_for_each(|call| self.check_scripted_call(call))?;
-        self.check_mixed_nodes(extra)?;
+        self.check_reconfigured_nodes(extra)?;
         self.check_probabilities()?;
         self.check_time_advances()?;
         self.check_faults(extra)
@@ -42,6 +46,7 @@ impl Config {
             _ => Ok(()),
         };
         check_range("nodes", self.nodes, 1_000)?;
+        // This validates the settings for Byzantine nodes.
         self.check_liars()?;
         if self.liveness.operations > 0 || self.clients > 0 {
             check_range("clients", self.clients, 1_000_000)?;
@@ -65,6 +70,7 @@ impl Config {
         Ok(())
     }
 
+    /// Checks that a scripted call goes to an existing node, and is made before the faults end.
     fn check_scripted_call(&self, call: &ScriptedCall) -> Result<(), ConfigError> {
         let Config { nodes, safety, .. } = *self;
         let why = if call.via.0 > nodes {
@@ -77,7 +83,8 @@ impl Config {
         Err(ConfigError::other(format!("the call \"{}\" {why}", call.request)))
     }
 
-    fn check_mixed_nodes(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
+    /// Checks that each node exists that is to boot with new settings, as in a rolling restart.
+    fn check_reconfigured_nodes(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
         let nodes = self.nodes;
         // Like other errors, this one names the first setting in alphabetical order.
         match extra.mixed.boots.keys().filter(|node| node.0 > nodes).map(NodeId::to_string).min() {
@@ -121,6 +128,7 @@ impl Config {
         Ok(())
     }
 
+    /// Checks the faults, and what the algorithm tolerates: how many nodes are `needed` to serve, and which are `spared` from failing.
     fn check_faults(&self, extra: &ExtraSettings) -> Result<(), ConfigError> {
         if let Some(needed) = self.tolerance.needed.filter(|needed| !(1..=self.nodes).contains(needed)) {
             return Err(ConfigError::Needed { needed, nodes: self.nodes });
@@ -134,7 +142,8 @@ impl Config {
         if self.deviations.iter().flatten().any(|deviation| deviation.mentions_node(NodeId(0))) {
             return Err(ConfigError::NodeZero);
         }
-        if self.uses_fault(Fault::Wipe) && !self.process.may_wipe {
+        let rejoins_after_disk_loss = self.process.may_wipe;
+        if self.uses_fault(Fault::Wipe) && !rejoins_after_disk_loss {
             return Err(ConfigError::NobodyJoins);
         }
         // `strikes` has the schedules of random faults, and `striking` lists the faults that may have one.
@@ -144,7 +153,8 @@ impl Config {
             }
         }
         for Strikes { pause, lasts } in extra.schedules.values() {
-            if pause.start + lasts.start < Duration::from_micros(1) {
+            let shortest_fault_cycle = pause.start + lasts.start;
+            if shortest_fault_cycle < Duration::from_micros(1) {
                 return Err(ConfigError::TooShort { knob: "nemesis.strikes" });
             }
         }
@@ -177,8 +187,8 @@ impl Config {
         longest.extend(
             network.priorities.iter().map(|priorities| ("network.priorities", upper_bound(&priorities.slot))),
         );
-        let strikes = extra.schedules.values().flat_map(|strikes| [&strikes.pause, &strikes.lasts]);
-        longest.extend(strikes.map(|range| ("nemesis.strikes", upper_bound(range))));
+        let fault_times = extra.schedules.values().flat_map(|schedule| [&schedule.pause, &schedule.lasts]);
+        longest.extend(fault_times.map(|range| ("nemesis.strikes", upper_bound(range))));
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
             longest.extend(
                 rule.pick.iter().map(|action| ("the length of a rule's fault", upper_bound(&action.lasts))),

@@ -1,4 +1,12 @@
-//! Reads scenarios from TOML. Errors name the line and say what would be right.
+//! Reads a `Scenario`, a script for fault injection, from TOML. Errors name the line and say what would be right.
+//!
+//! ```text
+//! [[rule]]                                                  a `Rule`
+//! every = "2s..4s"                                          its trigger, a `When`
+//! pick = [{ do = "crash", who = "n4", lasts = "500ms" }]    the `Action`s among which it picks
+//! ```
+//!
+//! The tables `[config]`, `[require]` and `[[call]]` all become settings, each a pair of a name and a text.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -73,33 +81,38 @@ impl Reader<'_> {
         let faults = self.optional(table, "faults", |reader, value| reader.list_of(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
         let rules = self.optional(table, "rule", |reader, value| reader.list_of(value, Reader::rule))?;
-        let mut knobs = Vec::new();
+        let mut settings = Vec::new();
         self.optional(table, "config", |reader, value| {
-            reader.knobs(&reader.table_of(value)?, "", &mut knobs)
+            reader.collect_settings(&reader.table_of(value)?, "", &mut settings)
         })?;
         self.optional(table, "require", |reader, value| {
-            reader.knobs(&reader.table_of(value)?, "require.", &mut knobs)
+            reader.collect_settings(&reader.table_of(value)?, "require.", &mut settings)
         })?;
         let calls = self.optional(table, "call", |reader, value| reader.list_of(value, Reader::call))?;
-        knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
+        settings
+            .extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let faults = faults.unwrap_or_default();
         let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
         // `Who` cannot express a follower, a list of nodes or a link. Such a `Target` is stored among the settings, as the calls are.
         for (targets, rule) in targets.iter().zip(1..) {
             for (target, action) in targets.iter().zip(1..) {
-                knobs.extend(target.as_ref().map(|it| (names::target(rule, action), it.to_string())));
+                settings.extend(target.as_ref().map(|it| (names::target(rule, action), it.to_string())));
             }
         }
-        Ok(Scenario { name, faults, knobs, rules, heal_at })
+        Ok(Scenario { name, faults, knobs: settings, rules, heal_at })
     }
 
     /// Reads all settings of a table and of the tables within it.
-    fn knobs(&self, table: &Table<'_>, prefix: &str, knobs: &mut Vec<Override>) -> Parsed<()> {
+    fn collect_settings(&self, table: &Table<'_>, prefix: &str, settings: &mut Vec<Override>) -> Parsed<()> {
         for (name, value) in table.fields {
             let full_name = format!("{prefix}{}", name.get_ref());
             if let DeValue::Table(fields) = value.get_ref() {
                 // An error that concerns the whole table is reported at its name.
-                self.knobs(&Table { at: name.span(), fields }, &format!("{full_name}."), knobs)?;
+                self.collect_settings(
+                    &Table { at: name.span(), fields },
+                    &format!("{full_name}."),
+                    settings,
+                )?;
                 continue;
             }
             let text = match value.get_ref() {
@@ -109,15 +122,17 @@ impl Reader<'_> {
                 DeValue::Boolean(flag) => flag.to_string(),
                 _ => return Err(self.expected("a setting", value)),
             };
+            // Applying a setting to a scratch `Config` validates it. The simulator does not know the nodes' own settings.
             let is_node_setting = full_name.starts_with(super::NODE_PREFIX);
-            let set = if is_node_setting { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
-            set.map_err(|error| match error {
+            let validation =
+                if is_node_setting { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
+            validation.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())
                 }
                 KnobError::Value { .. } => self.error(value.span(), error.to_string()),
             })?;
-            knobs.push((full_name, text));
+            settings.push((full_name, text));
         }
         Ok(())
     }
@@ -150,9 +165,9 @@ impl Reader<'_> {
             let what = "\"it\" is the node for which a predicate holds; this rule has no \"when\"";
             return Err(self.error(table.at, what.into()));
         }
-        let is_short =
+        let is_pause_too_short =
             matches!(&when, When::Every(pause) | When::Holds { pause, .. } if pause.start < MICROSECOND);
-        if is_short || pick.is_empty() {
+        if is_pause_too_short || pick.is_empty() {
             let what = "a rule needs a pause of at least a microsecond, and at least one action";
             return Err(self.error(table.at, what.into()));
         }
@@ -177,7 +192,7 @@ impl Reader<'_> {
     fn action(&self, value: Value<'_>) -> Parsed<(Action, Option<Target>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind", "link"])?;
-        let does = self.required(&table, "do", Reader::injectable_fault)?;
+        let fault = self.required(&table, "do", Reader::injectable_fault)?;
         let who = self.optional(&table, "who", Reader::who_or_target)?;
         let (who, target) = match (who, self.optional(&table, "link", Reader::link)?) {
             (None, link) => (Who::Any, link),
@@ -186,20 +201,20 @@ impl Reader<'_> {
         };
         let lasts = self.required(&table, "lasts", Reader::duration_range)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
-        let kind = self.optional(&table, "kind", Reader::kind)?;
+        let kind = self.optional(&table, "kind", Reader::message_kind)?;
         for (is_given, field, faults_with_field) in [
             (shape.is_some(), "shape", &[Fault::Partition, Fault::Flapping][..]),
             (kind.is_some(), "kind", &[Fault::Filter]),
         ] {
-            if is_given && !faults_with_field.contains(&does) {
+            if is_given && !faults_with_field.contains(&fault) {
                 let faults_with_field = faults_with_field.iter().map(|fault| fault.name());
                 return Err(self.error(
                     table.at,
-                    format!("{does} has no {field}; that applies to {}", comma_separated(faults_with_field)),
+                    format!("{fault} has no {field}; that applies to {}", comma_separated(faults_with_field)),
                 ));
             }
         }
-        let action = Action { does, who, lasts, shape, kind };
+        let action = Action { does: fault, who, lasts, shape, kind };
         match target.as_ref().and_then(|target| target.conflict(&action)) {
             Some(why) => Err(self.error(table.at, why.into())),
             None => Ok((action, target)),
@@ -216,17 +231,17 @@ impl Reader<'_> {
     }
 
     fn fault(&self, value: Value<'_>) -> Parsed<Fault> {
-        self.refuse_newer_kind(value)?;
+        self.reject_setting_only_fault(value)?;
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
     fn injectable_fault(&self, value: Value<'_>) -> Parsed<Fault> {
-        self.refuse_newer_kind(value)?;
+        self.reject_setting_only_fault(value)?;
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
     }
 
-    /// A scenario stores its faults as [`Fault`]s, so a kind without such a variant needs its setting.
-    fn refuse_newer_kind(&self, value: Value<'_>) -> Parsed<()> {
+    /// Rejects a kind of fault that has no variant in [`Fault`], and names the setting that enables it instead.
+    fn reject_setting_only_fault(&self, value: Value<'_>) -> Parsed<()> {
         let name = self.text_of(value)?;
         let Some((setting, schedule)) =
             kinds_without_variant().find(|kind| kind.name() == name).and_then(Config::fault_setting)
@@ -248,7 +263,7 @@ impl Reader<'_> {
         self.one_of(value, "predicate", known)
     }
 
-    fn kind(&self, value: Value<'_>) -> Parsed<String> {
+    fn message_kind(&self, value: Value<'_>) -> Parsed<String> {
         if self.vocabulary.kinds.is_empty() {
             return self.string(value);
         }
@@ -263,6 +278,7 @@ impl Reader<'_> {
         link.ok_or_else(|| self.error(value.span(), what.into()))
     }
 
+    /// Parses the field `who`. A list of nodes or `"follower"` gives a `Target`, and the `Who` is then only a placeholder.
     fn who_or_target(&self, value: Value<'_>) -> Parsed<(Who, Option<Target>)> {
         let names = match value.get_ref() {
             DeValue::Array(_) => self.list_of(value, Reader::string)?,

@@ -1,4 +1,7 @@
-//! Decides whether a list of actions fails, and whether two violations are the same. The shrinker asks that about each candidate.
+//! The `Judge` tells the shrinker whether a shortened list of actions (deliveries, timeouts, crashes) still violates a property.
+//!
+//! `play` replays one list. It builds a cluster without real times (`Judge::world`), and checks the invariants after each step (`watch`).
+//! If they hold, `end` checks the clients' history (`verdict`), and then how the cluster behaves from there on (`afterwards`).
 use std::cell::RefCell;
 
 use synod_protocol::{
@@ -23,7 +26,7 @@ pub trait Judge<N: Node> {
         false
     }
 
-    /// Returns the timers of nodes that count ticks, and flush their inputs a little later.
+    /// Returns the timers `[tick, flush]`, if the nodes count periodic ticks and hand over their queued outputs at a later flush.
     #[doc(hidden)]
     fn tick_and_flush(&self) -> Option<[N::Timer; 2]> {
         None
@@ -85,7 +88,7 @@ pub struct Counterexample<N: Node> {
     pub violation: Violation,
 }
 
-/// Executes a list, which another observer watches. Returns the violation, if there is one.
+/// Replays the actions in a cluster of `nodes` nodes, and also shows each step to `observer`. Returns any violation, and the observer.
 pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
     judge: &J,
     nodes: u32,
@@ -105,35 +108,36 @@ pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
     (violation, observers.into_inner().0)
 }
 
-/// Adds the action at which an assertion failed. The list lacks it, because no step is emitted for it. Returns `None` if the violation is
-/// no assertion, or no action ends in it.
+/// Finds and appends the action in which a node panicked. A step that panics is not recorded, so `actions` ends just before it.
+/// Returns `None` if the failure is not a panic, or if none of the tried actions reproduces it.
 pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     judge: &J,
     nodes: u32,
     actions: &[Action<N>],
-    wanted: &Failure,
+    original_failure: &Failure,
 ) -> Option<Vec<Action<N>>> {
-    let ViolationKind::Panic(NodePanic { node, activity: Some(activity), .. }) = wanted.kind() else {
+    let ViolationKind::Panic(NodePanic { node, activity: Some(activity), .. }) = original_failure.kind()
+    else {
         return None;
     };
-    let watch = RefCell::new(judge.watch());
-    let mut cluster = judge.world(nodes, &watch, RandomChoices::of(actions));
+    let invariants = RefCell::new(judge.watch());
+    let mut cluster = judge.world(nodes, &invariants, RandomChoices::of(actions));
     actions.iter().for_each(|action| {
         cluster.act(action);
     });
     // `enabled_at` lists each enabled action with a description of its input. Try first those that the panic's message names. The others
     // may still fit, because a request's description has a client id, which can differ in this replay.
-    let (likely, others): (Vec<_>, Vec<_>) =
+    let (named_in_panic, others): (Vec<_>, Vec<_>) =
         cluster.enabled_at(node).into_iter().partition(|(_, input)| activity.contains(input));
-    likely.into_iter().chain(others).take(MAX_LAST_ACTIONS).find_map(|(action, _)| {
+    named_in_panic.into_iter().chain(others).take(MAX_PANIC_CANDIDATES).find_map(|(action, _)| {
         let actions: Vec<_> = actions.iter().cloned().chain([action]).collect();
         let (violation, ()) = play(judge, nodes, &actions, ());
-        wanted.is_same(&violation?.into()).then_some(actions)
+        original_failure.is_same(&violation?.into()).then_some(actions)
     })
 }
 
-/// How many actions are tried as the last one.
-const MAX_LAST_ACTIONS: usize = 64;
+/// `with_last_action` tries at most this many actions to reproduce a panic.
+const MAX_PANIC_CANDIDATES: usize = 64;
 
 /// Returns whether both violate the same property. Assertions must be at the same place in the source.
 pub fn is_same(one: &Violation, other: &Violation) -> bool {

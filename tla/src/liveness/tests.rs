@@ -12,6 +12,10 @@ use super::*;
 
 const SEEDS: u64 = 800;
 
+/// A random model has nine truth tables: three state predicates, then three actions, and then the states that enable each action.
+const FIRST_ACTION_TABLE: usize = 3;
+const FIRST_ENABLED_TABLE: usize = 6;
+
 #[test]
 fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
     // The graph is 0 <-> 1 <-> 2, and the action leads from 0 to the dead end 3.
@@ -19,8 +23,8 @@ fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
     // Table 0 holds in state 0, table 1 in state 1, and table 2 on edge 2, which is the step of the action.
     let tables: Vec<Vec<_>> = (0..3).map(|i| (0..9).map(|at| at == i).collect()).collect();
     let fairness = [Fairness { is_weak: false, enabled: 0, taken: 2 }];
-    let settles = not(And(vec![infinitely_often(State(1)), infinitely_often(not(State(1)))]));
-    let found = counterexample(&graph, &tables, &fairness, &settles, &mut MaxBytes(usize::MAX));
+    let stops_alternating = not(And(vec![infinitely_often(State(1)), infinitely_often(not(State(1)))]));
+    let found = counterexample(&graph, &tables, &fairness, &stops_alternating, &mut MaxBytes(usize::MAX));
     assert_eq!(found, Ok(Some(Lasso { states: vec![0, 1, 2], repeats_from: 1 })));
 }
 
@@ -52,9 +56,10 @@ fn random_models_agree_with_the_oracle() {
 
 #[test]
 fn wide_formulas_need_no_large_tableau() {
-    let strong = (0..30).map(|i| Or(vec![not(infinitely_often(State(i))), infinitely_often(State(i + 1))]));
+    let strong_fairness =
+        (0..30).map(|i| Or(vec![not(infinitely_often(State(i))), infinitely_often(State(i + 1))]));
     let leads_to = (0..30).map(|i| Or(vec![not(State(i)), eventually(State(i + 1))]));
-    let property = Or(vec![not(And(strong.collect())), always(And(leads_to.collect()))]);
+    let property = Or(vec![not(And(strong_fairness.collect())), always(And(leads_to.collect()))]);
     assert_eq!(ring(40, property).check(), Ok(None));
 }
 
@@ -88,13 +93,15 @@ struct Model {
     max_bytes: usize,
 }
 
-/// Builds a ring that fairness keeps turning. `State(i)` holds in state `i`, for `i` below 32.
+/// Builds a cycle of `len` states, in which weak fairness forbids stopping. `State(i)` holds in state `i`, for `i` below 32.
 fn ring(len: usize, property: Formula) -> Model {
     let targets = (0..len).flat_map(|s| [s as u32, ((s + 1) % len) as u32]).collect();
     let graph = Graph { initial: 1, starts: (0..=len).map(|s| 2 * s).collect(), targets };
     let mut tables: Vec<Vec<_>> = (0..32).map(|i| (0..len).map(|s| s == i).collect()).collect();
+    // The fair action is enabled in every state. Of the two edges of a state, the first stutters, and the second takes the action.
+    let (enabled, taken) = (tables.len(), tables.len() + 1);
     tables.extend([vec![true; len], [false, true].repeat(len)]);
-    let fairness = vec![Fairness { is_weak: true, enabled: 32, taken: 33 }];
+    let fairness = vec![Fairness { is_weak: true, enabled, taken }];
     Model { graph, tables, fairness, property, max_bytes: 1000 * len }
 }
 
@@ -133,12 +140,13 @@ impl Model {
         let Some(edges) = edges else { return false };
         let is_fair = self.fairness.iter().all(|fairness| {
             let mut enabled = states[*repeats_from..].iter().map(|&s| self.tables[fairness.enabled][s]);
-            let is_due = if fairness.is_weak { enabled.all(|is| is) } else { enabled.any(|is| is) };
-            !is_due || edges[*repeats_from..].iter().any(|&edge| self.tables[fairness.taken][edge])
+            let must_be_taken = if fairness.is_weak { enabled.all(|is| is) } else { enabled.any(|is| is) };
+            !must_be_taken || edges[*repeats_from..].iter().any(|&edge| self.tables[fairness.taken][edge])
         });
         is_fair && !self.holds(&self.property, lasso, &edges, 0)
     }
 
+    /// Evaluates a formula at position `at` of the lasso, whose steps are `edges`.
     fn holds(&self, formula: &Formula, lasso: &Lasso, edges: &[usize], at: usize) -> bool {
         let holds = |formula, at| self.holds(formula, lasso, edges, at);
         let mut future = at.min(lasso.repeats_from)..edges.len();
@@ -163,7 +171,6 @@ impl ModelGenerator {
         (self.0 >> 33) as usize % bound
     }
 
-    /// Tables 0 to 2 are state predicates, 3 to 5 are actions, and 6 to 8 say where the actions are enabled.
     fn model(&mut self) -> Model {
         let len = 2 + self.below(4);
         let mut graph = Graph { initial: 1 + self.below(2), starts: vec![0], targets: Vec::new() };
@@ -174,14 +181,18 @@ impl ModelGenerator {
             for i in 0..3 {
                 let taken: Vec<_> = targets.iter().map(|&to| to != from && self.below(3) > 0).collect();
                 tables[i].push(self.below(2) == 0);
-                tables[6 + i].push(taken.contains(&true));
-                tables[3 + i].extend(taken);
+                tables[FIRST_ENABLED_TABLE + i].push(taken.contains(&true));
+                tables[FIRST_ACTION_TABLE + i].extend(taken);
             }
             graph.targets.extend(targets.iter().map(|&to| to as u32));
             graph.starts.push(graph.targets.len());
         }
         let fairness = (0..self.below(4))
-            .map(|i| Fairness { is_weak: self.below(2) == 0, enabled: 6 + i, taken: 3 + i })
+            .map(|i| Fairness {
+                is_weak: self.below(2) == 0,
+                enabled: FIRST_ENABLED_TABLE + i,
+                taken: FIRST_ACTION_TABLE + i,
+            })
             .collect();
         Model { graph, tables, fairness, property: self.formula(4), max_bytes: usize::MAX }
     }
@@ -190,7 +201,7 @@ impl ModelGenerator {
         match self.below(if depth == 0 { 3 } else { 18 }) {
             0 => State(self.below(3)),
             1 => not(State(self.below(3))),
-            2 if self.below(2) == 0 => infinitely_often(Step(3 + self.below(3))),
+            2 if self.below(2) == 0 => infinitely_often(Step(FIRST_ACTION_TABLE + self.below(3))),
             2 => not(infinitely_often(State(self.below(3)))),
             3..6 => not(self.formula(depth - 1)),
             6..9 => always(self.formula(depth - 1)),

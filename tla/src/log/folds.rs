@@ -5,9 +5,10 @@
 //! ```
 //!
 //! The order has no effect if one commutative and associative operation combines the terms, and no term depends on the elements that are
-//! left. The result so far may be a parameter. Trying all orders instead would take exponential time.
+//! left. The fold may also pass its result along in an accumulator, as in `Sum(S \ {x}, total + f[x])`.
 //!
-//! Log validation doubts a rejection after a `CHOOSE` with several candidates. The ones found here cause no such doubt.
+//! If a program's log does not fit the spec after a `CHOOSE` with several candidates, the program may just have chosen another one. That
+//! cannot be the cause in these folds. They are recognised by their syntax, because trying all orders would take exponential time.
 use std::{collections::BTreeSet, iter, sync::Arc};
 
 use crate::{
@@ -18,19 +19,20 @@ use crate::{
 /// Returns the name that each such `CHOOSE` binds.
 pub(super) fn order_only_choices(spec: &Spec) -> BTreeSet<Name> {
     let all = spec.init.iter().chain(&spec.next).flat_map(|it| descendants(it, None));
-    all.filter_map(|it| if let Expr::Recursive(operator, _) = it { choice_of(operator) } else { None })
+    all.filter_map(|it| if let Expr::Recursive(operator, _) = it { fold_choice_name(operator) } else { None })
         .collect()
 }
 
 /// Returns the name that the operator's `CHOOSE` binds, if the operator is such a fold.
-fn choice_of(operator: &Operator) -> Option<Name> {
+fn fold_choice_name(operator: &Operator) -> Option<Name> {
     let body = match unwrapped(&operator.body) {
         // A recursive function first tests that the key is in its domain.
         Expr::If(_, body, _) if operator.is_function => unwrapped(body),
         body => body,
     };
+    // The body must test whether a parameter is empty, by comparing it with `{}` or its cardinality with 0.
     let Expr::If(condition, then, otherwise) = body else { return None };
-    let (set, empty, step) = match unwrapped(condition) {
+    let (set, empty, recursive_case) = match unwrapped(condition) {
         Expr::Eq(set, empty) => (unwrapped(set), unwrapped(empty), otherwise),
         Expr::Neq(set, empty) => (unwrapped(set), unwrapped(empty), then),
         _ => return None,
@@ -41,7 +43,7 @@ fn choice_of(operator: &Operator) -> Option<Name> {
         _ => return None,
     };
     let set = operator.parameters.iter().find(|it| is_name(set, it))?;
-    let choice = descendants(step, None).into_iter().find_map(|it| match it {
+    let choice = descendants(recursive_case, None).into_iter().find_map(|it| match it {
         Expr::Choose(it)
             if is_name(&it.set, set) && *unwrapped(&it.condition) == Expr::Lit(Literal::Bool(true)) =>
         {
@@ -49,25 +51,28 @@ fn choice_of(operator: &Operator) -> Option<Name> {
         }
         _ => None,
     })?;
+    // The fold may have no accumulator, or any parameter may be one.
     let mut accumulators = iter::once(None).chain(operator.parameters.iter().map(Some));
     accumulators
-        .any(|accumulator| Fold { operator, set, choice, accumulator }.is_fold_step(step))
+        .any(|accumulator| Fold { operator, set, choice, accumulator }.is_fold_step(recursive_case))
         .then(|| choice.clone())
 }
 
 /// The roles that the names of a recursive operator would have in a fold.
 struct Fold<'a> {
     operator: &'a Operator,
+    /// The parameter with the remaining elements: `S` in the example.
     set: &'a Name,
+    /// The name that the `CHOOSE` binds: `x` in the example.
     choice: &'a Name,
     accumulator: Option<&'a Name>,
 }
 
 impl Fold<'_> {
-    fn is_fold_step(&self, step: &Expr) -> bool {
+    fn is_fold_step(&self, recursive_case: &Expr) -> bool {
         match self.accumulator {
-            Some(_) => self.is_call_on_the_rest(step),
-            None => self.combines_terms(step, &|it| self.is_call_on_the_rest(it), &mut None),
+            Some(_) => self.is_call_on_the_rest(recursive_case),
+            None => self.combines_terms(recursive_case, &|it| self.is_call_on_the_rest(it), &mut None),
         }
     }
 
@@ -88,27 +93,29 @@ impl Fold<'_> {
         *name == self.operator.name && iter::zip(&self.operator.parameters, arguments).all(fits)
     }
 
-    /// Returns whether an expression combines the result so far with any number of terms, always by the operation in `used`.
+    /// Returns whether an expression combines the result so far with any number of terms, always by the same operation.
+    /// The first operation that is found is stored in `common_operation`.
     fn combines_terms(
         &self,
         expr: &Expr,
-        is_result: &dyn Fn(&Expr) -> bool,
-        used: &mut Option<Operation>,
+        is_result_so_far: &dyn Fn(&Expr) -> bool,
+        common_operation: &mut Option<Operation>,
     ) -> bool {
         if let Some((operation, one, other)) = Operation::of(expr) {
-            let (term, rest) = if self.is_term(one) { (one, other) } else { (other, one) };
-            *used.get_or_insert(operation) == operation
-                && self.is_term(term)
-                && self.combines_terms(rest, is_result, used)
+            let (term, rest) = if self.is_order_independent(one) { (one, other) } else { (other, one) };
+            *common_operation.get_or_insert(operation) == operation
+                && self.is_order_independent(term)
+                && self.combines_terms(rest, is_result_so_far, common_operation)
         } else if let Expr::If(condition, one, other) = unwrapped(expr) {
-            self.is_term(condition) && [one, other].iter().all(|it| self.combines_terms(it, is_result, used))
+            self.is_order_independent(condition)
+                && [one, other].iter().all(|it| self.combines_terms(it, is_result_so_far, common_operation))
         } else {
-            is_result(expr)
+            is_result_so_far(expr)
         }
     }
 
-    /// Returns whether an expression has the same value for an element, whenever that is chosen.
-    fn is_term(&self, expr: &Expr) -> bool {
+    /// Returns whether an expression uses neither the remaining set, nor the accumulator, nor the recursive call.
+    fn is_order_independent(&self, expr: &Expr) -> bool {
         descendants(expr, Some(self.choice)).into_iter().all(|it| match it {
             Expr::Var(name) => name != self.set && Some(name) != self.accumulator,
             Expr::Call(name, _) => *name != self.operator.name,
@@ -152,7 +159,7 @@ impl Operation {
     }
 }
 
-/// Returns the expression within all marks that leave its value as it is.
+/// Strips the wrappers that only control how an expression is evaluated, and do not change its value.
 fn unwrapped(expr: &Expr) -> &Expr {
     match expr.unshared() {
         Expr::ValueOnly(inner) => unwrapped(inner),
@@ -170,12 +177,12 @@ fn is_choice(expr: &Expr, name: &Name) -> bool {
 
 /// Lists an expression and all its parts, except the `CHOOSE` that binds `skipped`. A shared part is listed once.
 fn descendants<'a>(root: &'a Expr, skipped: Option<&Name>) -> Vec<&'a Expr> {
-    let (mut all, mut open, mut shared) = (Vec::new(), vec![root], BTreeSet::new());
-    while let Some(expr) = open.pop() {
+    let (mut all, mut to_visit, mut shared) = (Vec::new(), vec![root], BTreeSet::new());
+    while let Some(expr) = to_visit.pop() {
         let is_repeated = matches!(expr, Expr::Shared(_, it) if !shared.insert(Arc::as_ptr(it)));
         if !is_repeated && !skipped.is_some_and(|it| is_choice(expr, it)) {
             all.push(expr);
-            open.extend(children(expr));
+            to_visit.extend(children(expr));
         }
     }
     all

@@ -1,6 +1,6 @@
-//! Spreads a range of states over threads, and returns the results in the order of the states.
+//! The thread pool of the TLA+ model checker. `Pool::map` processes a range of state indices in chunks, and returns the results in order.
 //!
-//! Each thread keeps its own `Worker`, whose values and code cannot move to another thread.
+//! Each thread keeps its own `Worker`, an evaluator of the spec, because TLA+ values and compiled formulas cannot move between threads.
 use std::{
     ops::Range,
     sync::{
@@ -18,7 +18,7 @@ use crate::translate::STACK_BYTES;
 const CHUNKS: usize = 128;
 const MIN_CHUNK: usize = 4;
 
-/// Each further thread compiles the spec again, which pays only after this much work.
+/// Each further thread compiles the spec again, which pays only after this many evaluation steps.
 const WORK_BEFORE_THREADS: u64 = 50_000;
 
 type Job<'a> = Box<dyn FnOnce(&mut Worker<'a>) + Send + 'a>;
@@ -27,53 +27,57 @@ pub(super) struct Pool<'s, 'a> {
     /// The worker of the calling thread.
     pub(super) local_worker: Worker<'a>,
     scope: &'s Scope<'s, 'a>,
-    others: Option<Vec<Sender<Job<'a>>>>,
+    /// One queue for each further thread. This is `None` until the search is large enough to start them.
+    job_queues: Option<Vec<Sender<Job<'a>>>>,
 }
 
 impl<'s, 'a> Pool<'s, 'a> {
     pub(super) fn new(scope: &'s Scope<'s, 'a>, shared: &'a SharedSearch<'a>) -> Self {
-        Pool { local_worker: Worker::new(shared), scope, others: None }
+        Pool { local_worker: Worker::new(shared), scope, job_queues: None }
     }
 
-    /// Runs `work` on each chunk of the range. The results end with the first for which `is_last` holds.
+    /// Runs `process_chunk` on each chunk of the range. The results end with the first for which `should_stop` holds.
     pub(super) fn map<T: Send + 'a>(
         &mut self,
         range: Range<usize>,
-        work: impl Fn(&mut Worker<'a>, Range<usize>) -> T + Clone + Send + 'a,
-        is_last: fn(&T) -> bool,
+        process_chunk: impl Fn(&mut Worker<'a>, Range<usize>) -> T + Clone + Send + 'a,
+        should_stop: fn(&T) -> bool,
     ) -> Vec<T> {
-        let size = range.len().div_ceil(CHUNKS).max(MIN_CHUNK);
-        let chunks = range.len().div_ceil(size);
+        let chunk_len = range.len().div_ceil(CHUNKS).max(MIN_CHUNK);
+        let chunks = range.len().div_ceil(chunk_len);
         if chunks > 1
-            && self.others.is_none()
+            && self.job_queues.is_none()
             && self.local_worker.evaluator.machine.meter.work > WORK_BEFORE_THREADS
         {
-            self.others = Some(
+            self.job_queues = Some(
                 (1..self.local_worker.shared.budget.limits.threads).map_while(|_| self.spawn()).collect(),
             );
         }
-        let next = Arc::new(AtomicUsize::new(range.start));
-        let (results, collected) = channel();
+        let next_chunk_start = Arc::new(AtomicUsize::new(range.start));
+        let (result_sender, result_receiver) = channel();
+        // Each thread runs this job, and claims chunks until none is left.
         let job = move |worker: &mut Worker<'a>| {
             let mut done = Vec::new();
-            while let Some(start) = Some(next.fetch_add(size, Relaxed)).filter(|it| *it < range.end) {
-                let result = work(worker, start..range.end.min(start + size));
-                if is_last(&result) {
-                    next.store(range.end, Relaxed);
+            while let Some(start) =
+                Some(next_chunk_start.fetch_add(chunk_len, Relaxed)).filter(|it| *it < range.end)
+            {
+                let result = process_chunk(worker, start..range.end.min(start + chunk_len));
+                if should_stop(&result) {
+                    next_chunk_start.store(range.end, Relaxed);
                 }
                 done.push((start, result));
             }
-            drop(results.send(done));
+            drop(result_sender.send(done));
         };
-        let others = self.others.as_deref().unwrap_or_default();
-        let others = &others[..others.len().min(chunks.saturating_sub(1))];
-        others.iter().for_each(|other| drop(other.send(Box::new(job.clone()))));
+        let job_queues = self.job_queues.as_deref().unwrap_or_default();
+        let job_queues = &job_queues[..job_queues.len().min(chunks.saturating_sub(1))];
+        job_queues.iter().for_each(|queue| drop(queue.send(Box::new(job.clone()))));
         job(&mut self.local_worker);
         drop(job);
-        let of_thread = |_| collected.recv().expect("no thread of the search panics");
-        let mut all: Vec<_> = (0..=others.len()).flat_map(of_thread).collect();
+        let receive_from_one_thread = |_| result_receiver.recv().expect("no thread of the search panics");
+        let mut all: Vec<_> = (0..=job_queues.len()).flat_map(receive_from_one_thread).collect();
         all.sort_unstable_by_key(|(start, _)| *start);
-        all.truncate(all.iter().take_while(|(_, result)| !is_last(result)).count() + 1);
+        all.truncate(all.iter().take_while(|(_, result)| !should_stop(result)).count() + 1);
         all.into_iter().map(|(_, result)| result).collect()
     }
 

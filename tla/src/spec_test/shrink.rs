@@ -5,7 +5,7 @@
 //! so its position is a node: the set of states that the code may be in.
 //!
 //! The code may have state that the spec lacks, so another route to the same state of the model need not fail. Therefore each candidate
-//! runs on a fresh object. There are three phases, each with a limit of steps:
+//! runs on a fresh instance of the code. There are three phases, each with a limit of steps:
 //!
 //! 1. Cut pieces out of the failing path.
 //! 2. Search breadth first, with one route to each node. Without hidden state, that finds a shortest path.
@@ -27,7 +27,7 @@ enum Routes {
     All,
 }
 
-/// A path, and the way in which the code left the spec at its end.
+/// A path, and how the code differs from the spec at its end.
 struct Failure {
     path: Vec<Move>,
     deviation: Deviation,
@@ -42,24 +42,24 @@ impl Failure {
 impl Walk<'_, '_> {
     /// Shortens and describes the path that has just failed.
     pub(super) fn mismatch(&mut self, deviation: Deviation) -> Result<Mismatch, TestError> {
-        let mut best = Failure { path: self.path.clone(), deviation };
+        let mut shortest = Failure { path: self.path.clone(), deviation };
         // An error on another path, such as the memory limit, must not hide the failure.
-        let mut is_shortest = self.test.replay.is_none() && self.shrink(&mut best).unwrap_or(false);
-        let reproduces = self.replay_edges(&best.planned_edges())?.is_some();
-        let (mut path, mut changes, mut before) = (Vec::new(), Vec::new(), Vec::new());
-        for step in best.path.iter().map(|it| self.graph.step(it.taken)) {
+        let mut is_shortest = self.test.replay.is_none() && self.shrink(&mut shortest).unwrap_or(false);
+        let reproduces = self.replay_edges(&shortest.planned_edges())?.is_some();
+        let (mut path, mut changes, mut previous_state) = (Vec::new(), Vec::new(), Vec::new());
+        for step in shortest.path.iter().map(|it| self.graph.step(it.taken)) {
             let state = step.state_text();
             let changed: Vec<_> = state
                 .iter()
-                .filter(|it| !before.contains(*it))
+                .filter(|it| !previous_state.contains(*it))
                 .map(|(name, it)| format!("{name} = {it}"))
                 .collect();
             changes.push(if changed.is_empty() { "(no change)".into() } else { changed.join(", ") });
             path.push(step.to_string());
-            before = state;
+            previous_state = state;
         }
         // `results` is the number of outcomes that the spec allows for the failing step.
-        let Deviation { differences, results, error } = best.deviation;
+        let Deviation { differences, results, error } = shortest.deviation;
         is_shortest &= reproduces;
         Ok(Mismatch {
             // The first move only creates the initial state.
@@ -71,19 +71,19 @@ impl Walk<'_, '_> {
             changes,
             results,
             // The report points to any `CHOOSE` with several candidates, because the code may have picked another one than the model.
-            open_choice: self.graph.open_choice(best.path.iter().rev().skip(1).map(|it| it.taken)),
+            open_choice: self.graph.open_choice(shortest.path.iter().rev().skip(1).map(|it| it.taken)),
         })
     }
 
-    /// Returns whether the path has proved to be a shortest one.
-    fn shrink(&mut self, best: &mut Failure) -> Result<bool, TestError> {
-        let steps = self.test.max_steps;
-        self.remove_chunks(best, steps)?;
-        self.search_shorter_paths(best, steps, Routes::OnePerNode)?;
-        self.search_shorter_paths(best, steps.min(STEPS_FOR_ALL_PATHS), Routes::All)
+    /// Runs the three phases, and returns whether the last one has proved that no shorter path fails.
+    fn shrink(&mut self, shortest: &mut Failure) -> Result<bool, TestError> {
+        let step_budget = self.test.max_steps;
+        self.remove_chunks(shortest, step_budget)?;
+        self.search_shorter_paths(shortest, step_budget, Routes::OnePerNode)?;
+        self.search_shorter_paths(shortest, step_budget.min(STEPS_FOR_ALL_PATHS), Routes::All)
     }
 
-    /// Applies the actions of these edges to a fresh object, for as long as the spec enables them.
+    /// Applies the actions of these edges to a fresh instance of the code, while the spec enables them. Returns the failure, if any.
     fn replay_edges(&mut self, planned_edges: &[usize]) -> Result<Option<Failure>, TestError> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
@@ -96,8 +96,9 @@ impl Walk<'_, '_> {
                         allowed_edges.iter().cloned().flatten().filter(|it| edges[*it].is_within_constraints);
                     within_constraints.min_by_key(|it| edges[*it].target != edges[planned_edge].target)
                 };
-                let same = allowed_edges.iter().any(|it| it.contains(&planned_edge)).then_some(planned_edge);
-                let Some(planned_edge) = same.or_else(closest_edge) else { break };
+                let edge_if_still_enabled =
+                    allowed_edges.iter().any(|it| it.contains(&planned_edge)).then_some(planned_edge);
+                let Some(planned_edge) = edge_if_still_enabled.or_else(closest_edge) else { break };
                 walk.take(planned_edge)?;
             }
             Ok(())
@@ -109,48 +110,50 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Removes ever smaller chunks of the path while it still fails, within a budget of `steps`.
-    fn remove_chunks(&mut self, best: &mut Failure, steps: usize) -> Result<(), TestError> {
-        let limit = self.coverage.steps.saturating_add(steps);
-        let mut chunk_len = best.path.len() / 2;
+    /// Removes ever smaller chunks of the path while it still fails, until the budget is spent.
+    fn remove_chunks(&mut self, shortest: &mut Failure, step_budget: usize) -> Result<(), TestError> {
+        let step_limit = self.coverage.steps.saturating_add(step_budget);
+        let mut chunk_len = shortest.path.len() / 2;
         while chunk_len > 0 {
-            let (mut start, length) = (1, best.path.len());
-            while start + chunk_len < best.path.len() && self.coverage.steps < limit {
-                let mut planned_edges = best.planned_edges();
+            let (mut start, length) = (1, shortest.path.len());
+            while start + chunk_len < shortest.path.len() && self.coverage.steps < step_limit {
+                let mut planned_edges = shortest.planned_edges();
                 planned_edges.drain(start..start + chunk_len);
                 match self.replay_edges(&planned_edges)? {
-                    Some(shorter) => *best = shorter,
+                    Some(shorter) => *shortest = shorter,
                     None => start += chunk_len.div_ceil(2),
                 }
             }
-            chunk_len = if best.path.len() < length { best.path.len() / 2 } else { chunk_len * 3 / 4 };
+            chunk_len =
+                if shortest.path.len() < length { shortest.path.len() / 2 } else { chunk_len * 3 / 4 };
         }
         Ok(())
     }
 
-    /// Tries shorter paths in the order of their length, until one fails. Returns whether the steps sufficed.
+    /// Tries shorter paths in the order of their length, until one fails. Returns `false` if the budget ran out first.
     fn search_shorter_paths(
         &mut self,
-        best: &mut Failure,
-        steps: usize,
+        shortest: &mut Failure,
+        step_budget: usize,
         routes: Routes,
     ) -> Result<bool, TestError> {
-        let limit = self.coverage.steps.saturating_add(steps);
-        let mut level = vec![(ROOT, Vec::new())];
+        let step_limit = self.coverage.steps.saturating_add(step_budget);
+        // Each entry is a node with the edges that lead to it. Every path starts at `ROOT`, before the code is instantiated.
+        let mut frontier = vec![(ROOT, Vec::new())];
         let mut seen = BTreeSet::new();
-        for _ in 1..best.path.len() {
-            for (node, route) in std::mem::take(&mut level) {
+        for _ in 1..shortest.path.len() {
+            for (node, route) in std::mem::take(&mut frontier) {
                 for planned_edge in self.candidate_edges(node)? {
-                    if self.coverage.steps >= limit {
+                    if self.coverage.steps >= step_limit {
                         return Ok(false);
                     }
                     let path: Vec<_> = route.iter().copied().chain(iter::once(planned_edge)).collect();
                     if let Some(shorter) = self.replay_edges(&path)? {
-                        *best = shorter;
+                        *shortest = shorter;
                         return Ok(true);
                     }
                     if routes == Routes::All || seen.insert(self.current_node) {
-                        level.push((self.current_node, path));
+                        frontier.push((self.current_node, path));
                     }
                 }
             }

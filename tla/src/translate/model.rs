@@ -1,7 +1,10 @@
-//! Builds the `TranslatedModel` from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check. `Lowering`
-//! turns the syntax of each formula into an expression, and infers its type.
+//! Builds the `TranslatedModel`, which the checker evaluates, from a parsed TLA+ module and its cfg.
 //!
-//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`).
+//! The translation takes the assumptions, the specification, the invariants, the constraints and the properties, in this order. `Lowering`
+//! turns the syntax tree (`Node`) of each into an `Expr`. Temporal formulas must have a shape that TLC can check.
+//!
+//! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). The `Purpose` says whether the model
+//! is for model checking, or for the validation of a recorded run.
 use std::{mem, sync::Arc};
 
 use super::{
@@ -15,12 +18,13 @@ use super::{
 };
 use crate::expr::{Expr, Name};
 
-/// Whether a translation adds run-time checks for comparisons between values of different types from its first formula on.
+/// Whether all comparisons get a run-time check of their types. Only a spec that may compare values of different types needs that.
 enum Comparisons {
     Unchecked,
     Checked,
 }
 
+/// Translates the module `root`, with a second pass if the first finds values of mixed types.
 pub(super) fn translate(
     modules: &Modules,
     root: &Module,
@@ -47,13 +51,13 @@ fn translate_once(
     purpose: Purpose<'_>,
     comparisons: Comparisons,
 ) -> Result<TranslatedModel, SpecError> {
-    let (names, scope) = SymbolTable::of(modules, &root.name)?;
-    let replacements = replacements(&names, scope, config, purpose)?;
-    let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
+    let (symbol_table, scope) = SymbolTable::of(modules, &root.name)?;
+    let replacements = replacements(&symbol_table, scope, config, purpose)?;
+    let mut lowering = Lowering::new(symbol_table, scope, replacements, purpose, &root.at);
     lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
     // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
-    let cx = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
+    let context = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = TranslatedModel::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
         purpose,
@@ -62,17 +66,17 @@ fn translate_once(
     for (node, scope) in lowering.names.assumptions.clone() {
         model
             .assumptions
-            .push((node.at.clone(), lowering.formula_up_to(Level::Constant, node, cx.within(scope))?));
+            .push((node.at.clone(), lowering.formula_up_to(Level::Constant, node, context.within(scope))?));
     }
     match (&config.specification, &config.init, &config.next) {
         (Some(node), None, None) => {
-            let formula = lowering.formula(node, cx.with(Role::Init))?;
+            let formula = lowering.formula(node, context.with(Role::Init))?;
             split_specification(&mut model.spec, formula)
                 .ok_or_else(|| node.at.unsupported(UNSUPPORTED_SPECIFICATION))?;
         }
         (None, Some(init), Some(next)) => {
-            model.spec.init = Some(lowering.formula_up_to(Level::State, init, cx.with(Role::Init))?);
-            model.spec.next = Some(lowering.formula_up_to(Level::Action, next, cx.with(Role::Next))?);
+            model.spec.init = Some(lowering.formula_up_to(Level::State, init, context.with(Role::Init))?);
+            model.spec.next = Some(lowering.formula_up_to(Level::Action, next, context.with(Role::Next))?);
         }
         // TLC checks only the assumptions of such a module.
         (None, None, None)
@@ -80,6 +84,7 @@ fn translate_once(
         }
         _ => return Err(root.at.invalid("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
+    // At this point, these are the names of the definitions that the specification's actions use.
     model.used = lowering.used_by_actions.iter().map(|name| (*name).to_owned()).collect();
     // A property that shares an action with the specification is listed in `properties_using_actions`, so that mutation testing changes both
     // together.
@@ -90,7 +95,7 @@ fn translate_once(
     };
     for node in &config.invariants {
         let name = name_of(node);
-        let invariant = lowering.formula_up_to(Level::State, node, cx);
+        let invariant = lowering.formula_up_to(Level::State, node, context);
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.symbols[it].level_info.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
@@ -101,12 +106,12 @@ fn translate_once(
         model.spec.invariants.push((name.into(), invariant?));
     }
     for node in &config.constraints {
-        model.constraints.push((name_of(node).into(), lowering.formula_up_to(Level::State, node, cx)?));
+        model.constraints.push((name_of(node).into(), lowering.formula_up_to(Level::State, node, context)?));
     }
     for node in &config.action_constraints {
         model
             .action_constraints
-            .push((name_of(node).into(), lowering.formula_up_to(Level::Action, node, cx)?));
+            .push((name_of(node).into(), lowering.formula_up_to(Level::Action, node, context)?));
     }
     for (section, node) in &config.ignored {
         lowering.names.find(&node.at, scope, name_of(node))?;
@@ -118,7 +123,7 @@ fn translate_once(
     }
     for node in &config.properties {
         lowering.used_action_bodies.clear();
-        let formula = lowering.formula(node, cx)?;
+        let formula = lowering.formula(node, context)?;
         model.properties_using_actions.extend(name_if_it_shares_an_action(&mut lowering, node));
         if !is_supported_property(&formula) {
             return Err(node.at.unsupported(format!("the shape of the property {}", name_of(node))));
@@ -135,21 +140,23 @@ fn translate_once(
     if let Purpose::Trace { extra_definitions, .. } = purpose {
         for name in extra_definitions {
             let Some(symbol) = lowering.names.lookup(scope, name) else { continue };
-            let (body, _) = lowering.call(symbol, &[], cx.with(Role::Next))?;
+            let (body, _) = lowering.call(symbol, &[], context.with(Role::Next))?;
             model.extra_definitions.insert((*name).into(), body);
         }
     }
-    let skipped = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
-        UnitKind::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
-        _ => None,
-    });
-    let skipped = skipped.collect::<Vec<_>>().join(", ");
-    if !skipped.is_empty() {
-        model
-            .notes
-            .push(format!("the model does not use these definitions, and they were not read: {skipped}"));
+    let unparsed_definitions =
+        modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
+            UnitKind::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
+            _ => None,
+        });
+    let unparsed_definitions = unparsed_definitions.collect::<Vec<_>>().join(", ");
+    if !unparsed_definitions.is_empty() {
+        model.notes.push(format!(
+            "the model does not use these definitions, and they were not read: {unparsed_definitions}"
+        ));
     }
     model.actions = mem::take(&mut lowering.actions);
+    // The validation of a log needs the set `S` of each `\E x \in S`.
     model.bounds = mem::take(&mut lowering.bounds);
     let checked_formulas = || {
         config
@@ -159,6 +166,7 @@ fn translate_once(
             .chain(&config.constraints)
             .chain(&config.action_constraints)
     };
+    // Error messages need the location of each definition that the cfg names.
     for node in checked_formulas().chain(&config.init).chain(&config.specification) {
         let symbol = lowering.names.find(&node.at, scope, name_of(node))?;
         if let Meaning::Defined { definition, .. } = lowering.names.symbols[symbol].meaning {
@@ -177,10 +185,10 @@ const UNSUPPORTED_SPECIFICATION: &str =
 
 impl<'a> Lowering<'a> {
     /// Translates a formula whose TLA+ level (constant, state, action or temporal) may be at most `level`.
-    fn formula_up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
+    fn formula_up_to(&mut self, level: Level, node: &'a Node, context: Context) -> Result<Expr, SpecError> {
         self.level = Level::Constant;
         self.at = &node.at;
-        let formula = self.formula(node, cx)?;
+        let formula = self.formula(node, context)?;
         if self.level > level {
             return Err(node
                 .at
@@ -190,9 +198,10 @@ impl<'a> Lowering<'a> {
     }
 }
 
-/// Returns the symbols that the cfg replaces. Every constant must be among them.
+/// Returns the index of each symbol that the cfg sets, as in `N = 3` or `Seq <- BoundedSeq`, with its replacement. Every constant
+/// must have a value.
 fn replacements<'a>(
-    names: &SymbolTable<'a>,
+    symbol_table: &SymbolTable<'a>,
     scope: Scope,
     config: &'a Config,
     purpose: Purpose<'_>,
@@ -200,16 +209,17 @@ fn replacements<'a>(
     // Trace validation supplies these constants itself.
     let supplied_constants =
         if let Purpose::Trace { supplied_constants, .. } = purpose { supplied_constants } else { &[] };
-    let is_set = |name: &str| {
-        supplied_constants.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name)
+    let has_value = |name: &str| {
+        supplied_constants.contains(&name) || config.constants.iter().any(|(_, cfg_name, _)| cfg_name == name)
     };
-    if let Some((at, name)) = names.constants.iter().find(|(_, name)| !is_set(name)) {
-        let undeclared = config.constants.iter().filter(|(_, it, _)| names.lookup(scope, it).is_none());
+    if let Some((at, name)) = symbol_table.constants.iter().find(|(_, name)| !has_value(name)) {
+        let undeclared =
+            config.constants.iter().filter(|(_, cfg_name, _)| symbol_table.lookup(scope, cfg_name).is_none());
         let misspelled = undeclared
-            .map(|(at, it, _)| (at, it, did_you_mean(it, [*name])))
+            .map(|(at, cfg_name, _)| (at, cfg_name, did_you_mean(cfg_name, [*name])))
             .find(|(.., hint)| !hint.is_empty());
         return Err(match misspelled {
-            Some((at, it, hint)) => at.invalid(format!("there is no constant `{it}`{hint}")),
+            Some((at, cfg_name, hint)) => at.invalid(format!("there is no constant `{cfg_name}`{hint}")),
             None => at.invalid(format!(
                 "the constant {name} has no value; write `CONSTANT {name} = …` into the cfg"
             )),
@@ -220,16 +230,18 @@ fn replacements<'a>(
         config.constants.iter().filter(|(_, name, _)| !supplied_constants.contains(&&**name))
     {
         let arities = match replacement {
-            Replacement::Value(_) if names.lookup(scope, name).is_none() => continue,
+            Replacement::Value(_) if symbol_table.lookup(scope, name).is_none() => continue,
             Replacement::Value(_) => &[][..],
-            Replacement::Definition(other) if is_set(other) => {
+            Replacement::Definition(other) if has_value(other) => {
                 return Err(at.unsupported("a chain of replacements"));
             }
-            Replacement::Definition(other) => &names.symbols[names.find(at, scope, other)?].arities,
+            Replacement::Definition(other) => {
+                &symbol_table.symbols[symbol_table.find(at, scope, other)?].arities
+            }
         };
-        let symbol = names.find(at, scope, name)?;
-        if names.symbols[symbol].arities != arities
-            || matches!(names.symbols[symbol].meaning, Meaning::Variable(_))
+        let symbol = symbol_table.find(at, scope, name)?;
+        if symbol_table.symbols[symbol].arities != arities
+            || matches!(symbol_table.symbols[symbol].meaning, Meaning::Variable(_))
         {
             return Err(at.unsupported(format!("this replacement of {name}")));
         }
@@ -237,9 +249,9 @@ fn replacements<'a>(
             return Err(at.unsupported(format!("a replacement of {name}, which is part of the language")));
         }
         if let (Meaning::Constant(_), Replacement::Definition(other)) =
-            (&names.symbols[symbol].meaning, replacement)
+            (&symbol_table.symbols[symbol].meaning, replacement)
             && arities.is_empty()
-            && names.symbols[names.find(at, scope, other)?].level_info.level > Level::Constant
+            && symbol_table.symbols[symbol_table.find(at, scope, other)?].level_info.level > Level::Constant
         {
             return Err(at.unsupported(format!("{other}, which is not constant, for the constant {name}")));
         }

@@ -3,7 +3,9 @@
 //!
 //! A trace has a JSON event for each action of the spec. Its `m` is the message that it handles. An epoch numbers a set of acceptors: an
 //! event's `reconfigured` lists those that it starts, and `schedule` those in a snapshot. The required action `Choose.reconfigured` is a
-//! `Choose` in which that field is not empty.
+//! `Choose` in which that field is not empty. The runs of a test must contain each of its required actions.
+//!
+//! Each corruption at the end of this file edits a trace from the index `start` on, or returns `None` if it finds no suitable event.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -16,6 +18,9 @@ use crate::conform::{
     assert_runs_conform, assert_runs_conform_with_config, assert_runs_conform_with_setup, find_event_from,
     has_action, increment_field, move_event, validate_without_branching,
 };
+
+/// No client of a run asks for this value.
+const UNREQUESTED_VALUE: &str = "c99#1";
 
 const MULTI_PAXOS_RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
@@ -91,7 +96,8 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     assert_runs_conform_with_config::<MultiPaxos>(&MULTI_PAXOS_RUNS, config, &required_actions);
 }
 
-/// Crashes undo what servers did before they sent pings and pongs, and boots leave most of the log to later steps.
+/// On slow disks, a crash loses writes that pings and pongs did not wait for. A restarted server executes only a part of its log at
+/// once, which the trace shows as `Reexecute.deferred`.
 #[test]
 #[ignore = "slow"]
 fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
@@ -117,6 +123,7 @@ fn reconfiguring_setup(runs: &Runs, snapshot_every: usize) -> RunSetup<impl Fn(u
         config.kept_behind_snapshot = 0;
         config
     };
+    // Clients draw the new acceptors from the first four servers.
     RunSetup { time: Duration::from_secs(20), overrides: &[("load.churn", "4")], ..runs.setup_with(config) }
 }
 
@@ -202,30 +209,30 @@ fn corrupted_traces_of_reconfigurations_are_rejected() {
 
 /// An acceptor takes part in a ballot before its proposer has announced it.
 fn received_before_sent(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    let late = find_event_from(&events, start, |event| event["m"].is_object())?;
-    let sending_action = if events[late]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
-    let sent_at = (0..late).find(|at| {
-        has_action(&events[*at], &[sending_action]) && events[*at]["bal"] == events[late]["bal"]
+    let received_at = find_event_from(&events, start, |event| event["m"].is_object())?;
+    let sending_action = if events[received_at]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
+    let sent_at = (0..received_at).find(|at| {
+        has_action(&events[*at], &[sending_action]) && events[*at]["bal"] == events[received_at]["bal"]
     })?;
-    Some(move_event(events, late, sent_at))
+    Some(move_event(events, received_at, sent_at))
 }
 
 /// A proposer ignores the reported votes and proposes its own value, and all nodes receive that.
 fn ignores_reported_votes(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let proposes = |event: &Json| has_action(event, &["Phase2a"]);
-    let is_bound = |at: usize| {
+    let repeats_earlier_proposal = |at: usize| {
         proposes(&events[at])
             && events[..at].iter().any(|before| proposes(before) && before["val"] == events[at]["val"])
     };
-    let bound = (start..events.len()).find(|at| is_bound(*at))?;
-    let ballot = events[bound]["bal"].clone();
-    let own = json!("c99#1");
+    let repeated_at = (start..events.len()).find(|at| repeats_earlier_proposal(*at))?;
+    let ballot = events[repeated_at]["bal"].clone();
+    let own_value = json!(UNREQUESTED_VALUE);
     for event in events.iter_mut().filter(|event| event["bal"] == ballot) {
         if has_action(event, &["Phase2a"]) {
-            event["val"] = own.clone();
+            event["val"] = own_value.clone();
         }
         if event["m"]["type"] == "2a" {
-            event["m"]["val"] = own.clone();
+            event["m"]["val"] = own_value.clone();
         }
     }
     Some(events)
@@ -234,19 +241,21 @@ fn ignores_reported_votes(mut events: Vec<Json>, start: usize) -> Option<Vec<Jso
 /// An acceptor votes for something else than what was proposed.
 fn another_value_accepted(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let index = find_event_from(&events, start, |event| event["m"]["type"] == "2a")?;
-    events[index]["m"]["val"] = json!("c99#1");
+    events[index]["m"]["val"] = json!(UNREQUESTED_VALUE);
     Some(events)
 }
 
 /// A server treats one slot too many as chosen.
 fn chosen_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    increment_field(events, start, &["Choose", "Learn"], ["through", "chosen"])
+    let (event_field, state_field) = ("through", "chosen");
+    increment_field(events, start, &["Choose", "Learn"], [event_field, state_field])
 }
 
 /// The leader proposes something else than what it sends.
 fn another_value_proposed(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let index = find_event_from(&events, start, |event| has_action(event, &["Propose"]))?;
-    events[index]["values"][0] = json!([99, 1]);
+    let unrequested_command = json!([99, 1]);
+    events[index]["values"][0] = unrequested_command;
     Some(events)
 }
 

@@ -28,7 +28,8 @@ use super::{
 /// The actions of a run, each with the number of its step.
 ///
 /// Actions that a crash undid are removed. A node acts in memory before its disk has written the record, and no other node
-/// has seen what it did after the last record that survived. Early sends show more: then the spec undoes them ([`Conforms::TELLS_SYNCS`]).
+/// has seen what it did after the last record that survived. Early sends, which do not wait for the disk, can reveal more. A spec may
+/// therefore model the unsynced records, and undo them itself ([`Conforms::TELLS_SYNCS`]).
 ///
 /// The audit checks the parts of a step that the spec does not see. At the first step whose messages, records or replies are wrong, the run
 /// ends with an action `Breach`, which no spec allows, and which has the reason in `breach`. After a fault that the algorithm does not
@@ -38,6 +39,7 @@ pub struct Actions<A: Conforms> {
     /// The actions with their step numbers. `None` marks one that a crash undid.
     list: Vec<Option<(u64, Json)>>,
     nodes: BTreeMap<NodeId, Incarnation<<A::Node as Node>::View>>,
+    /// Checks the messages, records and replies of each step, which the spec may not see.
     audit: Audit<A>,
     breach: Option<AuditFailure>,
     /// Finds the first lost or late message or drifting clock, if the algorithm needs a synchronous network.
@@ -55,14 +57,18 @@ struct AuditFailure {
     is_excusable: bool,
 }
 
+/// Identifies an effect by the number of its step, and its index among the effects of that step.
+type EffectPosition = (u64, usize);
+
 /// The actions of a node since it booted.
 #[derive(Debug)]
 struct Incarnation<V> {
     is_up: bool,
+    /// The node's observable state after its latest step.
     view: Option<V>,
     actions: Vec<UndoableAction>,
-    /// The outputs that have left the node, each as the number of its step and its index among the effects.
-    sent: BTreeSet<(u64, usize)>,
+    /// The messages and replies that have left the node.
+    sent: BTreeSet<EffectPosition>,
     /// How many records the node has, including those from before it booted.
     records: u64,
     /// How many of them the spec knows to be durable.
@@ -76,8 +82,9 @@ struct UndoableAction {
     index: usize,
     /// How many records the node had written when the action was done.
     records: u64,
-    /// The action's step and the index of its effect, if the action is known to write no record.
-    position_if_no_write: Option<(u64, usize)>,
+    /// The effect at which the action begins, or `None` if the action may write a record. An action that only sends a message can
+    /// outlive the loss of earlier records, if that message has left.
+    position_if_no_write: Option<EffectPosition>,
 }
 
 impl<V> Default for Incarnation<V> {
@@ -205,7 +212,7 @@ impl<A: Conforms> Actions<A> {
         // This is the earliest fault that the algorithm does not tolerate, with its step.
         let untolerated =
             self.untolerated_wipe.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
-        let (fault_step, fault) = untolerated.unwrap_or((u64::MAX, String::new()));
+        let (fault_step, fault_description) = untolerated.unwrap_or((u64::MAX, String::new()));
         if let Some(AuditFailure { step, action: breach, is_excusable }) = self.breach {
             if !is_excusable {
                 // The run is wrong whatever the spec says of the actions after the fault.
@@ -216,22 +223,23 @@ impl<A: Conforms> Actions<A> {
             actions.push((step, breach));
         }
         for (_, action) in actions.iter_mut().filter(|(step, _)| *step >= fault_step) {
-            action["beyond"] = json!(fault);
+            action["beyond"] = json!(fault_description);
         }
         actions
     }
 
-    /// Handles a crash in step `step_number`, after which the node has only its first `survived` records.
-    fn on_crash(&mut self, step_number: u64, id: NodeId, survived: u64) {
-        let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
+    /// Handles a crash in step `step_number`, after which the node has only the first `surviving_records` of its records.
+    fn on_crash(&mut self, step_number: u64, id: NodeId, surviving_records: u64) {
+        let restart_index =
+            self.nodes.get(&id).and_then(|it| it.actions.first()).map(|undoable| undoable.index);
         if A::TELLS_SYNCS {
-            self.push_sync(step_number, id, survived);
+            self.push_sync(step_number, id, surviving_records);
         } else {
-            self.undo_lost_actions(id, survived);
+            self.undo_lost_actions(id, surviving_records);
         }
         self.nodes.entry(id).or_default().is_up = false;
         // If the crash has undone the restart, the node is still down in the spec.
-        if A::TELLS_CRASHES && restart.is_none_or(|index| self.list[index].is_some()) {
+        if A::TELLS_CRASHES && restart_index.is_none_or(|index| self.list[index].is_some()) {
             self.list.push(Some((step_number, json!({ "action": "Crash", "node": id.to_string() }))));
         }
     }
@@ -252,7 +260,7 @@ impl<A: Conforms> Actions<A> {
         let mut may_own_record = input.is_none();
         let mut has_written = false;
         for (at, effect) in effects.iter().enumerate() {
-            while let Some((_, action)) = actions.next_if(|(reported, _)| *reported <= at) {
+            while let Some((_, action)) = actions.next_if(|(begins_at, _)| *begins_at <= at) {
                 // An event may report the record before it, but an action that begins with an output writes nothing.
                 let writes_nothing = !has_written || effect.is_output();
                 self.push(step_number, id, action).position_if_no_write =
@@ -296,7 +304,7 @@ impl<A: Conforms> Actions<A> {
     }
 
     /// Adds the state after a step to the last action of the step. A step without actions must not have changed the state: if
-    /// it did, the action `Look` has the spec notice that.
+    /// it did, an extra action `Look` shows the new state to the spec, which then notices the change.
     fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
         let post_state = A::post(view);
         if post_state.is_null() {
@@ -329,7 +337,7 @@ impl<A: Conforms> Actions<A> {
     ///
     /// From there on, only the early sends themselves stay, marked with `after_lost_record`. The spec judges them in the state without
     /// the lost actions, which allows a heartbeat but no acknowledgement of a lost record.
-    fn undo_lost_actions(&mut self, id: NodeId, survived: u64) {
+    fn undo_lost_actions(&mut self, id: NodeId, surviving_records: u64) {
         let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
             return;
         };
@@ -342,7 +350,7 @@ impl<A: Conforms> Actions<A> {
         for (position, undoable) in actions
             .iter()
             .enumerate()
-            .skip_while(|(_, undoable)| undoable.records <= survived || precedes_a_send(undoable))
+            .skip_while(|(_, undoable)| undoable.records <= surviving_records || precedes_a_send(undoable))
         {
             let stays = match position {
                 // The first action is `Restart`, without which the node could not send.

@@ -1,6 +1,6 @@
-//! Type-erased actions, each as a line of a replay file and as readable text.
+//! Converts between an algorithm's typed `Action`s and `Line`s. A `Line` has an action as JSON for a replay file, and as readable text.
 //!
-//! An action is one move of an untimed run, such as a delivery, a timeout or a crash. A crash may lose records: unsynced writes to disk.
+//! An action is one move of an untimed run, such as a delivery, a timeout or a crash.
 //!
 //! An action of the debugger also has a time, as its last field: `{"crash":{"node":1,"at_us":400000}}`.
 use std::time::Duration;
@@ -17,7 +17,7 @@ use synod_simulator::{
 pub use crate::data::Line;
 
 /// The key of an action's time, in microseconds.
-const AT: &str = "at_us";
+const TIME_KEY: &str = "at_us";
 
 /// An action with its time in microseconds. Without a time, it takes a millisecond.
 pub(crate) struct Scheduled<N: Node> {
@@ -35,7 +35,7 @@ impl<N: Node> Scheduled<N> {
     }
 
     pub(crate) fn line(&self) -> Line {
-        line(&self.action).at(self.at_us)
+        line(&self.action).with_time(self.at_us)
     }
 }
 
@@ -50,18 +50,19 @@ pub(crate) fn random_choices<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
 /// Fails if the time is not a whole number.
 #[doc(hidden)]
 pub fn time_of(action: &Json) -> serde_json::Result<Option<u64>> {
-    let time = action.as_object().and_then(|variant| variant.values().next()?.get(AT));
-    let invalid =
-        |time| serde_json::Error::custom(format!("{AT} is {time}; write a whole number of microseconds"));
+    let time = action.as_object().and_then(|variant| variant.values().next()?.get(TIME_KEY));
+    let invalid = |time| {
+        serde_json::Error::custom(format!("{TIME_KEY} is {time}; write a whole number of microseconds"))
+    };
     time.map(|time| time.as_u64().ok_or_else(|| invalid(time))).transpose()
 }
 
 impl Line {
     /// Adds a time to a line that has none. It goes among the action's fields, where readers that do not know it skip it.
-    fn at(self, at_us: Option<u64>) -> Line {
+    fn with_time(self, at_us: Option<u64>) -> Line {
         match (at_us, self.json.strip_suffix("}}")) {
-            (Some(at_us), Some(open)) => {
-                Line { json: format!("{open},\"{AT}\":{at_us}}}}}"), text: self.text }
+            (Some(at_us), Some(unclosed_json)) => {
+                Line { json: format!("{unclosed_json},\"{TIME_KEY}\":{at_us}}}}}"), text: self.text }
             }
             _ => self,
         }
@@ -74,7 +75,7 @@ pub(crate) fn to_lines<N: Node>(actions: &[Action<N>]) -> Vec<Line> {
 }
 
 fn line<N: Node>(action: &Action<N>) -> Line {
-    // JSON cannot express a map whose keys are tuples.
+    // JSON cannot express a map whose keys are tuples, so such an action is stored in the binary encoding, as text.
     Line {
         json: serde_json::to_string(action).unwrap_or_else(|_| codec::to_binary_text(action)),
         text: action.to_string(),
@@ -87,14 +88,14 @@ pub(crate) fn parse_lines<'l, N: Node>(
 ) -> Result<Vec<Scheduled<N>>, (usize, serde_json::Error)> {
     let mut actions = Vec::new();
     for (index, line) in lines.into_iter().enumerate() {
-        let located = |error| (index, error);
-        let value: Json = serde_json::from_str(line).map_err(located)?;
+        let with_line_index = |error| (index, error);
+        let value: Json = serde_json::from_str(line).map_err(with_line_index)?;
         let action = match codec::binary_in(line) {
-            Some(record) => codec::read_compact(&record).map_err(serde_json::Error::custom),
+            Some(bytes) => codec::read_compact(&bytes).map_err(serde_json::Error::custom),
             None => from_json(&value),
         };
-        let action = action.map_err(located)?;
-        actions.push(Scheduled { action, at_us: time_of(&value).map_err(located)? });
+        let action = action.map_err(with_line_index)?;
+        actions.push(Scheduled { action, at_us: time_of(&value).map_err(with_line_index)? });
     }
     Ok(actions)
 }

@@ -51,32 +51,33 @@ impl Rows {
         // Each line stands for a range of rows.
         let mut ranges = Vec::new();
         let mut start = 0;
-        for run in
+        for group in
             Vec::from_iter(0..self.len()).chunk_by(|one, next| is_quiet_timer(one) && is_quiet_timer(next))
         {
-            let end = start + run.len();
-            match run.len() >= MIN_FOLDED_TIMERS {
+            let end = start + group.len();
+            match group.len() >= MIN_FOLDED_TIMERS {
                 true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
                 false => ranges.extend((start..end).map(|index| index..index + 1)),
             }
             start = end;
         }
-        let last = ranges.split_off(ranges.len().saturating_sub(max));
+        // The diagram has three parts, which are split off from the end: all recent rows, the events before them, and older pinned rows.
+        let recent = ranges.split_off(ranges.len().saturating_sub(max));
         // `STEP` is the symbol of an ordinary step. Other rows, such as crashes, have their own.
         let is_event = |index: usize| self.rows[index].has_event || self.rows[index].mark != STEP;
         ranges.retain(|rows| is_event(rows.start) || pinned.contains(&rows.start));
-        let earlier = ranges.split_off(ranges.len().saturating_sub(MAX_EARLIER_EVENTS));
+        let earlier_events = ranges.split_off(ranges.len().saturating_sub(MAX_EARLIER_EVENTS));
         ranges.retain(|rows| pinned.contains(&rows.start));
         let mut lines = vec![self.header()];
         let mut next = 0;
-        for &Range { start, end } in ranges.iter().chain(&earlier).chain(&last) {
+        for &Range { start, end } in ranges.iter().chain(&earlier_events).chain(&recent) {
             if start > next {
-                let which = match (next, (next..start).any(is_event)) {
+                let gap_label = match (next, (next..start).any(is_event)) {
                     (0, _) => "before",
                     (_, false) => "without an event",
                     (_, true) => "that are left out",
                 };
-                lines.push(gap_line(start - next, which));
+                lines.push(gap_line(start - next, gap_label));
             }
             match end - start {
                 1 => lines.extend(self.row_lines(start)),
@@ -108,14 +109,14 @@ impl Rows {
         kept.dedup();
         let gap_for = |rows: Range<usize>| {
             let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
-            let which = match cut_off {
+            let gap_label = match cut_off {
                 _ if rows.start == 0 => "before",
                 _ if rows.clone().any(is_notable) => "that are left out",
                 0 => "of routine traffic",
                 _ if cut_off == rows.len() => "of nodes that are cut off",
                 _ => "of routine traffic, or of nodes that are cut off",
             };
-            (!rows.is_empty()).then(|| gap_line(rows.len(), which))
+            (!rows.is_empty()).then(|| gap_line(rows.len(), gap_label))
         };
         let mut lines = vec![self.header()];
         let mut next = 0;
@@ -150,6 +151,7 @@ impl Rows {
             rows.extend(premature.output.row);
             rows.extend([premature.crash_row, premature.arrival_row]);
         }
+        // If the healed nodes made no progress, the reader must see the row in which the others were cut off.
         if self.is_stalled
             && let Some((began, cut_off)) = &self.liveness_phase
             && !cut_off.is_empty()
@@ -166,9 +168,10 @@ impl Rows {
 
     fn header(&self) -> String {
         let lane_width = self.lane_width();
-        let name = |place| match self.old_disk_of {
-            Some(id) if place == self.is_up.len() => format!("old {id}"),
-            _ => format!("n{place}"),
+        // If a node boots again from a disk that was replaced, that second copy of the node has the last lane.
+        let name = |lane| match self.old_disk_of {
+            Some(id) if lane == self.is_up.len() => format!("old {id}"),
+            _ => format!("n{lane}"),
         };
         let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane_width$}", name(id))).collect();
         format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
@@ -189,7 +192,8 @@ impl Rows {
             String::from_iter(empty_lanes(is_up_after, lane_width))
         );
         let prefixes = std::iter::once(&first_prefix).chain(std::iter::repeat(&continuation_prefix));
-        let text = format!("{}{}", row.text, self.unsynced.remarks(index));
+        let fsync_remarks = self.unsynced.remarks(index);
+        let text = format!("{}{fsync_remarks}", row.text);
         prefixes
             .zip(wrapped(&text, room))
             .map(|(prefix, text)| format!("{prefix} {style}{text}{style:#}"))
@@ -209,8 +213,9 @@ impl Rows {
     }
 }
 
-fn gap_line(steps: usize, which: &str) -> String {
-    format!("{DIM}    … {} {which}{DIM:#}", count(steps as u64, "step"))
+/// Formats the line that stands for omitted rows, such as "… 12 steps of routine traffic".
+fn gap_line(steps: usize, gap_label: &str) -> String {
+    format!("{DIM}    … {} {gap_label}{DIM:#}", count(steps as u64, "step"))
 }
 
 /// Breaks a text into lines of at most `room` characters. It prefers to break between two events, so that each can be searched for, and

@@ -1,4 +1,4 @@
-//! A small cluster as a model for stateright.
+//! Wraps a small cluster of an algorithm as a `stateright::Model`, so that a user's test can run stateright's checkers on it.
 //!
 //! The budget limits the faults, timers and requests on one path, as in `crashes=1,requests=3`. Each script is one client's list of
 //! requests.
@@ -26,9 +26,12 @@ pub fn model<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Cluster<A::Node, ()> {
-    let model = parse_budget(budget, scripts.iter().map(Vec::len).sum()).and_then(|(budget, wipes)| {
+    let total_requests: usize = scripts.iter().map(Vec::len).sum();
+    let model = parse_budget(budget, total_requests).and_then(|(budget, lost_disks)| {
+        // The scope describes the cluster, which has three nodes unless the algorithm needs more.
         let mut scope = test_scope::<A>(budget, scripts);
-        let faults = with_wipes::<A>(&mut scope, wipes)?;
+        let faults = with_wipes::<A>(&mut scope, lost_disks)?;
+        // The type `()` means that the state includes no monitor of invariants.
         Ok(cluster::<A, ()>(scope).with_faults(faults))
     });
     let model = match model {

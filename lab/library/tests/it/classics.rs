@@ -1,4 +1,4 @@
-//! Sweeps of a hosted library find the classic bugs of Raft, and a test can choose its faults, cluster sizes and invariants.
+//! Tests the harness for existing libraries: it finds the classic bugs of Raft, with the faults, sizes and invariants that a test chooses.
 //!
 //! `cluster(name)` is a small Raft with the planted bug of that name. `assert_seeds_pass` and `sweep_seeds` take a number of seeds, and
 //! `failure_report` expects one of 100 to fail.
@@ -30,6 +30,7 @@ fn a_lease_that_never_ends_is_found_in_100_seeds() {
 #[test]
 #[ignore = "slow"]
 fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
+    // With `batch_inputs` at 0, the library hands over its writes and messages after each input.
     let report = sweep_seeds(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100)
         .unwrap_err();
     assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n1 and n4 both lead term 1");
@@ -38,7 +39,7 @@ fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
 
 #[test]
 #[ignore = "slow"]
-fn only_the_chosen_faults_strike() {
+fn only_the_chosen_faults_are_injected() {
     assert_snapshot!(headline(&failure_report(cluster("acknowledged-before-sync"))), @"✗ seed 5: Agreement violated: up to entry 2, n2 has executed different calls than n5 did");
     assert_seeds_pass(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
     let report = failure_report(cluster("log-not-compared").without_faults([Fault::Pause]));
@@ -55,13 +56,16 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
         let mut committed = BTreeMap::new();
         cluster(bug).invariant("Leader Completeness", move |nodes: &[(u64, &Raft)]| {
             for (id, node) in nodes {
-                if let Some(entry) = node.commit.checked_sub(1).and_then(|at| node.log.get(at)) {
-                    committed.entry(node.commit).or_insert((entry.0, node.term));
+                if let Some((entry_term, _)) = node.commit.checked_sub(1).and_then(|at| node.log.get(at)) {
+                    committed.entry(node.commit).or_insert((*entry_term, node.term));
                 }
-                let Some((index, (term, since))) = committed.last_key_value() else { continue };
-                let has_it = node.log.get(index - 1).is_some_and(|entry| entry.0 == *term);
+                let Some((index, (term, committed_in_term))) = committed.last_key_value() else { continue };
+                let has_committed_entry =
+                    node.log.get(index - 1).is_some_and(|(entry_term, _)| entry_term == term);
                 assert!(
-                    has_it || !crate::library::Log::leads(*node) || node.term <= *since,
+                    has_committed_entry
+                        || !crate::library::Log::leads(*node)
+                        || node.term <= *committed_in_term,
                     "n{id} leads without entry {index}"
                 );
             }
@@ -75,7 +79,8 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 #[test]
 #[ignore = "slow"]
 fn the_named_voters_confirm_a_read() {
-    // Synod is given a single voter, which the majority that Raft really asks need not include.
+    // `voters` names the nodes whose majority must confirm each read. The correct Raft fails with a single voter, because the majority
+    // that it really asks need not include that node.
     let single_voter = |raft: &Raft| vec![1 + raft.term % 3];
     assert_violates(cluster("none").voters(single_voter), "Confirmed Reads");
     assert_snapshot!(headline(&failure_report(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");
@@ -86,6 +91,6 @@ fn the_named_voters_confirm_a_read() {
 #[should_panic(
     expected = "the closure takes a it::classics::raft::Raft, and the cluster boots a it::logs::Paxos"
 )]
-fn an_invariant_must_take_the_adapter() {
+fn an_invariant_for_another_node_type_is_refused() {
     let _ = crate::logs::cluster(crate::logs::Bug::None).invariant("any", |_: &[(u64, &Raft)]| Ok(()));
 }

@@ -1,4 +1,10 @@
 //! W3C's trace context, as it comes with a client's request and travels between nodes.
+//!
+//! A `traceparent` has four hexadecimal fields, with dashes between them. The parser and the writer use their byte ranges:
+//!
+//! ```text
+//! version 0..2    trace id 3..35 (two halves of 64 bits)    span id 36..52    flags 53..55
+//! ```
 use std::{
     collections::BTreeMap,
     fmt, mem,
@@ -33,7 +39,7 @@ pub struct Headers {
 impl Context {
     /// Parses a `traceparent`. As W3C requires, an invalid header gives `None`, and the extra fields of later versions are ignored.
     pub fn parse(traceparent: &str) -> Option<Context> {
-        let (known, rest) =
+        let (fields, rest) =
             traceparent.trim_matches([' ', '\t']).as_bytes().split_at_checked(TRACEPARENT_LENGTH)?;
         let hex = |from: usize, to: usize| {
             let digit = |byte: &u8| match byte {
@@ -41,15 +47,17 @@ impl Context {
                 b'a'..=b'f' => Some(byte - b'a' + 10),
                 _ => None,
             };
-            known[from..to].iter().try_fold(0_u64, |number, byte| Some(number << 4 | u64::from(digit(byte)?)))
+            fields[from..to]
+                .iter()
+                .try_fold(0_u64, |number, byte| Some(number << 4 | u64::from(digit(byte)?)))
         };
         let version = hex(0, 2)?;
         let span = hex(36, 52)?;
         let flags = hex(53, 55)?;
         let trace = u128::from(hex(3, 19)?) << 64 | u128::from(hex(19, 35)?);
-        let has_dashes = [2, 35, 52].iter().all(|at| known[*at] == b'-');
-        let ends_well = rest.is_empty() || version != 0 && rest[0] == b'-';
-        let is_valid = has_dashes && ends_well && version != 0xff && trace != 0 && span != 0;
+        let has_dashes = [2, 35, 52].iter().all(|at| fields[*at] == b'-');
+        let has_valid_suffix = rest.is_empty() || version != 0 && rest[0] == b'-';
+        let is_valid = has_dashes && has_valid_suffix && version != 0xff && trace != 0 && span != 0;
         is_valid.then_some(Context { trace, span, is_sampled: flags & 1 == 1 })
     }
 
@@ -91,7 +99,7 @@ impl Context {
         }
     }
 
-    /// Each traced message needs this text, and padded formatting takes several times as long as this loop.
+    /// Formats the `traceparent`. Each traced message needs one, and padded formatting takes several times as long as this loop.
     fn traceparent(self) -> String {
         let mut text = vec![b'-'; TRACEPARENT_LENGTH];
         let high = (self.trace >> 64) as u64;
@@ -112,7 +120,7 @@ impl Context {
     pub fn headers(self) -> Option<Headers> {
         let cache = header_cache();
         let key = (self.trace, self.span);
-        cache.young.get(&key).or_else(|| cache.old.get(&key)).cloned()
+        cache.current.get(&key).or_else(|| cache.previous.get(&key)).cloned()
     }
 
     /// Replaces the headers that this process keeps for the span. Headers of more than 32 KiB in all are dropped.
@@ -121,15 +129,15 @@ impl Context {
         let key = (self.trace, self.span);
         let bytes = headers.tracestate.len() + headers.baggage.len() + headers.note.len();
         // A client may send the same `traceparent` again, with other headers or with none.
-        cache.old.remove(&key);
-        cache.young.remove(&key);
-        if (1..=MAX_BYTES).contains(&bytes) {
-            if cache.young.len() >= GENERATION_ENTRIES || cache.bytes >= GENERATION_BYTES {
-                cache.old = mem::take(&mut cache.young);
+        cache.previous.remove(&key);
+        cache.current.remove(&key);
+        if (1..=MAX_HEADER_BYTES).contains(&bytes) {
+            if cache.current.len() >= GENERATION_ENTRIES || cache.bytes >= GENERATION_BYTES {
+                cache.previous = mem::take(&mut cache.current);
                 cache.bytes = 0;
             }
             cache.bytes += bytes;
-            cache.young.insert(key, headers);
+            cache.current.insert(key, headers);
         }
     }
 }
@@ -141,21 +149,22 @@ impl fmt::Display for Context {
 }
 
 /// Longer headers are dropped. W3C asks for 512 bytes of `tracestate` and 8,192 of `baggage`.
-const MAX_BYTES: usize = 32 << 10;
+const MAX_HEADER_BYTES: usize = 32 << 10;
 /// A generation ends at this many entries or bytes. An entry has to last only while its message waits in a queue of the node.
 const GENERATION_ENTRIES: usize = 4_096;
 const GENERATION_BYTES: usize = 8 << 20;
 
-/// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span.
+/// A [`Context`] is `Copy`, so its headers are kept here, under the ids of its span. Two generations bound the memory: when `current`
+/// is full, it replaces `previous`.
 struct HeaderCache {
-    young: BTreeMap<(u128, u64), Headers>,
-    old: BTreeMap<(u128, u64), Headers>,
-    /// The bytes that were added to `young`.
+    current: BTreeMap<(u128, u64), Headers>,
+    previous: BTreeMap<(u128, u64), Headers>,
+    /// The bytes that were added to `current`.
     bytes: usize,
 }
 
 fn header_cache() -> MutexGuard<'static, HeaderCache> {
     static CACHE: Mutex<HeaderCache> =
-        Mutex::new(HeaderCache { young: BTreeMap::new(), old: BTreeMap::new(), bytes: 0 });
+        Mutex::new(HeaderCache { current: BTreeMap::new(), previous: BTreeMap::new(), bytes: 0 });
     CACHE.lock().unwrap_or_else(PoisonError::into_inner)
 }

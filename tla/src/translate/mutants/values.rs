@@ -30,8 +30,9 @@ impl<'a> AssignedValue<'a> {
     }
 
     /// Returns this value and its subexpressions that end up in the result, such as the branches of an `IF`, but not conditions or keys.
-    fn with_parts(self) -> Vec<AssignedValue<'a>> {
+    fn with_result_parts(self) -> Vec<AssignedValue<'a>> {
         let same_target = |node| AssignedValue { node, ..self.clone() };
+        // The context of a branch includes the token before it, such as `THEN`.
         let branch = |node: &'a Node| AssignedValue {
             context: node.span.start - 1..node.span.end,
             ..same_target(node)
@@ -42,6 +43,7 @@ impl<'a> AssignedValue<'a> {
             target: name,
             context: node.span.start - 2..node.span.end,
         };
+        // A `Builtin` is a construct of the language, named by its token. A `Call` applies a definable operator, whose name is `path[0]`.
         let inner: Vec<_> = match &self.node.form {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
@@ -66,7 +68,7 @@ impl<'a> AssignedValue<'a> {
             Form::Call(path, operands) if path[0] == ":>" => vec![same_target(&operands[1])],
             _ => Vec::new(),
         };
-        [self].into_iter().chain(inner.into_iter().flat_map(AssignedValue::with_parts)).collect()
+        [self].into_iter().chain(inner.into_iter().flat_map(AssignedValue::with_result_parts)).collect()
     }
 }
 
@@ -84,7 +86,7 @@ pub(super) fn name_of(place: &Node) -> &str {
 
 /// The strings and named constants that a module gives to each target or compares it with, in the order of the text.
 pub(super) struct EnumValues<'a> {
-    /// The constants, and the definitions of a string.
+    /// The names of the constants, and of definitions such as `Leader == "leader"`.
     names: Vec<&'a str>,
     uses: Vec<AssignedValue<'a>>,
 }
@@ -97,12 +99,13 @@ impl<'a> EnumValues<'a> {
             _ => None,
         });
         let mut enum_values = EnumValues { names: names.collect(), uses: Vec::new() };
-        definitions(&modules[module]).for_each(|(name, body)| enum_values.collect(body, name));
+        definitions(&modules[module]).for_each(|(name, body)| enum_values.collect_uses(body, name));
         enum_values.uses.sort_by_key(|it| it.node.span.start);
         enum_values
     }
 
-    fn collect(&mut self, node: &'a Node, target: &'a str) {
+    /// Records the enum values in `node` and its subexpressions. An empty `target` means that nothing named gets the value of `node`.
+    fn collect_uses(&mut self, node: &'a Node, target: &'a str) {
         let part = match node.as_builtin() {
             Some(("=" | "#", [left, value])) => AssignedValue::new(value, name_of(left), node),
             Some((r"\in", [left, set])) if matches!(set.form, Form::Builtin("{", _)) => {
@@ -111,7 +114,7 @@ impl<'a> EnumValues<'a> {
             _ => AssignedValue::new(node, target, node),
         };
         let found: Vec<_> = part
-            .with_parts()
+            .with_result_parts()
             .into_iter()
             .filter(|it| !it.target.is_empty() && self.is_enum_value(it.node))
             .collect();
@@ -119,10 +122,10 @@ impl<'a> EnumValues<'a> {
         if let Form::Let(units, _) = &node.form {
             for unit in units {
                 let UnitKind::Definition(it) = &unit.what else { continue };
-                self.collect(&it.body, &it.name);
+                self.collect_uses(&it.body, &it.name);
             }
         }
-        node.parts().into_iter().for_each(|part| self.collect(part, ""));
+        node.parts().into_iter().for_each(|part| self.collect_uses(part, ""));
     }
 
     fn is_enum_value(&self, node: &Node) -> bool {
@@ -138,7 +141,7 @@ impl<'a> MutantFinder<'a, '_> {
     /// Adds the mutants of a value and of its parts: another enum value, the next number, the opposite Boolean, or a dropped sign,
     /// operand or update.
     pub(super) fn mutate_value(&mut self, value: AssignedValue<'a>) {
-        for AssignedValue { node, target, context } in value.with_parts() {
+        for AssignedValue { node, target, context } in value.with_result_parts() {
             let span = node.span.clone();
             match &node.form {
                 _ if self.enum_values.is_enum_value(node) => {
@@ -179,9 +182,12 @@ impl<'a> MutantFinder<'a, '_> {
 
     /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or update.
     fn drop_second_operand(&mut self, sum: &Node, left: &Node, context: &Range<usize>) {
-        let before = self.source_text(context.start..sum.span.start);
-        let old = self.source_text(left.span.clone());
-        if !(old == "@" && before.ends_with('=') || before == format!("{old}' =")) {
+        let text_before = self.source_text(context.start..sum.span.start);
+        let first_operand = self.source_text(left.span.clone());
+        // Dropping the operand of `![k] = @ + 1` or `x' = x + 1` would leave the value unchanged.
+        let becomes_no_op = first_operand == "@" && text_before.ends_with('=')
+            || text_before == format!("{first_operand}' =");
+        if !becomes_no_op {
             self.add_mutant(&sum.span, left.span.end..sum.span.end, "");
         }
     }
@@ -195,10 +201,10 @@ impl<'a> MutantFinder<'a, '_> {
                 all.push(written);
             }
         }
-        let Some(own) = all.iter().position(|it| *it == self.source_text(value.span.clone())) else {
+        let Some(own_index) = all.iter().position(|it| *it == self.source_text(value.span.clone())) else {
             return Vec::new();
         };
-        all.rotate_left(own);
+        all.rotate_left(own_index);
         all.into_iter().skip(1).take(MAX_REPLACEMENTS).collect()
     }
 }
