@@ -3,6 +3,12 @@
 //! A step leaves most variables unchanged, and most values recur, also as parts of other values. So each value is stored once, as the
 //! numbers of its parts, and a state is a row of such numbers. Equal states have equal rows: unlike a fingerprint, a row cannot collide.
 //!
+//! ```text
+//! "a"        gets a number, say 7, for the entry [STR, 'a']
+//! <<"a">>    gets a number, say 9, for the entry [TUPLE, 7]
+//! the state x = "a" /\ y = <<"a">> is the row [7, 9]
+//! ```
+//!
 //! The numbers of values depend on the timing of the threads. No result depends on them, because they are only tested for equality.
 use std::{
     collections::HashSet,
@@ -16,15 +22,15 @@ use crate::{
     value::{Value, View, mix},
 };
 
-/// The numbers from `FIRST_INT` on stand for the integers around zero, and the two below it for the Booleans. These need no entry.
-const FIRST_INT: u32 = 0xf000_0000;
-const ZERO: i64 = 0xf800_0000;
-const FALSE: u32 = FIRST_INT - 2;
+/// The numbers from `FIRST_INT_NUMBER` on stand for the integers around zero, and the two below it for the Booleans. These need no entry.
+const FIRST_INT_NUMBER: u32 = 0xf000_0000;
+const NUMBER_OF_ZERO: i64 = 0xf800_0000;
+const NUMBER_OF_FALSE: u32 = FIRST_INT_NUMBER - 2;
 
 /// Each shard of the values has its own lock, so threads seldom wait.
 const SHARDS: usize = 64;
 
-/// The first word of an entry, which says what the others are.
+/// The type tags. An entry's first word is its tag, and the other words are its contents.
 const INT: u32 = 0;
 const STR: u32 = 1;
 const MODEL_VALUE: u32 = 2;
@@ -39,6 +45,7 @@ const ENTRY_BYTES: usize = 48;
 #[derive(Default)]
 pub(crate) struct Rows {
     words: Vec<u32>,
+    /// The offset in `words` at which each row ends.
     ends: Vec<usize>,
     /// The number of each row with its hash, so that growing the table reads no row.
     index: HashTable<(u32, u32)>,
@@ -96,15 +103,16 @@ impl Store {
     }
 }
 
-/// Converts the values of one thread to and from their numbers. A value remembers its number, so it must not meet a second store.
+/// Converts the values of one thread to and from their numbers. A value caches its number in the cell `stored_as`, so it must not be
+/// used with a second store.
 pub(crate) struct Codec<'a> {
     store: &'a Store,
-    /// Recent values. They spare most visits to the store, and make equal values share their nodes.
+    /// Recent values. They spare most visits to the store, and make equal values share their allocations.
     by_hash: HashTable<Value>,
     by_number: HashTable<(u32, Value)>,
     cached_bytes: usize,
     max_cached_bytes: usize,
-    /// The literals of the spec. Decoded values use the same nodes, which makes them quick to compare.
+    /// The literals of the spec. Decoded values share their allocations, which makes them quick to compare.
     literals: HashSet<Value>,
     /// The words of the entries that are being encoded, the innermost last.
     stack: Vec<u32>,
@@ -135,13 +143,15 @@ impl<'a> Codec<'a> {
     pub(crate) fn encode(&mut self, value: &Value) -> EvalResult<u32> {
         match (value.stored_as().and_then(|it| it.get()), value.view()) {
             (Some(number), _) => Ok(number),
-            (_, View::Bool(truth)) => Ok(FALSE + u32::from(truth)),
-            (_, View::Int(int)) if int.abs() < ZERO - i64::from(FIRST_INT) => Ok((ZERO + int) as u32),
-            _ => self.encode_node(value),
+            (_, View::Bool(truth)) => Ok(NUMBER_OF_FALSE + u32::from(truth)),
+            (_, View::Int(int)) if int.abs() < NUMBER_OF_ZERO - i64::from(FIRST_INT_NUMBER) => {
+                Ok((NUMBER_OF_ZERO + int) as u32)
+            }
+            _ => self.intern_entry(value),
         }
     }
 
-    fn encode_node(&mut self, value: &Value) -> EvalResult<u32> {
+    fn intern_entry(&mut self, value: &Value) -> EvalResult<u32> {
         if let Some(cached) = self.by_hash.find(value.digest(), |it| it == value)
             && let Some(number) = cached.stored_as().and_then(|it| it.get())
         {
@@ -161,9 +171,9 @@ impl<'a> Codec<'a> {
         });
         drop(rows);
         self.stack.truncate(start);
-        let number = u32::try_from(index * SHARDS + shard).ok().filter(|it| *it < FALSE);
+        let number = u32::try_from(index * SHARDS + shard).ok().filter(|it| *it < NUMBER_OF_FALSE);
         let number = number.ok_or(Stop::Limit(Limit::Memory))?;
-        self.remember(number, value);
+        self.cache(number, value);
         Ok(number)
     }
 
@@ -196,16 +206,16 @@ impl<'a> Codec<'a> {
     #[inline]
     pub(crate) fn decode(&mut self, number: u32) -> Value {
         match number {
-            FIRST_INT.. => Value::int(i64::from(number) - ZERO),
-            FALSE.. => Value::bool(number > FALSE),
+            FIRST_INT_NUMBER.. => Value::int(i64::from(number) - NUMBER_OF_ZERO),
+            NUMBER_OF_FALSE.. => Value::bool(number > NUMBER_OF_FALSE),
             _ => match self.by_number.find(mix(0, number.into()), |(other, _)| *other == number) {
                 Some((_, value)) => value.clone(),
-                None => self.decode_node(number),
+                None => self.decode_entry(number),
             },
         }
     }
 
-    fn decode_node(&mut self, number: u32) -> Value {
+    fn decode_entry(&mut self, number: u32) -> Value {
         let entry = self.store.shard(number as usize % SHARDS).get(number as usize / SHARDS).to_vec();
         let text = || entry[1..].iter().filter_map(|it| char::from_u32(*it)).collect::<String>();
         let value = match entry[0] {
@@ -217,11 +227,11 @@ impl<'a> Codec<'a> {
             _ => Value::function(&self.decode(entry[1]), self.decode_row(&entry[2..])),
         };
         let value = self.literals.get(&value).cloned().unwrap_or(value);
-        self.remember(number, &value);
+        self.cache(number, &value);
         value
     }
 
-    fn remember(&mut self, number: u32, value: &Value) {
+    fn cache(&mut self, number: u32, value: &Value) {
         let Some(stored_as) = value.stored_as() else { return };
         stored_as.set(Some(number));
         self.cached_bytes += value.node_bytes() + 2 * ENTRY_BYTES;

@@ -23,7 +23,7 @@ pub(crate) use compat::{plan_in, with_plan, without_plan};
 /// The prefix of the settings for Byzantine nodes.
 pub const PREFIX: &str = "liars.";
 
-/// The key of the draws for liars. `draw.rs` has the other keys.
+/// Gives the liars a random stream of their own, so that drawing them changes no other choice of the seed. `draw.rs` has the other keys.
 const LIARS_KEY: u64 = 1_054;
 
 /// The facts about an algorithm from which the lab draws its liars.
@@ -56,14 +56,14 @@ impl ByzantineModel {
         (1..=nodes).map(NodeId).filter(|id| !trusted.contains(id) && !tolerance.spared.contains(id)).collect()
     }
 
-    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `by_default` lets the seed decide
-    /// whether the algorithm gets the liars that it tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
-    pub(crate) fn plan(&self, config: &mut Config, by_default: bool) {
+    /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `seed_may_add_liars` lets
+    /// the seed add as many liars as the algorithm tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
+    pub(crate) fn plan(&self, config: &mut Config, seed_may_add_liars: bool) {
         let nodes = config.nodes;
         let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS_KEY, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut settings = config.liars.clone();
-        if settings.twins.is_none() && settings.mutations.is_none() && by_default && tolerated > 0 {
+        if settings.twins.is_none() && settings.mutations.is_none() && seed_may_add_liars && tolerated > 0 {
             // The seed turns twins and mutations on (1) or off (0).
             let (twins, mutations) =
                 [(0, 0), (1, 0), (1, 0), (0, 1), (0, 1), (1, 1)][draws.below(6) as usize];
@@ -82,9 +82,9 @@ impl ByzantineModel {
         if liars == 0 {
             return;
         }
-        let needed = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
+        let nodes_needed = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
         // A node that loses its disk is as faulty as a liar, so both come out of one budget.
-        config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(needed + liars));
+        config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed + liars));
         config.nemesis.strikes.remove(&Fault::Wipe);
         // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned off.
         if liars > tolerated {
@@ -107,7 +107,7 @@ impl ByzantineModel {
         let mutating_liars = settings.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
         // The nodes that can never lie hear both copies of a twin.
-        let both = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
+        let hear_both_twins = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
         let count = twins.max(mutating_liars);
         if settings.twins.or(settings.mutations).is_none() || count > liars.len() || count >= nodes as usize {
             return None;
@@ -124,7 +124,11 @@ impl ByzantineModel {
         if count == 0 {
             return Some(Liars::default());
         }
-        let mut plan = Liars { both, mutator: self.mutator, ..Liars::with_twins(nodes, &liars[..twins]) };
+        let mut plan = Liars {
+            both: hear_both_twins,
+            mutator: self.mutator,
+            ..Liars::with_twins(nodes, &liars[..twins])
+        };
         match (&settings.side, faults_end) {
             _ if twins == 0 => {}
             // The user has named the nodes that hear the second copies for the whole run.
@@ -166,16 +170,17 @@ impl ByzantineModel {
     }
 }
 
-/// Draws up to six periods that end with the faults, or earlier.
+/// Divides the time until `faults_end` into up to six periods, and draws for each the nodes that hear the twins' second copies.
 fn draw_splits(plan: &Liars, faults_end: Time, draws: &mut Draws) -> Vec<Split> {
     let periods = [0, 1, 1, 2, 3, 6][draws.below(6) as usize];
     let mut ends: Vec<Time> = (0..periods)
         .map(|nth| if nth == 0 { faults_end } else { Time(draws.below(faults_end.0.max(1))) })
         .collect();
     ends.sort_unstable();
-    let others =
+    let hear_one_twin =
         || (1..=plan.nodes).map(NodeId).filter(|id| !plan.twins.contains(id) && !plan.both.contains(id));
-    let split = |until| Split { until: Some(until), side: others().filter(|_| draws.chance(0.5)).collect() };
+    let split =
+        |until| Split { until: Some(until), side: hear_one_twin().filter(|_| draws.chance(0.5)).collect() };
     ends.into_iter().map(split).collect()
 }
 

@@ -30,7 +30,7 @@ pub struct Real {
     pub signs: bool,
     /// Draws the `nth` request of a client from a seed.
     pub request: fn(u64, ClientId, u64) -> String,
-    /// Reads a request that a user has entered. The error has examples.
+    /// Converts a request that a user has typed to JSON. The error has examples.
     pub typed: fn(&str) -> Result<String, String>,
     /// Says whether a client that gets this response can make no further call.
     pub ends_session: fn(&str) -> bool,
@@ -73,12 +73,18 @@ impl Real {
 }
 
 #[inline(never)]
-pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>) -> Box<dyn Unbooted> {
+pub(crate) fn unbooted<A: Simulated>(
+    node_config: &Json,
+    spans: Option<spans::Settings>,
+) -> Box<dyn Unbooted> {
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(SpanTracer(span_builder)) as _);
-    let setup = Setup::<A::Node> { config: node_config_from_json::<A>(node), leads: A::is_favourite, tracer };
+    // The node that fault injection prefers (`is_favourite`) counts as the leader.
+    let setup =
+        Setup::<A::Node> { config: node_config_from_json::<A>(node_config), leads: A::is_favourite, tracer };
     let deployment = A::deployment().or(A::Node::default_deployment());
+    // Both calls erase the node's type. A built-in algorithm gets the compact encoding, and a user's gets the one with field names.
     if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }
 }
 
@@ -90,10 +96,10 @@ pub(crate) fn request<A: Simulated>(seed: u64, client: ClientId, nth: u64) -> St
 
 #[inline(never)]
 pub(crate) fn ends_session<A: Simulated>(response: &str) -> bool {
-    read(response).is_ok_and(|response| A::ends_session(&response))
+    parse_json(response).is_ok_and(|response| A::ends_session(&response))
 }
 
-fn read<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {
+fn parse_json<T: serde::de::DeserializeOwned>(json: &str) -> Result<T, String> {
     serde_json::from_str(json).and_then(|value| from_json(&value)).map_err(|error| format!("{json}: {error}"))
 }
 
@@ -101,11 +107,11 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
     let mut parsed = Vec::with_capacity(calls.len());
     for &Call { client, number, ref request, called, ref returned } in calls {
         let returned =
-            returned.as_ref().map(|(at, response)| read(response).map(|it| (*at, it))).transpose()?;
+            returned.as_ref().map(|(at, response)| parse_json(response).map(|it| (*at, it))).transpose()?;
         parsed.push(ClientCall::<A::Node> {
             client,
             number,
-            request: read(request)?,
+            request: parse_json(request)?,
             called,
             returned,
             // A real client cannot know whether an unanswered call reached a node, so every call may have taken effect.

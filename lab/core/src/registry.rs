@@ -1,4 +1,7 @@
 //! Registers an algorithm with the program. Its [`Entry`] is a table of the functions that are compiled for its node.
+//!
+//! The table erases the algorithm's types, so that the subcommands are compiled once for all algorithms. `Entry::of` fills in what every
+//! algorithm has, and its builder methods add model-checking scopes, a TLA+ spec, and a place in `synod compare`.
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;
@@ -59,9 +62,9 @@ pub struct Entry {
     pub record: fn(&Config, &Json, &Header, RecordOptions<'_>) -> Result<Recorded, RecordError>,
     /// Shrinks a recorded run, or returns `None` if it violates nothing.
     pub shrink_trace: fn(Reader<Box<dyn BufRead>>) -> Result<Option<Found>, TraceFileError>,
-    /// Returns the trace hash of a seed's run with this kind of event queue.
+    /// Returns the trace hash of a seed's run with this kind of event queue. A deterministic algorithm has one hash for all kinds.
     pub hash: fn(&Config, QueueKind) -> Option<u64>,
-    /// Records every step of a seed's run.
+    /// Records every step of a seed's run, to find where two runs with different hashes diverge.
     pub journal: fn(&Config, QueueKind) -> Result<Journal, ConfigError>,
     /// The model checker's functions, or `None` if the algorithm has too many states.
     pub check: Option<Check>,
@@ -131,7 +134,7 @@ impl Entry {
         Entry { check: None, ..self }
     }
 
-    /// Adds the algorithm's own scopes for `synod check`.
+    /// Adds the algorithm's own scopes (small clusters with their fault budgets) for `synod check`.
     pub const fn explored<A: Explored>(self) -> Entry {
         self.with_model_checker(model_checker::<A>())
     }

@@ -1,4 +1,5 @@
-//! A library under test: its adapter, its settings, and how it is swept.
+//! `Cluster`, the builder with which a test describes a third-party library and simulates it over many seeds. The lab runs every library
+//! as the one algorithm `AnyLibrary`, which reads its settings from here.
 //!
 //! The adapter is the user's code that connects the library to the simulator. A life is one incarnation of a node, from boot to crash.
 //! A chore is a periodic operator's action, such as a compaction.
@@ -52,6 +53,7 @@ pub struct Cluster {
     /// The sizes that a seed draws from. If there are none, the lab draws the size.
     pub(crate) sizes: Vec<u32>,
     faults: &'static [Fault],
+    /// Describes the bytes of a message for diagrams.
     pub(crate) label: Option<Arc<LabelFn>>,
     /// Each setting with the values that a seed draws from. No list is empty.
     pub(crate) settings: Vec<(&'static str, Vec<u64>)>,
@@ -297,6 +299,7 @@ impl Cluster {
             .shrinking_for(self.shrinks_for)
             // Sixty polls without progress count as a hang.
             .looking_every(self.hangs_after / 60)
+            // These checks need the named methods of the adapter. Without them, the report has a note instead of a warning.
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings();
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
@@ -358,6 +361,7 @@ impl Cluster {
         let subject = subject.without_untimed_runs(
             "they need loss, duplication, delay, partition, crash and pause among the faults",
         );
+        // This replacement only repeats the run, and reports that no list of untimed actions reproduces its violation.
         let shrink_run = |config: &_, node: &_| {
             let violation = (DEFAULT.run)(config, node).ok().and_then(|ended| ended.violation);
             violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)
@@ -371,8 +375,10 @@ static PROGRAM_CLUSTER: OnceLock<Arc<Cluster>> = OnceLock::new();
 
 /// Returns the cluster that this thread is testing.
 pub(crate) fn cluster_under_test() -> Arc<Cluster> {
-    let of_the_test = context::current().and_then(|context| context.downcast().ok());
-    of_the_test.or_else(|| PROGRAM_CLUSTER.get().cloned()).expect("only a `Cluster` starts a hosted node")
+    let from_thread_context = context::current().and_then(|context| context.downcast().ok());
+    from_thread_context
+        .or_else(|| PROGRAM_CLUSTER.get().cloned())
+        .expect("only a `Cluster` starts a hosted node")
 }
 
 impl fmt::Debug for Cluster {

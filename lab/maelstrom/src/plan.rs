@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{Fault, Random, Test, Timing, random::purpose};
 
-/// The two versions have the same fields, and differ in the timing with which they are played.
+/// The two versions have the same fields. Start times, clock offsets and jitter are fixed in the first, and seeded in the second.
 const FIXED_TIMING_SCHEMA: &str = "synod.plan/1";
 const SEEDED_TIMING_SCHEMA: &str = "synod.plan/2";
 /// No time in a plan is later than a day.
@@ -34,7 +34,8 @@ pub struct Planned {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Action {
-    /// A client makes a request. If that client is waiting for a reply, the next free one does; if all wait, the request is skipped.
+    /// The client with this index sends this body. If that client is waiting for a reply, the next free one does; if all wait, the
+    /// request is skipped.
     Request(usize, Value),
     /// A fault lasts until this time.
     Fault(Fault, u64),
@@ -62,12 +63,12 @@ impl Plan {
             let mut random = Random::new(test.seed, &[purpose::FAULTS, class as u64]);
             let mut at = 0;
             // The first fault comes within the first half, so that no short test passes for lack of faults.
-            let mut calm = test.nemesis_interval.min(test.time_limit / 4);
+            let mut mean_gap = test.nemesis_interval.min(test.time_limit / 4);
             // A test may have room for only one fault, which then must not be over in a moment.
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
             let mut min_length = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
-                at += micros(random.around(calm));
+                at += micros(random.around(mean_gap));
                 if at >= end {
                     break;
                 }
@@ -75,16 +76,17 @@ impl Plan {
                 let fault = class.draw(test.nodes.len(), &mut random);
                 items.push(Planned { at, action: Action::Fault(fault, until) });
                 at = until;
-                calm = test.nemesis_interval;
+                mean_gap = test.nemesis_interval;
                 min_length = Duration::ZERO;
             }
         }
         let mut random = Random::new(test.seed, &[purpose::REQUESTS]);
-        let mut requests = test.workload.requests(test);
+        let mut draw_request = test.workload.requests(test);
         let mut at = Duration::ZERO;
         while test.rate > 0.0 && at < test.time_limit {
             let client = random.below(test.clients);
-            items.push(Planned { at: micros(at), action: Action::Request(client, requests(&mut random)) });
+            items
+                .push(Planned { at: micros(at), action: Action::Request(client, draw_request(&mut random)) });
             at += random.around(Duration::from_secs_f64(1.0 / test.rate));
         }
         Plan { items, end }
@@ -138,8 +140,8 @@ impl Plan {
         // A checker must not pass over a request that it does not understand. Workloads have no schema of their requests, so each request
         // must look like one of 200 samples.
         let mut random = Random::new(0, &[]);
-        let mut requests = test.workload.requests(test);
-        let samples: Vec<Value> = (0..200).map(|_| requests(&mut random)).collect();
+        let mut draw_request = test.workload.requests(test);
+        let samples: Vec<Value> = (0..200).map(|_| draw_request(&mut random)).collect();
         for (number, Planned { at, action }) in plan.items.iter().enumerate() {
             let fits = match action {
                 Action::Request(_, body) if !samples.iter().any(|sample| has_same_shape(body, sample)) => {
@@ -150,11 +152,12 @@ impl Plan {
                     ));
                 }
                 Action::Request(client, _) => *client < test.clients,
-                Action::Fault(Fault::Delay(max) | Fault::Clock(_, max), _)
-                    if *max as u64 > MAX_TIME_MICROS / 1000 =>
+                Action::Fault(Fault::Delay(millis) | Fault::Clock(_, millis), _)
+                    if *millis as u64 > MAX_TIME_MICROS / 1000 =>
                 {
                     false
                 }
+                // A ring partition must give every node a position.
                 Action::Fault(Fault::Ring(ring), _)
                     if (0..test.nodes.len()).any(|it| !ring.contains(&it)) =>
                 {

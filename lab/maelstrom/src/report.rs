@@ -33,13 +33,13 @@ impl CheckedRun {
     pub fn explain(&self, test: &Test) -> String {
         let mut text = String::new();
         for doubt in &self.findings.doubts {
-            text += &self.finding("warning:", doubt);
+            text += &self.format_finding("warning:", doubt);
         }
         for note in &self.findings.notes {
             text += &format!("note: {note}\n");
         }
         for violation in &self.findings.violations {
-            text += &self.finding("✗", violation);
+            text += &self.format_finding("✗", violation);
         }
         if self.verdict == Verdict::Invalid {
             for (names, reason) in self.verdicts(test).not_checked() {
@@ -69,7 +69,7 @@ impl CheckedRun {
         text
     }
 
-    fn finding(&self, mark: &str, Finding { kind, text, calls, count }: &Finding) -> String {
+    fn format_finding(&self, mark: &str, Finding { kind, text, calls, count }: &Finding) -> String {
         let times = if *count > 1 { format!(" ({count} times)") } else { String::new() };
         let mut lines = format!("{mark} {kind}{times}: {}\n", text.replace('\n', "\n    "));
         for &call in calls.iter().take(MAX_LISTED) {
@@ -82,16 +82,16 @@ impl CheckedRun {
     pub fn story(&self) -> String {
         let mut text = String::new();
         let mut faults = self.run.faults.iter().peekable();
-        let mut faults_until = |text: &mut String, until: Duration| {
+        let mut write_faults_until = |text: &mut String, until: Duration| {
             while let Some((at, what)) = faults.next_if(|(at, _)| *at <= until) {
                 let _ = writeln!(text, "  {:7.3} s  {what}", at.as_secs_f64());
             }
         };
         for call in &self.run.calls {
-            faults_until(&mut text, call.began);
+            write_faults_until(&mut text, call.began);
             let _ = writeln!(text, "  {call}");
         }
-        faults_until(&mut text, Duration::MAX);
+        write_faults_until(&mut text, Duration::MAX);
         text
     }
 
@@ -131,7 +131,7 @@ fn describe_failure(Broken { node, why, .. }: &Broken, test: &Test) -> String {
     let node = &test.nodes[*node];
     let program = Path::new(&test.command[0]);
     let name = program.display();
-    let ending = program.extension().and_then(|it| it.to_str());
+    let extension = program.extension().and_then(|it| it.to_str());
     let remedy = match why {
         Stopped::NotStarted(error) => match error.kind() {
             _ if program.is_dir() => format!("; {name} is a folder"),
@@ -143,7 +143,11 @@ fn describe_failure(Broken { node, why, .. }: &Broken, test: &Test) -> String {
                 "; check the interpreter in the `#!` line of {name}, and that the line ends without a carriage return"
             ),
             ErrorKind::NotFound => format!("; there is no {name}, so check --bin"),
-            _ if matches!(ending, Some("go" | "rs" | "c" | "cc" | "cpp" | "zig" | "java" | "kt" | "cs")) => {
+            _ if matches!(
+                extension,
+                Some("go" | "rs" | "c" | "cc" | "cpp" | "zig" | "java" | "kt" | "cs")
+            ) =>
+            {
                 format!("; {name} is source code, so build it, and give --bin the program")
             }
             ErrorKind::PermissionDenied => format!("; run `chmod +x {name}`"),
@@ -177,7 +181,8 @@ impl Report {
             Mode::Stepped => "stepped, in virtual time",
             Mode::Real => "real time",
         };
-        line("mode", &format!("{mode}, {}", self.why));
+        let reason_for_mode = &self.why;
+        line("mode", &format!("{mode}, {reason_for_mode}"));
         if self.mode == Mode::Virtual && self.repeated.is_none() {
             line("", "a seed may not repeat if the program uses files, rdtsc or rdrand (std::random_device)");
         }
@@ -199,17 +204,17 @@ impl Report {
                 line("faults", &faults.to_string());
             }
             let messages = first.run.traffic.servers;
-            let each = first.messages_per_operation();
-            line("messages", &format!("{messages} between servers, {each:.2} per operation"));
+            let per_operation = first.messages_per_operation();
+            line("messages", &format!("{messages} between servers, {per_operation:.2} per operation"));
             line("latency", &format_quantiles(&first.latencies()));
             // The set workloads measure how long a value takes until every read has it.
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
                 line("stable", &format_quantiles(stable));
             }
         }
-        let verdicts = first.verdicts(test);
-        if !verdicts.holding().is_empty() {
-            line("holds", &verdicts.holding().join(", "));
+        let property_verdicts = first.verdicts(test);
+        if !property_verdicts.holding().is_empty() {
+            line("holds", &property_verdicts.holding().join(", "));
         }
         if let Some(folder) = &self.folder {
             let names = format!("film.html, latency.svg, history.jsonl, {}/ and others", files::LOGS);
@@ -233,9 +238,9 @@ impl Report {
         };
         let seed = test.seed.to_string();
         if let Some(shrunk) = &self.shrunk {
-            let from = first.run.played.len();
-            let to = shrunk.plan.items.len();
-            text += &format!("\nShrunk from {from} requests and faults to {to}:\n");
+            let original_length = first.run.played.len();
+            let shrunk_length = shrunk.plan.items.len();
+            text += &format!("\nShrunk from {original_length} requests and faults to {shrunk_length}:\n");
             if shrunk.run.calls.len() + shrunk.run.faults.len() <= MAX_LISTED {
                 text += &shrunk.story();
             }

@@ -31,7 +31,7 @@ pub(crate) trait Hosted {
     );
     /// Passes the effects of the last step to `to`, in order.
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
-    /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
+    /// Emits a step that the node has not taken itself. Returns the trace context to attach to the step's packet, if any.
     fn emit(&mut self, steps: &mut StepLog, what: DriverStep<'_>) -> Option<Context>;
     fn flush_spans(&mut self, now: Time);
     /// Tells the tracer the gRPC method of the next request.
@@ -44,15 +44,16 @@ pub(crate) trait Hosted {
     fn next_timer(&self) -> Option<Time>;
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
-    /// Also refuses a request that the log could not carry.
+    /// Parses a client's request, and refuses one that the log could not store.
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String>;
     /// Encodes an answer that another node relays to the client. The format is JSON, because some responses rely on field names.
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
-    /// A response that cannot be encoded is the empty text.
+    /// Encodes an answer for its client. With `needs_exact_value`, the text must decode to the same Rust value. A response that cannot
+    /// be encoded becomes the empty string.
     fn answer_in_json(&self, answer: &AnyAnswer, needs_exact_value: bool) -> Answer<String>;
 
-    /// Says whether the node ignores this message, because its sender's disk is not the admitted one.
+    /// Says whether the node ignores this message, because its sender runs on another disk than the one that the cluster has admitted.
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool;
     fn leads(&self) -> bool;
     /// Returns the algorithm's status for operators, such as its leader and members, if it offers one.
@@ -117,15 +118,15 @@ pub(crate) struct AnyRequest(Box<dyn Any>);
 
 pub(crate) struct AnyAnswer {
     value: Box<dyn Any>,
-    /// Another node has relayed it as JSON that does not give the same value back. Only a client that wants JSON may get it.
+    /// Whether another node has relayed the answer as JSON that loses information. Only a client that wants JSON may get such an answer.
     is_inexact: bool,
 }
 
-/// A relayed answer begins with this if it is inexact. No JSON does.
-const INEXACT: &[u8] = b"~";
+/// Marks a relayed answer as inexact. No valid JSON begins with this byte.
+const INEXACT_PREFIX: &[u8] = b"~";
 
 /// The reason why no downcast in this file can fail.
-const OWN_TYPE: &str = "the driver hands back what this node has made";
+const DOWNCAST_CANNOT_FAIL: &str = "the driver hands back what this node has made";
 
 pub(crate) enum Input {
     Message(PacketId, NodeId, Box<dyn AnyMessage>),
@@ -168,7 +169,7 @@ pub(crate) struct TypedNode<N: Node, E> {
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
     /// The hooks that the node's type brings (`Node::default_deployment`), whatever the algorithm declares.
-    defaults: Deployment<N>,
+    default_deployment: Deployment<N>,
     effects: protocol::Effects<N>,
     /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
     snapshot_worker: SnapshotWorker<N::Durable>,
@@ -206,6 +207,7 @@ impl<N: Node> StepEmitter<N> {
 }
 
 impl<N: Node, E: Encoding> TypedNode<N, E> {
+    /// Boots the node from the durable state that `replaying` has rebuilt from the log, and emits the step of the boot.
     pub(crate) fn boot(
         replaying: Replaying<N, E>,
         BootInputs { disk, records, choices }: BootInputs,
@@ -234,7 +236,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             config,
             deployment,
             leads,
-            defaults: N::default_deployment(),
+            default_deployment: N::default_deployment(),
             effects,
             snapshot_worker,
             timers: Vec::new(),
@@ -261,7 +263,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
     }
 
     fn downcast_answer(answer: &AnyAnswer) -> &Answer<N::Response> {
-        answer.value.downcast_ref().expect(OWN_TYPE)
+        answer.value.downcast_ref().expect(DOWNCAST_CANNOT_FAIL)
     }
 }
 
@@ -287,12 +289,13 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         let (packet, input) = match input {
             Input::Message(packet, from, message) => {
                 let typed: Box<TypedMessage<N::Message, E>> =
-                    (message as Box<dyn Any>).downcast().expect(OWN_TYPE);
+                    (message as Box<dyn Any>).downcast().expect(DOWNCAST_CANNOT_FAIL);
                 (Some(packet), protocol::Input::Message(from, typed.0))
             }
-            Input::Request(packet, caller, request) => {
-                (Some(packet), protocol::Input::Request(caller, *request.0.downcast().expect(OWN_TYPE)))
-            }
+            Input::Request(packet, caller, request) => (
+                Some(packet),
+                protocol::Input::Request(caller, *request.0.downcast().expect(DOWNCAST_CANNOT_FAIL)),
+            ),
             Input::Timer => (None, protocol::Input::Timer(*self.fired.last().expect("a timer was taken"))),
         };
         self.effects.seed_choices(choice_seed);
@@ -346,7 +349,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             DriverStep::Called { packet, caller, request, .. } => StepKind::Called {
                 packet,
                 caller,
-                request: Cow::Borrowed(request.0.downcast_ref().expect(OWN_TYPE)),
+                request: Cow::Borrowed(request.0.downcast_ref().expect(DOWNCAST_CANNOT_FAIL)),
             },
             DriverStep::Returned { packet, caller, answer } => {
                 StepKind::Returned { packet, caller, answer: Cow::Borrowed(Self::downcast_answer(answer)) }
@@ -391,8 +394,9 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
 
     fn decode_request(&self, json: &str) -> Result<AnyRequest, String> {
         let request: N::Request = E::from_text(json)?;
+        // A user's algorithm is encoded with field names. The built-in ones use a compact encoding, and skip this check.
         if E::HAS_NAMES {
-            self.defaults.check_request.unwrap_or(codec::check_json)(&request)?;
+            self.default_deployment.check_request.unwrap_or(codec::check_json)(&request)?;
         }
         Ok(AnyRequest(Box::new(request)))
     }
@@ -403,11 +407,12 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
         if !(E::HAS_NAMES && with_names) {
             return json();
         }
-        E::to_text(&(caller, answer.clone())).map_or_else(|| [INEXACT, &json()].concat(), String::into_bytes)
+        E::to_text(&(caller, answer.clone()))
+            .map_or_else(|| [INEXACT_PREFIX, &json()].concat(), String::into_bytes)
     }
 
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String> {
-        let inexact = json.strip_prefix(INEXACT);
+        let inexact = json.strip_prefix(INEXACT_PREFIX);
         let text = String::from_utf8_lossy(inexact.unwrap_or(json));
         let (caller, answer): (Caller, Answer<N::Response>) = E::from_text(&text)?;
         Ok((caller, AnyAnswer { value: Box::new(answer), is_inexact: inexact.is_some() }))
@@ -425,12 +430,13 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
     }
 
     fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool {
-        let typed: &TypedMessage<N::Message, E> = (message as &dyn Any).downcast_ref().expect(OWN_TYPE);
+        let typed: &TypedMessage<N::Message, E> =
+            (message as &dyn Any).downcast_ref().expect(DOWNCAST_CANNOT_FAIL);
         self.node.fences(from, disk, &typed.0)
     }
 
     fn leads(&self) -> bool {
-        (self.leads)(&self.node) || self.defaults.leads.is_some_and(|leads| leads(&self.node))
+        (self.leads)(&self.node) || self.default_deployment.leads.is_some_and(|leads| leads(&self.node))
     }
 
     fn report(&self) -> Option<Report> {

@@ -26,9 +26,10 @@ const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 pub(crate) struct CurrentConfig {
     /// The config that the node started with, but with the nodes and addresses that it knows now.
     pub(crate) config: Config,
+    /// The sources of the nodes' addresses, such as the config file and announcements. `config` is merged from them.
     pub(super) addresses: Addresses,
     pub(crate) tls: Option<Tls>,
-    /// The file on disk cannot be used, so the node goes on with what it had.
+    /// Whether the file on disk is unusable, so that the node keeps its earlier contents.
     pub(crate) ignores_config: bool,
     pub(crate) ignores_certificates: bool,
 }
@@ -42,6 +43,7 @@ pub(crate) struct LiveConfig {
 
 impl LiveConfig {
     /// Starts the thread, which ends with the last handle. Without a file, only the certificates are read again.
+    /// `nodes_may_change` says whether the algorithm replicates its membership, so that the file may add or remove nodes.
     pub(super) fn watch(
         id: NodeId,
         config: &Config,
@@ -60,7 +62,7 @@ impl LiveConfig {
         let live_config = LiveConfig { receiver, sender: sender.clone() };
         let thread = thread::Builder::new()
             .name("reload".into())
-            .spawn(move || poll(id, file, nodes_may_change, &sender));
+            .spawn(move || poll_files(id, file, nodes_may_change, &sender));
         thread.map_err(|error| Error::Machine(format!("no thread can be started: {error}")))?;
         Ok(live_config)
     }
@@ -85,7 +87,7 @@ impl LiveConfig {
     }
 }
 
-/// Wakes those who wait for a change only if the config has changed.
+/// Applies an edit, and merges the addresses into `config` again. Receivers are woken only if `config` has changed.
 fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut CurrentConfig)) {
     sender.send_if_modified(|current| {
         let current = Arc::make_mut(current);
@@ -95,7 +97,7 @@ fn update(sender: &watch::Sender<Arc<CurrentConfig>>, edit: impl FnOnce(&mut Cur
     });
 }
 
-fn poll(
+fn poll_files(
     id: NodeId,
     file: Option<ConfigFile>,
     nodes_may_change: bool,
@@ -118,6 +120,7 @@ fn poll(
             if let Some(config) = config {
                 current.addresses.set_file(config);
             }
+            // An announced address is valid only for a limited time.
             current.addresses.expire(Instant::now());
             current.tls = tls.or(current.tls.take());
             current.ignores_config = ignores_config;
@@ -129,8 +132,12 @@ fn poll(
 }
 
 /// Returns what is new, and whether the file is ignored. Only the second failure in a row counts, because a file may be half written.
-fn ignore_if_invalid<T>(read: Result<Option<T>, String>, failed: &mut bool, what: &str) -> (Option<T>, bool) {
-    let has_failed_before = std::mem::replace(failed, read.is_err());
+fn ignore_if_invalid<T>(
+    read: Result<Option<T>, String>,
+    last_read_failed: &mut bool,
+    what: &str,
+) -> (Option<T>, bool) {
+    let has_failed_before = std::mem::replace(last_read_failed, read.is_err());
     match read {
         Ok(new) => (new, false),
         Err(why) if has_failed_before => {

@@ -43,6 +43,7 @@ impl FaultInjector<'_> {
         let Some(port) = ports.map_or_else(|| free_ports(1), |mut ports| ports.next()) else {
             return Ok(None);
         };
+        // The old folder must have records, and all peers must have noted this boot, so that they can tell the two folders apart.
         let is_ready = self.wait_until_peers_know_boot().await && self.wait_until_caught_up().await;
         if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
@@ -51,9 +52,12 @@ impl FaultInjector<'_> {
         fs::create_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?;
         self.kill();
         let old_side = if may_partition { self.followers_for_a_majority().await } else { Vec::new() };
-        let crosses = |from, to| old_side.contains(&from) != old_side.contains(&to);
-        links
-            .change(|from, to| crosses(from, to) && [from, to].contains(&id), |state| state.is_closed = true);
+        // Close the links between this node and the old side, so that those followers do not meet the replacement.
+        let crosses_sides = |from, to| old_side.contains(&from) != old_side.contains(&to);
+        links.change(
+            |from, to| crosses_sides(from, to) && [from, to].contains(&id),
+            |state| state.is_closed = true,
+        );
         if self.start_replacement(&config.require(id)?.data, &old_machine_dir.join("data")).await?.is_none() {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(Some(self.kept_disk_message()));
@@ -103,7 +107,7 @@ impl FaultInjector<'_> {
         }
     }
 
-    /// Cuts these nodes off, and leads their links for this node to the port of its old machine.
+    /// Partitions `old_side` from the rest, and redirects its connections for this node to the old process at `port`.
     fn partition_with_old_process(
         &mut self,
         links: &Links,
@@ -146,8 +150,9 @@ impl FaultInjector<'_> {
         own.listen = format!("127.0.0.1:{port}");
         own.data = "data".into();
         own.metrics = None;
+        // A route overrides a peer's address. Routes remain only for the peers across the partition, and point back at this process, which
+        // refuses streams that are meant for other nodes.
         own.routes.retain(|peer, _| !old_side.is_empty() && !old_side.contains(peer));
-        // A node refuses a stream that is meant for another, so a route to itself leads nowhere.
         own.routes.values_mut().for_each(|route| route.clone_from(&own.listen));
         let path = old_machine_dir.join("cluster.toml");
         fs::write(&path, config.to_toml()).map_err(&failed)?;

@@ -36,9 +36,14 @@ use crate::{
 /// The real node never answers this request, so its call stays open.
 const NEVER_ANSWERED: u64 = u64::MAX;
 
-pub(crate) fn refusal(code: Code, reason: &str, facts: &[(&str, &str)]) -> Status {
-    let facts: HashMap<_, _> = facts.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
-    Status::with_error_details(code, "no", ErrorDetails::with_error_info(reason, "synod", facts))
+/// The timeouts of a call that must succeed, and of one that must run out of time.
+const LONG_TIMEOUT_SECS: u64 = 60;
+const SHORT_TIMEOUT_SECS: u64 = 1;
+
+pub(crate) fn refusal(code: Code, reason: &str, metadata: &[(&str, &str)]) -> Status {
+    let metadata: HashMap<_, _> =
+        metadata.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
+    Status::with_error_details(code, "no", ErrorDetails::with_error_info(reason, "synod", metadata))
 }
 
 fn overloaded() -> Status {
@@ -66,10 +71,12 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
             Err(refused.clone()),
             "one of 1,025 calls has no place"
         );
-        let added = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
+        let extra_call = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
         let pushback = |it: &Status| it.metadata().get("grpc-retry-pushback-ms")?.to_str().ok()?.parse().ok();
-        assert!(added.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms)));
-        assert_eq!(added.map(drop).map_err(code_and_reason), Err(refused));
+        assert!(
+            extra_call.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms))
+        );
+        assert_eq!(extra_call.map(drop).map_err(code_and_reason), Err(refused));
         assert!(count_refusals_before_decoding(channel(&config, None)).await > 0);
     });
     // The sum must be intact, so none of the refused calls has added its 100.
@@ -144,12 +151,12 @@ impl Calls for MockNode {
 
 type OutcomeAndTries = (Result<Outcome, CallError>, Vec<NodeAndSession>);
 
-fn call(test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
-    call_at(None, test, timeout_secs, script)
+fn call_mocks(test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
+    call_mocks_via(None, test, timeout_secs, script)
 }
 
 /// Starts the mock nodes, and makes one call, through `node` if one is given.
-fn call_at(node: Option<NodeId>, test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
+fn call_mocks_via(node: Option<NodeId>, test: &str, timeout_secs: u64, script: Script) -> OutcomeAndTries {
     let config = plaintext_config(test);
     let tries = Tries::default();
     for (member, id) in config.nodes.iter().zip(1..) {
@@ -175,25 +182,28 @@ fn call_at(node: Option<NodeId>, test: &str, timeout_secs: u64, script: Script) 
 #[ignore = "slow"]
 fn a_client_starts_over_after_a_refusal_unless_a_try_may_have_written() {
     // To start over is to take a new session, which is safe only while no try can have taken effect.
-    let (result, tries) = call("starts-over", 60, |nth_try| match nth_try {
+    let (result, tries) = call_mocks("starts-over", LONG_TIMEOUT_SECS, |nth_try| match nth_try {
         1 | 2 | 4 => Some(overloaded()),
         3 => Some(refusal(Code::FailedPrecondition, "NOT_LEADER", &[("leader_id", "1")])),
         5 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[])),
         _ => None,
     });
     assert_eq!(result, Ok(Outcome::Json("1".into())));
-    // The client stays with a node that answers other calls, and keeps its session from the redirect on.
+    // Each pair is a node and a session. The client stays with a node that reports an expected wait, and keeps its session from the
+    // redirect on.
     assert_eq!(tries, [(2, 1), (2, 2), (2, 3), (1, 3), (1, 3), (2, 3)]);
 }
 
+/// The first refusal is n1's own, so the client takes a new session. The second is relayed from n2, and n1 may have logged the call.
 #[test]
 #[ignore = "slow"]
 fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
-    let (result, tries) = call_at(Some(NodeId(1)), "passed-on", 60, |nth_try| match nth_try {
-        1 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "1")])),
-        2 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "2")])),
-        _ => None,
-    });
+    let (result, tries) =
+        call_mocks_via(Some(NodeId(1)), "passed-on", LONG_TIMEOUT_SECS, |nth_try| match nth_try {
+            1 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "1")])),
+            2 => Some(refusal(Code::ResourceExhausted, "OVERLOADED", &[("node_id", "2")])),
+            _ => None,
+        });
     assert_eq!((result, tries), (Ok(Outcome::Json("1".into())), vec![(1, 1), (1, 2), (1, 2)]));
 }
 
@@ -201,7 +211,7 @@ fn a_refusal_that_an_older_follower_passes_on_keeps_the_session() {
 #[ignore = "slow"]
 fn a_call_whose_tries_were_all_refused_has_not_taken_effect() {
     // On a busy machine the deadline may cut a try short, and then the outcome is rightly unknown.
-    let mut calls = (0..5).map(|_| call("all-refused", 1, |_| Some(overloaded())));
+    let mut calls = (0..5).map(|_| call_mocks("all-refused", SHORT_TIMEOUT_SECS, |_| Some(overloaded())));
     let (_, tries) =
         calls.find(|(result, _)| result.as_ref().is_err_and(CallError::is_overload)).expect("it is refused");
     assert!(tries.len() <= 7, "the waits double from 10 ms or more: {tries:?}");
@@ -213,7 +223,7 @@ fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
     let forwarded = |_| Some(refusal(Code::ResourceExhausted, "LEADER_OVERLOADED", &[]));
     let lost = |nth_try| Some(if nth_try == 1 { Status::unavailable("no") } else { overloaded() });
     for script in [forwarded, lost] {
-        let (result, tries) = call("unknown", 1, script);
+        let (result, tries) = call_mocks("unknown", SHORT_TIMEOUT_SECS, script);
         assert!(matches!(result, Err(CallError::Unknown(_) | CallError::Unreachable(_))), "{result:?}");
         assert!(tries.iter().all(|(_, number)| *number == 1), "the session stays: {tries:?}");
     }
@@ -223,14 +233,15 @@ fn a_refusal_after_a_try_that_may_have_written_leaves_the_outcome_unknown() {
 #[ignore = "slow"]
 fn a_long_election_fails_no_call() {
     let leaderless = |nth_try| (nth_try <= 20).then(|| refusal(Code::Unavailable, "NOT_LEADER", &[]));
-    let (result, tries) = call("election", 60, leaderless);
+    let (result, tries) = call_mocks("election", LONG_TIMEOUT_SECS, leaderless);
     assert_eq!((result, tries.len()), (Ok(Outcome::Json("1".into())), 21));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_try_that_runs_out_of_time_gets_longer() {
-    let (result, tries) =
-        call_at(Some(NodeId(1)), "slow", 60, |_| Some(Status::cancelled("it needs two seconds")));
+    let (result, tries) = call_mocks_via(Some(NodeId(1)), "slow", LONG_TIMEOUT_SECS, |_| {
+        Some(Status::cancelled("it needs two seconds"))
+    });
     assert_eq!((result, tries.len() > 1), (Ok(Outcome::Json("1".into())), true));
 }

@@ -42,8 +42,8 @@ pub(crate) struct DeviationLog {
 enum Mode {
     Record {
         deviations: Vec<Deviation>,
-        /// Packets that wait for their turn by priority or for the end of a clog: where their delays are drawn, and since
-        /// when they wait.
+        /// The packets whose delay is not known yet, because a priority scheduler or a clogged (blocked) link holds them. Each has the id
+        /// of its delay's decision, and the time at which it began to wait.
         waiting: Vec<(PacketId, DrawId, Time)>,
     },
     Replay {
@@ -94,11 +94,11 @@ impl DeviationLog {
         match self.mode {
             Mode::Record { mut deviations, waiting } => {
                 // Packets that still wait at the end must arrive after it.
-                let late = |(_, draw_id, since): (PacketId, DrawId, Time)| {
+                let delay_past_end = |(_, draw_id, since): (PacketId, DrawId, Time)| {
                     let value = (end.0 - since.0 + self.nominal_delay) as i64;
                     Deviation::Draw(Draw::new(Site::Delay, draw_id, value))
                 };
-                deviations.extend(waiting.into_iter().map(late));
+                deviations.extend(waiting.into_iter().map(delay_past_end));
                 deviations
             }
             Mode::Replay { .. } => Vec::new(),
@@ -208,23 +208,30 @@ impl DeviationLog {
 
     /// Decides how many records or outputs survive a crash, up to `max`.
     pub(crate) fn crash(&mut self, draw_id: DrawId, drawn: u64, max: u64) -> u64 {
-        self.decide_unsigned(Site::Crash, draw_id, drawn, 0).min(max)
+        let nominal_survivors = 0;
+        self.decide_unsigned(Site::Crash, draw_id, drawn, nominal_survivors).min(max)
     }
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
     fn clock(&mut self, node: NodeId, incarnation: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
+        let (nominal_drift, nominal_offset) = (0, 0);
         let drift = match (&self.mode, incarnation) {
             // The first boot has already recorded the drift.
             (Mode::Record { .. }, 2..) => drift,
-            _ => self.decide(Site::Clock, DrawId::of_drift(node), drift, 0),
+            _ => self.decide(Site::Clock, DrawId::of_drift(node), drift, nominal_drift),
         };
-        (drift, self.decide_unsigned(Site::Clock, DrawId::of_node(node, incarnation, 0), offset, 0))
+        (
+            drift,
+            self.decide_unsigned(Site::Clock, DrawId::of_node(node, incarnation, 0), offset, nominal_offset),
+        )
     }
 
+    /// Decides the delivery of a packet with the request of the client's call of this number.
     pub(crate) fn request(&mut self, client: ClientId, number: u64, drawn: Delivery) -> Delivery {
         self.packet_of_call(Route::Request { client: client.0.into(), call: number }, drawn)
     }
 
+    /// Decides the delivery of a packet with the answer to the client's call of this number.
     pub(crate) fn answer(&mut self, client: ClientId, number: u64, drawn: Delivery) -> Delivery {
         self.packet_of_call(Route::Answer { client: client.0.into(), call: number }, drawn)
     }
@@ -257,6 +264,7 @@ impl DeviationLog {
         Duration::from_nanos(self.decide_unsigned(Site::Client, draw_id, nanos(drawn), middle(range)))
     }
 
+    /// Returns the faults that a replay must inject.
     pub(crate) fn strikes(&self) -> &[Strike] {
         match &self.mode {
             Mode::Replay { strikes, .. } => strikes,
@@ -311,7 +319,7 @@ impl DeviationLog {
         victims: &[NodeId],
         draws: &Draws,
     ) {
-        // The deviations of single messages say what clogs and filters do.
+        // Clogs and filters need no entry, because their effects are recorded as the delays and losses of single messages.
         if !matches!(action, FaultAction::Clog | FaultAction::Filter(_)) {
             let lasts = Duration::from_nanos(until.0 - at.0);
             let kind = StrikeKind::Fault { action: action.clone(), draws: draws.clone() };

@@ -36,14 +36,16 @@ pub struct LostDisks<'a, N: Node> {
 }
 
 /// Draws a run with late replies, up to its first violation, and returns the actions that happened.
+///
+/// `reuse_response` inserts an earlier call's response into a request, such as a lock's token.
 pub fn with_late_replies<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
     options: &WalkOptions<'_, N>,
-    repeats: Option<ReuseResponse<N>>,
+    reuse_response: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
-    let mut recorder = ActionRecorder::new(cluster, options, repeats, lost_disks);
+    let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
     run(&mut recorder, seed);
     recorder.into_actions()
 }
@@ -63,7 +65,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
         RunGenerator { cluster, draws, all_nodes, client, sent: Vec::new(), held: Vec::new() };
     generator.collect_sent();
     for _ in 0..episodes {
-        // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
+        // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn, so an episode gets four attempts.
         let _ = (0..4).any(|_| generator.cluster.has_failed() || generator.run_episode());
     }
 }
@@ -102,13 +104,13 @@ enum Stimulus {
 struct Episode {
     asker: NodeId,
     stimulus: Stimulus,
-    /// The draws of the call at the asker. Both calls are made from them, so that they are of one kind and about one key.
-    call: Draws,
+    /// The random generator of the client call at the asker. Phases 1 and 3 each use a copy, so their calls have the same kind and key.
+    call_draws: Draws,
     /// Whether the restarting nodes lose their disks.
-    wipes: bool,
+    loses_disk: bool,
 }
 
-/// The episode.
+/// The phases of an episode.
 impl RunGenerator<'_> {
     /// Returns whether the asker sent a request.
     fn run_episode(&mut self) -> bool {
@@ -128,11 +130,11 @@ impl RunGenerator<'_> {
         if self.draws.chance(0.12) {
             stimulus = Stimulus::Restart;
         }
-        let chance_of_target = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
-        let asker = self.pick_node(&all_nodes, chance_of_target);
-        let call = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
-        let wipes = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
-        let episode = Episode { asker, stimulus, call, wipes };
+        let chance_of_preferred = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
+        let asker = self.pick_node(&all_nodes, chance_of_preferred);
+        let call_draws = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
+        let loses_disk = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
+        let episode = Episode { asker, stimulus, call_draws, loses_disk };
 
         // Phase 1: the asker sends requests, whose replies are held.
         self.stimulate(&episode, &all_nodes);
@@ -146,12 +148,12 @@ impl RunGenerator<'_> {
             self.make_calls_in_majority(asker);
         }
         // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is rarely cut off.
-        let is_cut_off = self.draws.chance(if wipes { 0.2 } else { 0.7 });
+        let is_cut_off = self.draws.chance(if loses_disk { 0.2 } else { 0.7 });
         let others = without(&all_nodes, &[asker]);
         self.cluster.perhaps_disconnect(asker, &mut self.draws);
         if stimulus != Stimulus::Restart && self.draws.chance(0.9) {
             self.allow_redelivery();
-            self.forget(&episode, &repliers);
+            self.restart_asker_and_repliers(&episode, &repliers);
         }
         let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all_nodes, 0.25) };
         self.allow_redelivery();
@@ -178,7 +180,7 @@ impl RunGenerator<'_> {
         let Episode { asker, stimulus, .. } = *episode;
         self.sent.clear();
         self.allow_redelivery();
-        self.cluster.start_call(self.client, asker, &mut episode.call.clone());
+        self.cluster.start_call(self.client, asker, &mut episode.call_draws.clone());
         self.collect_sent();
         if stimulus == Stimulus::Call {
             return;
@@ -186,20 +188,24 @@ impl RunGenerator<'_> {
         self.deliver_within(group);
         if stimulus == Stimulus::Restart {
             self.allow_redelivery();
-            self.restart(asker, episode.wipes);
+            self.restart(asker, episode.loses_disk);
             // Some nodes ask only when they hear of a leader.
-            return self.cluster.preferred_targets().into_iter().for_each(|node| self.fire_first(node));
+            return self
+                .cluster
+                .preferred_targets()
+                .into_iter()
+                .for_each(|node| self.fire_earliest_timer(node));
         }
         if stimulus == Stimulus::TimersEverywhere {
             for other in without(&without(&self.all_nodes, &[asker]), &self.cluster.preferred_targets()) {
-                self.fire_first(other);
+                self.fire_earliest_timer(other);
             }
         }
         self.sent.clear();
         self.allow_redelivery();
         // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
-        self.fire_all(asker);
-        self.fire_all(asker);
+        self.fire_all_timers(asker);
+        self.fire_all_timers(asker);
         self.collect_sent();
     }
 
@@ -209,7 +215,8 @@ impl RunGenerator<'_> {
         let asker = episode.asker;
         let is_request =
             |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
-        let mut rounds_to_skip = self.one_of(if episode.wipes { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
+        let mut rounds_to_skip =
+            self.one_of(if episode.loses_disk { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
         for _ in 0..MAX_HOPS {
             if self.sent.iter().any(is_request) {
                 if rounds_to_skip == 0 {
@@ -226,7 +233,8 @@ impl RunGenerator<'_> {
         self.draws.shuffle(&mut repliers);
         let random_count = 1 + self.draws.below(repliers.len() as u64) as usize;
         // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
-        let usual_count = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
+        let usual_count =
+            if episode.loses_disk && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
         repliers.truncate(self.one_of(&[usual_count, usual_count, 1, random_count]));
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
@@ -250,14 +258,14 @@ impl RunGenerator<'_> {
     }
 
     /// Restarts the asker and some of the nodes that replied, or replaces their disks.
-    fn forget(&mut self, episode: &Episode, repliers: &[NodeId]) {
+    fn restart_asker_and_repliers(&mut self, episode: &Episode, repliers: &[NodeId]) {
         let mut victims = vec![episode.asker];
         if self.draws.chance(0.6) {
             victims.extend(repliers);
         }
         self.draws.shuffle(&mut victims);
         while let Some(victim) = victims.pop() {
-            if self.restart(victim, episode.wipes) {
+            if self.restart(victim, episode.loses_disk) {
                 // Victims that still have their state stay cut off, or they would pass that state on to the cluster.
                 self.wait_until_joined(victim, &without(&self.all_nodes, &victims));
             }
@@ -265,11 +273,11 @@ impl RunGenerator<'_> {
     }
 
     /// Returns whether the node got a new disk.
-    fn restart(&mut self, node: NodeId, wipes: bool) -> bool {
+    fn restart(&mut self, node: NodeId, loses_disk: bool) -> bool {
         if self.cluster.is_spared(node) {
             return false;
         }
-        let is_wiped = wipes && self.cluster.may_wipe(node);
+        let is_wiped = loses_disk && self.cluster.may_wipe(node);
         let max_lost_records = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
         self.cluster.crash(node, max_lost_records);
         if is_wiped {
@@ -289,24 +297,24 @@ impl RunGenerator<'_> {
             }
             self.deliver_one_hop(&all_nodes);
         }
-        let mut side = without(&without(&all_nodes, repliers), &[asker]);
-        self.draws.shuffle(&mut side);
+        let mut askers_side = without(&without(&all_nodes, repliers), &[asker]);
+        self.draws.shuffle(&mut askers_side);
         // With this many fresh replies, the asker has a majority only if it counts the held ones too.
-        let lacking = majority(all_nodes.len()).saturating_sub(1 + repliers.len());
+        let fresh_replies = majority(all_nodes.len()).saturating_sub(1 + repliers.len());
         let random_count = self.draws.below(all_nodes.len() as u64);
-        side.truncate(if self.draws.chance(0.7) { lacking } else { random_count as usize });
-        side.push(asker);
-        self.deliver_within(&side);
-        let rest = without(&all_nodes, &side);
+        askers_side.truncate(if self.draws.chance(0.7) { fresh_replies } else { random_count as usize });
+        askers_side.push(asker);
+        self.deliver_within(&askers_side);
+        let rest = without(&all_nodes, &askers_side);
         if self.draws.chance(0.7) {
             self.expire_timeouts(&rest);
         }
         self.make_calls(&rest, &rest, 2);
-        self.make_calls(&[asker], &side, 2);
+        self.make_calls(&[asker], &askers_side, 2);
     }
 }
 
-/// What a group of nodes does on its own.
+/// These methods run a group of nodes in isolation from the rest.
 impl RunGenerator<'_> {
     /// Fires the next `timers` timers of the group, and delivers what they cause.
     fn fire_timers(&mut self, group: &[NodeId], timers: u32) {
@@ -327,12 +335,12 @@ impl RunGenerator<'_> {
     }
 
     /// Fires all timers that the node has armed. The caller collects what they send.
-    fn fire_all(&mut self, node: NodeId) {
+    fn fire_all_timers(&mut self, node: NodeId) {
         self.cluster.fire(node, &|_| true);
     }
 
     /// Fires the node's earliest timer.
-    fn fire_first(&mut self, node: NodeId) {
+    fn fire_earliest_timer(&mut self, node: NodeId) {
         self.cluster.fire(node, &|timer| timer.index == 0);
         self.collect_sent();
     }
@@ -340,7 +348,7 @@ impl RunGenerator<'_> {
     /// Lets the group hear nothing for so long that all its timeouts end, and then recover.
     fn expire_timeouts(&mut self, group: &[NodeId]) {
         for node in group.iter().chain(group) {
-            self.fire_all(*node);
+            self.fire_all_timers(*node);
             self.collect_sent();
         }
         self.sent.clear();
@@ -369,10 +377,10 @@ impl RunGenerator<'_> {
     }
 
     /// Picks one of the nodes: a preferred target with this probability, if there is one, and otherwise any.
-    fn pick_node(&mut self, nodes: &[NodeId], chance_of_target: f64) -> NodeId {
+    fn pick_node(&mut self, nodes: &[NodeId], chance_of_preferred: f64) -> NodeId {
         let mut preferred_targets = self.cluster.preferred_targets();
         preferred_targets.retain(|id| nodes.contains(id));
-        let among = if self.draws.chance(chance_of_target) && !preferred_targets.is_empty() {
+        let among = if self.draws.chance(chance_of_preferred) && !preferred_targets.is_empty() {
             &preferred_targets
         } else {
             nodes

@@ -1,7 +1,7 @@
 //! The fault-free phase after an untimed run: all nodes are up and connected, and time advances. Every client must get a response.
 //!
-//! An untimed run may end in a state that violates no invariant but is stuck, because a node waits for a reply that will never come. No
-//! step shows that, but unanswered calls do.
+//! An untimed run delivers messages, fires timers and crashes nodes in an arbitrary order. The run may end in a state that violates no
+//! invariant but is stuck, because a node waits for a reply that will never come. No step shows that, but unanswered calls do.
 use std::time::Duration;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
@@ -27,13 +27,13 @@ pub struct LivenessCheck<'a, N: Node> {
 /// A client that gets no answer asks the next node after this time. Unless every call must be answered, it gives up after a limited
 /// number of attempts, and makes another call.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(400);
-const MAX_TRIES: u32 = 10;
+const MAX_ATTEMPTS: u32 = 10;
 
 /// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
 const SMALL_CLUSTER: u32 = 9;
 
 /// After the deadline, clients wait this many times as long for an answer.
-const OVERTIME_FACTOR: u32 = 12;
+const OVERTIME_TIMEOUT_FACTOR: u32 = 12;
 
 /// Deliveries take almost no time, so that timers fire in the order of their deadlines.
 const ACTION_DURATION: Duration = Duration::from_nanos(100);
@@ -49,7 +49,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     check: &LivenessCheck<'_, N>,
 ) -> (Liveness, Vec<Action<N>>) {
     cluster.set_action_duration(ACTION_DURATION);
-    // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
+    // The nodes' random choices restart from a fixed seed, so that this phase is the same after the original run and after its replay.
     cluster.random_choices = RandomChoices::seeded(1);
     // The lists are indexed by client id, which starts at 1.
     let clients = check.clients as usize + 1;
@@ -59,7 +59,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
         cluster,
         check,
         has_new_call: vec![false; clients],
-        tries: vec![0; clients],
+        attempts: vec![0; clients],
         redirected_by: vec![Vec::new(); clients],
         actions: Vec::new(),
     };
@@ -75,7 +75,7 @@ struct LivenessPhase<'a, N: Node, O> {
     /// Whether each client has made a new call, by its id.
     has_new_call: Vec<bool>,
     /// How often each client has tried its open call again.
-    tries: Vec<u32>,
+    attempts: Vec<u32>,
     /// The nodes that have redirected each client in its present try.
     redirected_by: Vec<Vec<NodeId>>,
     actions: Vec<Action<N>>,
@@ -95,7 +95,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             self.act(Action::Boot { node });
         }
         let began = self.cluster.now();
-        let mut next_try = began;
+        let mut next_attempt_at = began;
         let mut deadline = began.after(within);
         // An algorithm that promises to keep up with its load gets no extra time.
         let overtime = match self.cluster.promise {
@@ -123,11 +123,11 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 // The cluster may only be slow. After the last answer, its nodes get a new deadline for their remaining work.
                 extended_deadline = Some(self.cluster.now().after(within));
             }
-            let is_over = match waiting.is_empty() {
+            let is_out_of_time = match waiting.is_empty() {
                 true => next_timer.is_none() || self.cluster.now() > extended_deadline.unwrap_or(deadline),
                 false => self.cluster.now() > deadline.after(overtime),
             };
-            if is_over {
+            if is_out_of_time {
                 if !waiting.is_empty() {
                     let wanted = u64::from(self.check.clients);
                     let succeeded = wanted - waiting.len() as u64;
@@ -140,15 +140,16 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 self.cluster.fail(Violation::new(CONVERGENCE, message));
                 return Liveness::NotJudged;
             }
-            match next_timer.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
+            match next_timer.filter(|(at, ..)| waiting.is_empty() || *at < next_attempt_at) {
                 Some((at, node, timer)) => {
                     self.cluster.wait_until(at);
                     self.act(Action::Fire { node, timer });
                 }
                 None => {
-                    self.cluster.wait_until(next_try);
+                    self.cluster.wait_until(next_attempt_at);
                     let pause = ATTEMPT_TIMEOUT * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
-                    next_try = next_try.after(if is_late { pause * OVERTIME_FACTOR } else { pause });
+                    next_attempt_at =
+                        next_attempt_at.after(if is_late { pause * OVERTIME_TIMEOUT_FACTOR } else { pause });
                     let mut retrying_clients = waiting;
                     if self.awaits_every_call && !self.has_new_call.contains(&true) {
                         // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
@@ -173,6 +174,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         (self.check.unsettled)(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
     }
 
+    /// Executes and records an action. Returns `false` if the action is not possible now.
     fn act(&mut self, action: Action<N>) -> bool {
         self.cluster.act_and_record(action, &mut self.actions)
     }
@@ -206,7 +208,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
     /// each node only once in a try.
     fn retry_after_redirect(&mut self, address: &Address) -> Option<Action<N>> {
-        let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(hint))) =
+        let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(suggested_node))) =
             (address.to, self.cluster.content(address).filter(|_| self.cluster.follows_redirects)?)
         else {
             return None;
@@ -217,25 +219,25 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             .filter(|redirectors| !redirectors.contains(&caller.via))?;
         redirectors.push(self.cluster.node_of_open_call(client).filter(|via| *via == caller.via)?);
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
-        Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
+        Some(Action::Retry { client, via: suggested_node.unwrap_or(next), arrives: true })
     }
 
     /// Retries the client's open call at the next node, or makes a new call.
     fn retry_or_call(&mut self, client: ClientId) {
         let nodes = self.cluster.size() as u32;
-        let tries = &mut self.tries[client.0 as usize];
-        *tries += 1;
+        let attempts = &mut self.attempts[client.0 as usize];
+        *attempts += 1;
         // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected
         // to the same silent node.
         let first_redirector = self.redirected_by[client.0 as usize].drain(..).next();
-        let max_tries = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES };
+        let max_attempts = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_ATTEMPTS };
         if let Some(via) = self.cluster.node_of_open_call(client).map(|last| first_redirector.unwrap_or(last))
-            && (self.awaits_every_call || *tries <= max_tries)
+            && (self.awaits_every_call || *attempts <= max_attempts)
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
             return;
         }
-        *tries = 0;
+        *attempts = 0;
         self.has_new_call[client.0 as usize] = true;
         // A client that gives up an open call goes on under a new id.
         let (calling_id, nth) = self.cluster.next_call(client);

@@ -1,5 +1,7 @@
-//! Executes the shrinker's candidate lists, whose timers and requests are interned as numbers. The passes see only the trait [`Runner`].
-//! [`TypedRunner`] implements it with an algorithm's own types, and so is compiled for each algorithm.
+//! Tells the shrinker whether a shortened list of actions (deliveries, timers, calls, crashes) still fails, by running it on a new cluster.
+//!
+//! The shrinker is compiled once for all algorithms, so it sees timers and requests as interned numbers, and calls only the trait
+//! [`Runner`]. [`TypedRunner`] implements that trait with an algorithm's own types.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::{
@@ -12,6 +14,7 @@ use super::{Action, Judge, RandomChoices, UntimedCluster};
 use crate::DynObserver;
 
 pub(super) trait Runner {
+    /// Returns the smallest size to which the cluster may be shrunk.
     fn least_nodes(&self) -> u32;
 
     /// Returns the interned tick timer and flush timer, each if the list fires it. Only nodes that measure time in ticks have these.
@@ -26,7 +29,7 @@ pub(super) trait Runner {
         needs_final_checks: bool,
     ) -> Run;
 
-    /// Rewrites addresses so that they select packets by age.
+    /// Rewrites each delivery and drop so that it identifies its packet by its age among those in flight.
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]);
 
     /// Returns, for each delivery, the index of the action that sent its packet.
@@ -48,9 +51,9 @@ pub(super) struct TypedRunner<'a, N: Node, J> {
     /// Builds the cluster (`world`) and the observer of its invariants (`watch`), and makes the final checks of a run (`end`).
     pub(super) judge: &'a J,
     pub(super) interner: Interner<N>,
-    /// What each client asked in the first list that was run, which is the one to be shrunk.
+    /// The requests of each client in the first list that was run, which is the one to be shrunk.
     pub(super) original_requests: OnceCell<Vec<Vec<N::Request>>>,
-    /// A call of that list whose answer some request repeats.
+    /// A call of that list whose response can be inserted into some request. `normalize_request` uses it as the fixed response.
     pub(super) reused_call: OnceCell<Option<ClientCall<N>>>,
 }
 
@@ -70,7 +73,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
                 clients.push(call.client);
                 requests_by_client.push(Vec::new());
             }
-            requests_by_client[index].push(self.with_fixed_response(&call.request, calls));
+            requests_by_client[index].push(self.normalize_request(&call.request, calls));
         }
         let original = self.original_requests.get_or_init(|| requests_by_client.clone());
         requests_by_client
@@ -81,17 +84,20 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Replaces a reused response by a fixed one, so that requests which differ only in it are equal.
-    fn with_fixed_response(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
-        // `repeat` inserts an earlier call's response into a request, such as a lock's token.
-        let Some(repeat) = self.judge.repeats() else { return request.clone() };
+    fn normalize_request(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
+        // `insert_response` inserts an earlier call's response into a request, such as a lock's token.
+        let Some(insert_response) = self.judge.repeats() else { return request.clone() };
         let reused_call = self.reused_call.get_or_init(|| {
-            let is_repeated = |earlier: &&ClientCall<N>| {
+            let is_reused = |earlier: &&ClientCall<N>| {
                 earlier.returned.is_some()
-                    && calls.iter().any(|call| repeat(&call.request, earlier).is_some())
+                    && calls.iter().any(|call| insert_response(&call.request, earlier).is_some())
             };
-            calls.iter().find(is_repeated).cloned()
+            calls.iter().find(is_reused).cloned()
         });
-        reused_call.as_ref().and_then(|call| repeat(request, call)).unwrap_or_else(|| request.clone())
+        reused_call
+            .as_ref()
+            .and_then(|call| insert_response(request, call))
+            .unwrap_or_else(|| request.clone())
     }
 
     /// Returns an untimed cluster in which the list can be executed.
@@ -141,10 +147,10 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         needs_final_checks: bool,
     ) -> Run {
         let observer = RefCell::new(self.judge.watch());
-        let (mut executed, indices) = pins_at_start(actions, indices);
+        let (mut executed, indices) = split_off_boot_choices(actions, indices);
         let mut cluster = self.cluster(nodes, first_boot_choices(actions, &executed), &observer);
-        // A pin (`Action::Choose`) fixes the random choices of the next action. It counts as used only if a node chooses in that action.
-        let mut pin = None;
+        // An `Action::Choose` fixes the random choices of the next action, and counts as executed only if a node chooses in that action.
+        let mut pending_choice = None;
         for index in indices {
             let was_executed = match (&actions[index as usize], self.judge.tick_and_flush()) {
                 // This pseudo-timer fires ticks until the node sends a packet. Each packet advances `next_ticket`.
@@ -160,12 +166,12 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                     .is_some_and(|action| cluster.act(&action)),
             };
             if let Action::Choose { .. } = actions[index as usize] {
-                pin = Some(index);
+                pending_choice = Some(index);
             } else if was_executed {
-                executed.extend(pin.take().filter(|_| cluster.has_chosen()));
+                executed.extend(pending_choice.take().filter(|_| cluster.has_chosen()));
                 executed.push(index);
             } else {
-                pin = None;
+                pending_choice = None;
                 cluster.random_choices.after_action();
             }
             if cluster.violation().is_some() {
@@ -225,7 +231,10 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
 }
 
 /// Splits indices into those that pin the choices of first boots, and the others.
-fn pins_at_start(actions: &[InternedAction], indices: &mut dyn Iterator<Item = u32>) -> (Vec<u32>, Vec<u32>) {
+fn split_off_boot_choices(
+    actions: &[InternedAction],
+    indices: &mut dyn Iterator<Item = u32>,
+) -> (Vec<u32>, Vec<u32>) {
     indices.partition(|index| matches!(actions[*index as usize], Action::ChooseAtStart { .. }))
 }
 
@@ -233,11 +242,11 @@ fn first_boot_choices(actions: &[InternedAction], indices: &[u32]) -> RandomChoi
     RandomChoices::of(indices.iter().map(|index| &actions[*index as usize]))
 }
 
-/// In which step each packet was sent.
+/// An observer that traces each arriving packet back to the action that sent it.
 #[derive(Default)]
 struct PacketOrigins {
-    /// By the number of the packet.
-    sent_in: Vec<Option<u64>>,
+    /// The step that sent each packet, indexed by packet id.
+    sending_steps: Vec<Option<u64>>,
     /// The last packet that arrived: in which step it did, and in which it was sent.
     last_arrival: Option<(u64, u64)>,
     /// The index of the action that caused each step, or `None` for the first boots.
@@ -247,14 +256,14 @@ struct PacketOrigins {
 impl PacketOrigins {
     fn sent(&mut self, packet: PacketId, step: Option<u64>) {
         let number = packet.0 as usize;
-        if self.sent_in.len() <= number {
-            self.sent_in.resize(number + 1, None);
+        if self.sending_steps.len() <= number {
+            self.sending_steps.resize(number + 1, None);
         }
-        self.sent_in[number] = step;
+        self.sending_steps[number] = step;
     }
 
     fn sending_step(&self, packet: PacketId) -> Option<u64> {
-        self.sent_in.get(packet.0 as usize).copied().flatten()
+        self.sending_steps.get(packet.0 as usize).copied().flatten()
     }
 
     /// Returns the action that sent the packet which arrived in these steps. The steps are those of `action`.

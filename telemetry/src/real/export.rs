@@ -97,15 +97,15 @@ impl Export {
     pub fn start(
         endpoint: Option<&str>,
         resource: &Resource,
-        variable: &dyn Fn(&str) -> Option<String>,
+        read_env: &dyn Fn(&str) -> Option<String>,
         log: impl Fn(&str) + Send + 'static,
     ) -> Result<Export, TargetError> {
-        let mut traces = Target::from_environment(endpoint, variable)?;
+        let mut traces = Target::from_environment(endpoint, read_env)?;
         // `from_environment` knows only the variables for traces, so their names are rewritten for metrics, and so are its warnings
         // below.
         let mut metrics =
-            Target::from_environment(endpoint, |name| variable(&name.replace("TRACES", "METRICS")))?;
-        let mut variables = Variables::new(variable);
+            Target::from_environment(endpoint, |name| read_env(&name.replace("TRACES", "METRICS")))?;
+        let mut variables = Variables::new(read_env);
         variables.warnings.extend_from_slice(traces.warnings());
         let only_of_metrics = metrics.warnings().iter().filter(|warning| warning.contains("_TRACES_"));
         variables.warnings.extend(only_of_metrics.map(|warning| warning.replacen("TRACES", "METRICS", 1)));
@@ -199,7 +199,8 @@ fn export_spans(
         match job {
             Job::Send(batch) if has_given_up => backlog.remove(&batch, batch.count),
             Job::Send(batch) => {
-                let rejected = signal_sender.send_spans(|| request(resources, &batch), &backlog.is_stopping);
+                let rejected =
+                    signal_sender.send_spans(|| encode_request(resources, &batch), &backlog.is_stopping);
                 has_given_up = rejected == Err(Unsent::Shutdown);
                 backlog.remove(&batch, rejected.unwrap_or(batch.count).min(batch.count));
             }
@@ -226,22 +227,29 @@ fn export_metrics(queue: &Receiver<Job<Vec<Measurement>>>, mut metrics: Metrics,
     }
 }
 
-/// Wraps the encoded spans of each service in a `ResourceSpans`, whose field 1 is the resource and field 2 the `ScopeSpans`.
-fn request(resources: &Resources, batch: &Batch) -> EncodedSpans {
+/// Builds an OTLP request by wrapping the encoded spans of each service in a protobuf `ResourceSpans`.
+fn encode_request(resources: &Resources, batch: &Batch) -> EncodedSpans {
+    // These are the field numbers in the OTLP messages.
+    const RESOURCE: u32 = 1;
+    const RESOURCE_ATTRIBUTES: u32 = 1;
+    const SCOPE_SPANS: u32 = 2;
+    const INSTRUMENTATION_SCOPE: u32 = 1;
+    const SCOPE_NAME: u32 = 1;
+    const SCOPE_VERSION: u32 = 2;
     let encode = |(service, spans): (&Service, &Vec<u8>)| {
         let mut bytes = Vec::with_capacity(spans.len() + 1_000);
-        let mut of_resource = Fields(&mut bytes);
-        of_resource.message(1, |fields| {
+        let mut resource_spans = Fields(&mut bytes);
+        resource_spans.message(RESOURCE, |fields| {
             for (key, value) in resources.of(*service) {
-                fields.attribute(1, &Attribute::new(key, value));
+                fields.attribute(RESOURCE_ATTRIBUTES, &Attribute::new(key, value));
             }
         });
-        of_resource.message(2, |of_scope| {
-            of_scope.message(1, |scope| {
-                scope.bytes(1, SCOPE.as_bytes());
-                scope.bytes(2, VERSION.as_bytes());
+        resource_spans.message(SCOPE_SPANS, |scope_spans| {
+            scope_spans.message(INSTRUMENTATION_SCOPE, |scope| {
+                scope.bytes(SCOPE_NAME, SCOPE.as_bytes());
+                scope.bytes(SCOPE_VERSION, VERSION.as_bytes());
             });
-            of_scope.0.extend(spans);
+            scope_spans.0.extend(spans);
         });
         bytes
     };

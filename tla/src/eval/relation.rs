@@ -37,6 +37,7 @@ pub(crate) enum Relation {
     AssignFromSet(usize, BindingSet, Predicate),
     And(Vec<Relation>),
     Or(Vec<Relation>),
+    /// `\E x \in S : body`, with the slot of `x`. `Forall` has the same fields.
     Exists(usize, BindingSet, Box<Relation>),
     Forall(usize, BindingSet, Box<Relation>),
     Case(Vec<(Predicate, Relation)>),
@@ -79,10 +80,11 @@ impl Compiler {
             mode.is_initial = true;
             return self.in_mode(mode, |it| it.relation(expr, position));
         }
-        let alternative =
+        let disjunct_position =
             if position == Position::Top { position } else { position.becomes(Position::Alternative) };
-        let ends_top = matches!(expr, Expr::Forall(..) | Expr::If(..) | Expr::Case(_));
-        let position = if position == Position::Top && ends_top { Position::Alternative } else { position };
+        let leaves_top_level = matches!(expr, Expr::Forall(..) | Expr::If(..) | Expr::Case(_));
+        let position =
+            if position == Position::Top && leaves_top_level { Position::Alternative } else { position };
         let relation = match expr {
             Expr::And(one, other) => {
                 let position = position.becomes(Position::Conjunct);
@@ -93,7 +95,7 @@ impl Compiler {
                 return Relation::And(parts.into_iter().flatten().collect());
             }
             Expr::Or(one, other) => {
-                let parts = [one, other].map(|it| match self.relation(it, alternative) {
+                let parts = [one, other].map(|it| match self.relation(it, disjunct_position) {
                     Relation::Or(parts) => parts,
                     part => vec![part],
                 });
@@ -140,10 +142,11 @@ impl Compiler {
                 return Relation::Assign(slot, self.compile_value(right));
             }
             Expr::AssignFromSet(parts) if let Some(slot) = self.assignable(&parts[0], position) => {
+                let [_, set, membership_test] = &**parts;
                 return Relation::AssignFromSet(
                     slot,
-                    self.elements(&parts[1]),
-                    self.compile_predicate(&parts[2]),
+                    self.elements(set),
+                    self.compile_predicate(membership_test),
                 );
             }
             _ => return Relation::Predicate(self.compile_predicate(expr)),
@@ -196,12 +199,12 @@ impl Compiler {
             let saved_next_values: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
             // Without a target state, `has_assigned_all` stays false, as TLC never treats the state of an `ENABLED` as complete.
             let target = m.target.take();
-            let assigned = m.assigned.len();
+            let trail_length = m.assigned.len();
             // The version must change whenever the assignments do.
             m.version += 1;
             // One step is enough, so the first one ends the enumeration with a pseudo-error.
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
-            m.undo(assigned);
+            m.undo(trail_length);
             m.target = target;
             primed.iter().zip(saved_next_values).for_each(|(slot, value)| m.slots[*slot] = value);
             match result {
@@ -259,18 +262,18 @@ impl Relation {
         match self {
             Relation::AssignFromSet(slot, set, _) => {
                 let set = set.run(m)?;
-                let assigned = m.assigned.len();
+                let trail_length = m.assigned.len();
                 for index in 0..set.len() {
                     m.meter.spend(1)?;
                     m.assign(*slot, set.get(index));
                     then(m)?;
-                    m.undo(assigned);
+                    m.undo(trail_length);
                 }
                 Ok(())
             }
             Relation::Or(parts) if m.has_assigned_all() => {
-                let is_ordered = true;
-                branch_once_assigned(self, parts.len(), is_ordered, m, then, &|index, m, then| {
+                let has_tlc_order = true;
+                branch_once_assigned(self, parts.len(), has_tlc_order, m, then, &|index, m, then| {
                     parts[index].run(m, then)
                 })
             }
@@ -305,8 +308,8 @@ impl Relation {
 
 /// Takes tests and plain assignments in a loop. Only a conjunct that branches needs the rest as a continuation.
 fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) -> EvalResult<()> {
-    let assigned = m.assigned.len();
-    let entered = m.entered.len();
+    let trail_length = m.assigned.len();
+    let entered_before = m.entered.len();
     loop {
         let [first, rest @ ..] = parts else { break then(m)? };
         parts = rest;
@@ -327,8 +330,8 @@ fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) 
             break;
         }
     }
-    m.undo(assigned);
-    m.entered.truncate(entered);
+    m.undo(trail_length);
+    m.entered.truncate(entered_before);
     Ok(())
 }
 
@@ -345,24 +348,25 @@ fn assign(slot: usize, value: Value, m: &mut Machine) -> EvalResult<bool> {
 type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Continuation<'_>) -> EvalResult<()>;
 
 /// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
-/// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
+/// step too, but what they print and their errors do not count. `has_tlc_order` says whether TLC takes the branches in the same order.
 fn branch_once_assigned(
     whole: &Relation,
     count: usize,
-    is_ordered: bool,
+    has_tlc_order: bool,
     m: &mut Machine,
     then: Continuation<'_>,
     run: Branch<'_>,
 ) -> EvalResult<()> {
     let mut holds = false;
     for index in 0..count {
-        let is_skipped = holds && is_ordered;
+        let tlc_skips_branch = holds && has_tlc_order;
+        let is_in_recursion = m.depth > 0;
         // The true branch may be the base case, beyond which a recursion never ends.
-        if is_skipped && m.depth > 0 && whole.has_call() {
+        if tlc_skips_branch && is_in_recursion && whole.has_call() {
             break;
         }
-        let depth = m.entered.len();
-        let printed = m.printed.len();
+        let entered_before = m.entered.len();
+        let printed_before = m.printed.len();
         // An error of the continuation always counts, unlike one of a branch that TLC would skip.
         let mut continuation_failed = false;
         let result = run(index, m, &mut |m| {
@@ -371,11 +375,12 @@ fn branch_once_assigned(
         });
         match result {
             Err(stop) if continuation_failed || matches!(*stop, Stop::Limit(_)) => return Err(stop),
-            _ if is_skipped => {
-                m.entered.truncate(depth);
-                m.printed.truncate(printed);
+            _ if tlc_skips_branch => {
+                m.entered.truncate(entered_before);
+                m.printed.truncate(printed_before);
             }
-            Err(stop) if !is_ordered => return Err(stop.into_unsupported().into()),
+            // TLC may never reach this branch, so the error must not blame the spec.
+            Err(stop) if !has_tlc_order => return Err(stop.into_unsupported().into()),
             other => other?,
         }
     }
@@ -427,14 +432,14 @@ fn for_all_once_assigned(
     m: &mut Machine,
     then: Continuation<'_>,
 ) -> EvalResult<()> {
-    let depth = m.entered.len();
+    let entered_before = m.entered.len();
     let last = set.len() - 1;
     let mut sites = BTreeSet::<usize>::new();
     for index in first..last {
         let mut holds = false;
         let mut collect_sites = |m: &mut Machine| {
             holds = true;
-            sites.extend(&m.entered[depth..]);
+            sites.extend(&m.entered[entered_before..]);
             Ok(())
         };
         m.with_binding(slot, set.get(index), |m| body.run(m, &mut collect_sites))?;
@@ -444,6 +449,6 @@ fn for_all_once_assigned(
     }
     m.entered.extend(sites);
     m.with_binding(slot, set.get(last), |m| body.run(m, then))?;
-    m.entered.truncate(depth);
+    m.entered.truncate(entered_before);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Parses a state of a counterexample as TLC prints it.
+//! Parses a state of a counterexample as TLC prints it: a number, the label of the action in angle brackets, and the variables.
 //!
 //! ```text
 //! 3: <Send(n1,<<1, "a">>) line 5, col 12 to line 5, col 51 of module M>
@@ -9,34 +9,34 @@ use crate::TraceState;
 
 /// Returns the state, and the arguments of its action if TLC printed them.
 ///
-/// An action without a list may still have arguments: TLC 2.15 prints none, and later versions omit them if one depends on the state.
+/// An action may have arguments that are not shown: TLC 2.15 prints none, and later versions omit them if one depends on the state.
 pub(super) fn read(text: &str) -> (TraceState, Option<Vec<String>>) {
-    // A line of the label ends with `>` inside an argument only if it closes a tuple.
+    // A label may span several lines. A single `>` at the end of a line closes the label, whereas `>>` closes a tuple in an argument.
     let ends_label = |line: &str| line.trim_end().ends_with('>') && !line.trim_end().ends_with(">>");
     let lines: Vec<_> = text.lines().collect();
     let has_label = lines.first().is_some_and(|line| line.contains(": <"));
-    let last = lines.iter().position(|line| !has_label || ends_label(line)).unwrap_or(0);
-    let (head, conjuncts) = lines.split_at(lines.len().min(last + 1));
+    let last_label_line = lines.iter().position(|line| !has_label || ends_label(line)).unwrap_or(0);
+    let (head, conjuncts) = lines.split_at(lines.len().min(last_label_line + 1));
     let head = head.join("\n");
     // The label of the first state may name the initial predicate, which is not an action.
     let label = head.split_once(": <").filter(|(number, _)| *number != "1").map(|(_, label)| label);
     let (action, rest) = label.and_then(|it| Some(it.split_at(it.find(['(', ' ', '>'])?))).unzip();
     let trace_state =
-        TraceState { action: action.map(str::to_owned), state: variables(&conjuncts.join("\n")) };
-    (trace_state, rest.and_then(arguments))
+        TraceState { action: action.map(str::to_owned), state: parse_variables(&conjuncts.join("\n")) };
+    (trace_state, rest.and_then(parse_arguments))
 }
 
 /// Splits the list in parentheses at the start of `text`. Returns `None` if an argument is not TLA+, such as `<Operator Max>`.
-fn arguments(text: &str) -> Option<Vec<String>> {
+fn parse_arguments(text: &str) -> Option<Vec<String>> {
     let text = text.strip_prefix('(')?;
-    let mut signs = characters(text).filter(|(_, _, is_quoted)| !is_quoted).peekable();
+    let mut unquoted = chars_with_quoting(text).filter(|(_, _, is_quoted)| !is_quoted).peekable();
     let (mut arguments, mut start, mut depth) = (Vec::new(), 0, 0_usize);
-    while let Some((at, sign, _)) = signs.next() {
-        let mut is_doubled = || signs.next_if(|(_, next, _)| *next == sign).is_some();
-        match sign {
+    while let Some((at, character, _)) = unquoted.next() {
+        let mut is_doubled = || unquoted.next_if(|(_, next, _)| *next == character).is_some();
+        match character {
             ',' | ')' if depth == 0 => {
                 arguments.push(on_one_line(&text[start..at]));
-                if sign == ')' {
+                if character == ')' {
                     return Some(arguments);
                 }
                 start = at + 1;
@@ -52,7 +52,7 @@ fn arguments(text: &str) -> Option<Vec<String>> {
     None
 }
 
-fn variables(conjuncts: &str) -> Vec<(String, String)> {
+fn parse_variables(conjuncts: &str) -> Vec<(String, String)> {
     let variable = |conjunct: &str| {
         let (name, value) = conjunct.split_once('=')?;
         Some((name.trim().to_owned(), on_one_line(value)))
@@ -64,7 +64,7 @@ fn variables(conjuncts: &str) -> Vec<(String, String)> {
 /// Replaces each run of white space outside strings with one space.
 fn on_one_line(value: &str) -> String {
     let mut line = String::new();
-    for (_, character, is_quoted) in characters(value.trim()) {
+    for (_, character, is_quoted) in chars_with_quoting(value.trim()) {
         if is_quoted || !character.is_whitespace() {
             line.push(character);
         } else if !line.ends_with(' ') {
@@ -75,7 +75,7 @@ fn on_one_line(value: &str) -> String {
 }
 
 /// Returns each character with its offset, and whether a string is open after it.
-fn characters(text: &str) -> impl Iterator<Item = (usize, char, bool)> {
+fn chars_with_quoting(text: &str) -> impl Iterator<Item = (usize, char, bool)> {
     let (mut is_quoted, mut is_escaped) = (false, false);
     text.char_indices().map(move |(at, character)| {
         is_quoted ^= character == '"' && !is_escaped;
@@ -88,12 +88,12 @@ fn characters(text: &str) -> impl Iterator<Item = (usize, char, bool)> {
 mod tests {
     use super::*;
 
-    const PLACE: &str = "line 6, col 13 to line 6, col 26 of module M";
+    const SOURCE_RANGE: &str = "line 6, col 13 to line 6, col 26 of module M";
 
     #[test]
     fn an_action_has_its_bare_name_and_whole_arguments() {
         let check = |list: &str, expected: Option<&[&str]>| {
-            let (trace_state, arguments) = read(&format!("2: <Send{list} {PLACE}>\nx = 1\n"));
+            let (trace_state, arguments) = read(&format!("2: <Send{list} {SOURCE_RANGE}>\nx = 1\n"));
             assert_eq!(
                 trace_state,
                 TraceState { action: Some("Send".into()), state: vec![("x".into(), "1".into())] }
@@ -104,9 +104,13 @@ mod tests {
             ["<<1, <<>>>>", r#""a,  \"b) <\\""#, "(2 :> {1, 2} @@ 5 :> {})", "[a |-> 1, b |-> 2]", "-1"];
         check(&format!("({})", values.join(",")), Some(&values));
         check("({ <<1>>,\n  <<2>>\n},n1)", Some(&["{ <<1>>, <<2>> }", "n1"]));
-        for unknown in
-            ["", "(<Operator Max>,3)", &format!("({{n \\in Nat : <expression {PLACE}> }})"), "(1", "(])"]
-        {
+        for unknown in [
+            "",
+            "(<Operator Max>,3)",
+            &format!("({{n \\in Nat : <expression {SOURCE_RANGE}> }})"),
+            "(1",
+            "(])",
+        ] {
             check(unknown, None);
         }
     }
@@ -115,8 +119,8 @@ mod tests {
     fn only_the_first_state_has_no_action() {
         let action = |head: &str| read(&format!("{head}\nx = 1")).0.action;
         assert_eq!(action("1: <Initial predicate>"), None);
-        assert_eq!(action(&format!("1: <Init {PLACE}>")), None);
-        assert_eq!(action(&format!("11: <Initial {PLACE}>")).as_deref(), Some("Initial"));
+        assert_eq!(action(&format!("1: <Init {SOURCE_RANGE}>")), None);
+        assert_eq!(action(&format!("11: <Initial {SOURCE_RANGE}>")).as_deref(), Some("Initial"));
     }
 
     #[test]

@@ -3,6 +3,9 @@
 //!
 //! Most methods return `Lowered`: an expression with its inferred type. `types.unknown()` makes a type variable, which `unify`
 //! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
+//!
+//! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the expression is under a prime, and its
+//! role, such as a plain value or a part of the next-state relation.
 use std::sync::Arc;
 
 use super::{
@@ -73,6 +76,7 @@ impl<'a> Lowering<'a> {
         Ok((key, value))
     }
 
+    /// Translates `[f EXCEPT ![a][b] = e, …]`. Each update is a path of keys with its new value.
     pub(super) fn lower_except(
         &mut self,
         function: &'a Node,
@@ -80,7 +84,7 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Lowered {
         let (function, function_type) = self.lower_any(function, cx)?;
-        let mut all = Vec::new();
+        let mut lowered_updates = Vec::new();
         for (path, value) in updates {
             let mut keys = Vec::new();
             let mut ty = function_type;
@@ -93,9 +97,13 @@ impl<'a> Lowering<'a> {
             let old = self.fresh("@");
             let term = Term { expr: Expr::Var(old.clone()), ty, level: Level::Constant };
             let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
-            all.push(Update { path: keys, old, new: self.lower_value(value, ty, cx.within(scope))? });
+            lowered_updates.push(Update {
+                path: keys,
+                old,
+                new: self.lower_value(value, ty, cx.within(scope))?,
+            });
         }
-        Ok((Expr::Except(function.into(), all), function_type))
+        Ok((Expr::Except(function.into(), lowered_updates), function_type))
     }
 
     /// Translates a form that binds names. `form` is `function`, `map`, `filter`, `\A` or `\E`, and any other stands for `CHOOSE`.
@@ -135,8 +143,8 @@ impl<'a> Lowering<'a> {
             let is_exists = form == r"\E";
             let is_value =
                 cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model_check();
-            // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
-            // deciding one. A bundled line is from a spec of this crate, which TLC is known to evaluate without an error.
+            // This evaluator and TLC are sure to enumerate a set in the same order only if it holds numbers. Otherwise TLC may hit an
+            // error before it reaches the deciding element. The specs that are bundled with this crate are known to have no such error.
             let order_may_differ = (is_enabling_condition || is_value)
                 && !bound.iter().all(|(.., ty)| self.types.is(*ty, Type::NUMBER))
                 && !self.is_bundled_line();
@@ -191,12 +199,12 @@ impl<'a> Lowering<'a> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
-    /// Binds names. `value` is given the index and the variable of each element, and returns the expression that stands for it.
+    /// Adds the binders' names to the scope. `substitute` maps the index and the fresh variable of each name to its expression in the body.
     fn bind_to(
         &mut self,
         binders: &'a [Binder],
         cx: Context,
-        value: &dyn Fn(usize, Expr) -> Expr,
+        substitute: &dyn Fn(usize, Expr) -> Expr,
     ) -> Result<(Vec<BoundName>, Scope), SpecError> {
         let mut bound = Vec::new();
         let mut scope = cx.scope;
@@ -207,7 +215,7 @@ impl<'a> Lowering<'a> {
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
                 let (mut set, ty) = self.bounding_set(&name, set, cx)?;
-                let member = value(bound.len(), Expr::Var(name.clone()));
+                let member = substitute(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(member.clone(), ty)];
                 if *is_tuple {
                     let has_right_length =
@@ -229,11 +237,13 @@ impl<'a> Lowering<'a> {
                         self.types.tuple(&parts.iter().map(|(_, ty)| *ty).collect::<Vec<_>>());
                     self.unify(ty, expected_type);
                 }
+                // A bound name does not depend on the state, so it has the same value under a prime.
+                let computed_under_prime = None;
                 for (name, (expr, ty)) in group.iter().zip(parts) {
                     scope = self.names.bind(
                         scope,
                         name,
-                        Meaning::Bound(Term { expr, ty, level: Level::Constant }, None),
+                        Meaning::Bound(Term { expr, ty, level: Level::Constant }, computed_under_prime),
                     );
                 }
                 bound.push((name, set, ty));

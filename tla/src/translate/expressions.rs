@@ -1,6 +1,8 @@
 //! The parser of expressions. It follows the rules of precedence and indentation of SANY, the parser of the TLA+ tools.
 //!
-//! A sign is an operator, bracket or keyword.
+//! The parser uses precedence climbing. `is`, `take` and `expect` test for, consume and require a *sign*: an operator, bracket or keyword.
+//! A construct of the language becomes a `Form::Builtin` with a tag, such as `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an
+//! operator that modules can define becomes a `Form::Call`.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -87,11 +89,11 @@ const MAX_DEPTH: usize = 200;
 
 impl Parser<'_> {
     pub(super) fn expression(&mut self) -> Result<Node, SpecError> {
-        self.operand_of(None)
+        self.right_operand_of(None)
     }
 
-    /// Reads as much as belongs to the operator on the left.
-    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
+    /// Reads an expression up to the first infix operator that binds no tighter than `left`.
+    fn right_operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
             return Err(self
@@ -99,23 +101,25 @@ impl Parser<'_> {
                 .unsupported(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
         let start = self.next;
-        let mut node = self.prefixed(left)?;
+        let mut node = self.prefix_expression(left)?;
         node.span = start..self.next;
-        while let Some(right) = self.operator(&BUILTIN_INFIX).or_else(|| self.operator(&DEFINABLE_INFIX)) {
+        while let Some(right) =
+            self.peek_operator(&BUILTIN_INFIX).or_else(|| self.peek_operator(&DEFINABLE_INFIX))
+        {
             match left {
                 Some(left) if left.low > right.high || left.sign == right.sign && left.is_associative => {
                     break;
                 }
-                Some(left) if right.low <= left.high => return Err(self.conflict(left, right)),
+                Some(left) if right.low <= left.high => return Err(self.precedence_conflict(left, right)),
                 _ => {}
             }
             let at = self.place();
-            let is_builtin = self.operator(&BUILTIN_INFIX).is_some();
+            let is_builtin = self.peek_operator(&BUILTIN_INFIX).is_some();
             self.next += 1;
-            let mut operands = vec![node, self.operand_of(Some(right))?];
+            let mut operands = vec![node, self.right_operand_of(Some(right))?];
             // `A \X B \X C` is a set of triples.
             while right.sign == r"\X" && self.take(r"\X") {
-                operands.push(self.operand_of(Some(right))?);
+                operands.push(self.right_operand_of(Some(right))?);
             }
             let form = match is_builtin {
                 true => Form::Builtin(right.sign, operands),
@@ -146,34 +150,34 @@ impl Parser<'_> {
     }
 
     /// Reads an operand up to its first infix operator, unless a prefix operator, bullet or keyword extends over that.
-    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
+    fn prefix_expression(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         let at = self.place();
-        let form = if let Some(prefix) = self.operator(&PREFIX) {
+        let form = if let Some(prefix) = self.peek_operator(&PREFIX) {
             // SANY treats `a * -b` as a precedence conflict.
             if let Some(left) = left.filter(|left| prefix.sign == "-" && left.high >= prefix.low) {
-                return Err(self.conflict(left, prefix));
+                return Err(self.precedence_conflict(left, prefix));
             }
             self.next += 1;
-            let operand = vec![self.operand_of(Some(prefix))?];
+            let operand = vec![self.right_operand_of(Some(prefix))?];
             match prefix.sign {
                 // `-.` is the name of unary minus in TLA+.
                 "-" => Form::Call(vec!["-.".into()], operand),
                 sign => Form::Builtin(sign, operand),
             }
         } else if let Some(bullet) = [r"/\", r"\/"].into_iter().find(|bullet| self.is(bullet)) {
-            self.bulleted(bullet)?
+            self.bulleted_list(bullet)?
         } else if left.is_none() && self.take_label() {
             Form::Builtin("::", vec![self.expression()?])
-        } else if let Some(form) = self.open_ended()? {
+        } else if let Some(form) = self.keyword_expression()? {
             form
         } else {
             let primary = self.primary()?;
-            return self.suffixed(primary);
+            return self.with_suffixes(primary);
         };
         Ok(Node::new(at, form))
     }
 
-    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
+    fn bulleted_list(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
         let column = self.ahead(0).column;
         let outer = mem::replace(&mut self.bullet_column, column);
         let mut items = Vec::new();
@@ -186,7 +190,7 @@ impl Parser<'_> {
     }
 
     /// Reads a construct that reaches as far to the right as it can.
-    fn open_ended(&mut self) -> Result<Option<Form>, SpecError> {
+    fn keyword_expression(&mut self) -> Result<Option<Form>, SpecError> {
         Ok(Some(if self.take("IF") {
             let condition = self.expression()?;
             Form::Builtin(
@@ -225,7 +229,7 @@ impl Parser<'_> {
     }
 
     /// Reads the primes, postfix operators, fields and keys that follow an expression.
-    fn suffixed(&mut self, mut node: Node) -> Result<Node, SpecError> {
+    fn with_suffixes(&mut self, mut node: Node) -> Result<Node, SpecError> {
         loop {
             let at = self.place();
             let form = if self.take("'") {
@@ -310,10 +314,9 @@ impl Parser<'_> {
     fn argument(&mut self) -> Result<Node, SpecError> {
         let is_bare = self.is_ahead(1, ",") || self.is_ahead(1, ")");
         let tables = [(&BUILTIN_INFIX, 2, true), (&DEFINABLE_INFIX, 2, false), (&PREFIX, 1, true)];
-        let found = tables
-            .into_iter()
-            .filter(|_| is_bare)
-            .find_map(|(table, arity, is_builtin)| Some((self.operator(table)?.sign, arity, is_builtin)));
+        let found = tables.into_iter().filter(|_| is_bare).find_map(|(table, arity, is_builtin)| {
+            Some((self.peek_operator(table)?.sign, arity, is_builtin))
+        });
         let Some((sign, arity, is_builtin)) = found else { return self.expression() };
         let at = self.place();
         self.next += 1;
@@ -344,6 +347,7 @@ impl Parser<'_> {
         Ok(Node::new(self.place(), Form::Call(self.path()?, Vec::new())))
     }
 
+    /// Reads the rest of `{a, b}`, `{x \in S : p}` or `{e : x \in S}`, after the opening brace.
     fn braces(&mut self) -> Result<Form, SpecError> {
         if self.take("}") {
             return Ok(Form::Builtin("{", Vec::new()));
@@ -360,6 +364,7 @@ impl Parser<'_> {
         Ok(form)
     }
 
+    /// Reads the rest of a record, a function, a set of either, an `EXCEPT` or `[A]_v`, after the opening bracket.
     fn brackets(&mut self) -> Result<Form, SpecError> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
             let fields = self.list(|parser| Ok((parser.name()?, parser.expression_after(sign)?)))?;
@@ -418,12 +423,12 @@ impl Parser<'_> {
     }
 
     pub(super) fn definable_operator(&mut self) -> Option<&'static str> {
-        let operator = self.operator(&DEFINABLE_INFIX)?;
+        let operator = self.peek_operator(&DEFINABLE_INFIX)?;
         self.next += 1;
         Some(operator.sign)
     }
 
-    fn operator(&self, table: &Table) -> Option<Operator> {
+    fn peek_operator(&self, table: &Table) -> Option<Operator> {
         let token = self.peek().filter(|token| token.kind == TokenKind::Sign)?;
         table.get(&*token.text).copied()
     }
@@ -441,7 +446,7 @@ impl Parser<'_> {
         Ok(node)
     }
 
-    fn conflict(&self, left: Operator, right: Operator) -> SpecError {
+    fn precedence_conflict(&self, left: Operator, right: Operator) -> SpecError {
         self.place().invalid(format!(
             "`{}` and `{}` need parentheses, since neither binds tighter",
             left.sign, right.sign

@@ -1,6 +1,7 @@
-//! The syntax tree of a module, and the parser of its declarations and definitions.
+//! The syntax tree of a TLA+ module, and the parser of its declarations and definitions.
 //!
-//! A sign is an operator, bracket or keyword.
+//! The parser is recursive descent, and most methods are named after the construct that they read. `is`, `take` and `expect` test for,
+//! consume and require a *sign*: an operator, bracket or keyword.
 use std::{ops::Range, sync::Arc};
 
 use super::{
@@ -116,9 +117,11 @@ type Head = (String, Vec<Parameter>, Option<Vec<Binder>>);
 pub(super) struct Parser<'a> {
     file: &'a Arc<str>,
     pub(super) tokens: &'a [Token],
+    /// The index of the first unread token.
     pub(super) next: usize,
-    /// The column of the innermost bullet. A token at or left of it ends the item.
+    /// The column of the innermost bullet, a `/\` or `\/` that begins an item of an aligned list. A token at or left of it ends the item.
     pub(super) bullet_column: usize,
+    /// The nesting depth of the expression that is being read.
     pub(super) depth: usize,
 }
 
@@ -146,6 +149,7 @@ impl<'a> Parser<'a> {
         }
         while !self.is(END) {
             if !self.take("----") {
+                // A definition or theorem with unknown syntax is skipped, so that the rest of the module stays usable.
                 self.unit_or_skip(&mut units)?;
             }
         }
@@ -272,6 +276,7 @@ impl<'a> Parser<'a> {
         Ok(token.text.clone())
     }
 
+    /// Looks this many tokens ahead, regardless of bullets. Beyond the end, returns the last token.
     pub(super) fn ahead(&self, tokens: usize) -> &'a Token {
         &self.tokens[(self.next + tokens).min(self.tokens.len() - 1)]
     }
@@ -301,6 +306,7 @@ impl<'a> Parser<'a> {
         if self.take(sign) { Ok(()) } else { Err(self.unexpected(&format!("`{sign}`"))) }
     }
 
+    /// Returns the file and line of the next token.
     pub(super) fn place(&self) -> Location {
         Location { file: self.file.clone(), line: self.ahead(0).line }
     }

@@ -21,7 +21,7 @@ use crate::conform::{
 const RUNS: Runs =
     Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
-/// These actions must occur in the traces, because any spec accepts a run in which little happens.
+/// These actions of the TLA+ spec must occur in the traces, because any spec accepts a run in which little happens.
 const REQUIRED_ACTIONS: &[&str] = &[
     "Restart",
     "ClientRequest",
@@ -127,7 +127,9 @@ fn a_chain_is_validated_without_branching() {
         max_events: 1_000,
     };
     let seed = 1;
-    assert_eq!(validate_without_branching::<Chain>(&runs, seed), 1_000);
+    // The helper asserts that exactly one state of the spec fits each event.
+    let validated_events = validate_without_branching::<Chain>(&runs, seed);
+    assert_eq!(validated_events, 1_000);
 }
 
 #[test]
@@ -167,19 +169,22 @@ fn with_eager_failure_detection(config: Config) -> Config {
 
 /// A server takes an update before its predecessor sent it.
 fn received_before_sent(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    let late = find_event_from(&events, start, |event| has_action(event, &["HandleUpdate"]))?;
-    let index = events[late]["index"].clone();
-    let sent =
-        (0..late).find(|at| has_action(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
-    Some(move_event(events, late, sent))
+    let received_at = find_event_from(&events, start, |event| has_action(event, &["HandleUpdate"]))?;
+    let index = events[received_at]["index"].clone();
+    let sent_at = (0..received_at)
+        .find(|at| has_action(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
+    Some(move_event(events, received_at, sent_at))
 }
+
+/// The field of an event that has the acknowledged index, and the field of the next state that must match it.
+const ACKNOWLEDGED_INDEX_FIELDS: [&str; 2] = ["index", "acked"];
 
 /// A server treats one more update as answered than its successor acknowledged.
 fn acknowledged_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    increment_field(events, start, &["HandleAck"], ["index", "acked"])
+    increment_field(events, start, &["HandleAck"], ACKNOWLEDGED_INDEX_FIELDS)
 }
 
 /// A tail answers one update more than it has.
 fn answered_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    increment_field(events, start, &["Commit"], ["index", "acked"])
+    increment_field(events, start, &["Commit"], ACKNOWLEDGED_INDEX_FIELDS)
 }

@@ -3,8 +3,8 @@
 //!
 //! Both stand in the file's last line, under `recording`. Earlier versions ignore that key.
 //!
-//! A run is either a list of untimed actions or a timed simulation. A `Subject` is a type-erased algorithm, whose `stage` function
-//! replays a run and writes its trace, one line for each step.
+//! The algorithm under test (`subject`) replays the run, and writes its trace with one line for each step. The recording keeps one byte of
+//! the running hash after each line: `"a1f03c"` against a replay's `"a1f0d7"` shows that the third step differs.
 use std::{
     fmt::{self, Write as _},
     hash::Hasher,
@@ -23,7 +23,7 @@ use crate::subject::Subject;
 const MAX_STEPS: usize = 20_000;
 
 /// The name for the code of this repository's algorithms.
-const OURS: &str = "synod";
+const BUILT_IN_CODE: &str = "synod";
 
 /// Identifies the code that wrote a replay file, and the steps that this code took.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub struct Recording {
     steps: String,
     /// The whole hash after the last of these steps.
     digest: String,
-    /// The trace hash of a run that has more steps than these.
+    /// The simulator's hash of the entire run, if `steps` has reached its limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     whole: Option<String>,
 }
@@ -89,7 +89,7 @@ impl Recording {
         let name = subject.name;
         let current = defining_crates(subject.type_path());
         let whose = |code: &str| {
-            if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
+            if code == BUILT_IN_CODE { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
         match self.code == current {
             true => Ok(()),
@@ -103,16 +103,17 @@ impl Recording {
 
     /// Plays the run with this program's code, and returns where that first differs from the recording.
     pub fn difference(&self, subject: &Subject, run: &Counterexample) -> Option<Difference> {
-        let now = Recording::of(subject, run);
+        let replayed = Recording::of(subject, run);
         let old = self.steps.as_bytes().chunks(2);
-        let new = now.steps.as_bytes().chunks(2);
-        let shorter = old.len().min(new.len());
-        let is_as_long = old.len() == new.len();
+        let new = replayed.steps.as_bytes().chunks(2);
+        let common_steps = old.len().min(new.len());
+        let have_same_length = old.len() == new.len();
         // If only the digests differ, the two digits of the last step are equal by chance.
-        let at_the_end = if is_as_long { shorter.saturating_sub(1) } else { shorter };
-        let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(at_the_end);
-        match self.digest == now.digest {
-            true => (self.whole != now.whole).then_some(Difference { step: shorter as u64, or_later: true }),
+        let fallback_step = if have_same_length { common_steps.saturating_sub(1) } else { common_steps };
+        let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(fallback_step);
+        match self.digest == replayed.digest {
+            true => (self.whole != replayed.whole)
+                .then_some(Difference { step: common_steps as u64, or_later: true }),
             false => Some(Difference { step: step as u64, or_later: false }),
         }
     }
@@ -125,7 +126,7 @@ fn defining_crates(path: &str) -> String {
     let is_ours = |name: &str| name.starts_with("synod_") && !name.starts_with("synod_teaching");
     crates.retain(|name| !is_ours(name) && !["core", "alloc", "std"].contains(name));
     crates.dedup();
-    if crates.is_empty() { OURS.to_owned() } else { crates.join(", ") }
+    if crates.is_empty() { BUILT_IN_CODE.to_owned() } else { crates.join(", ") }
 }
 
 impl Counterexample {
@@ -173,6 +174,7 @@ impl Write for TraceHasher {
                 continue;
             }
             let mut hasher = FnvHasher::with_key(self.hash);
+            // Stored recordings were hashed without the structured fault event of a line, so that part is left out.
             hasher.write(without_fault_event(part).as_ref().map_or(part, String::as_bytes));
             self.hash = hasher.finish();
             if ends_line {

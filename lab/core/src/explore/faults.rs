@@ -1,4 +1,7 @@
 //! Gives the model checker the fault model that an algorithm declares for its sweeps.
+//!
+//! The fault model says which nodes never crash (`spared`), how many may be down at once, and how many crashes also lose the node's disk
+//! (`wipes`). The `Scope` has the rest of a check: the cluster, its settings, and a budget such as `crashes=2,timers=1`.
 use synod_model_check::{BudgetError, FaultModel, Scope};
 use synod_protocol::NodeId;
 use synod_simulator::Fault;

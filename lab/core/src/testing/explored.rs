@@ -71,17 +71,25 @@ pub(super) fn check_scope<A: Simulated>(
     // Give any Byzantine nodes the function that mutates this algorithm's messages.
     let liars = crate::byzantine::with_mutator::<A>(scope.liars.clone());
     let full_budget = budget;
-    let unchecked = std::cell::RefCell::new(Vec::new());
-    let search = |budget: Budget, engine: Engine, states: u64| {
+    let unchecked_notes = std::cell::RefCell::new(Vec::new());
+    // Each stage calls this closure, which runs the model checker once and returns the report of a violation as its error.
+    let search = |budget: Budget, engine: Engine, max_states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
-        let limits = Limits { states: Some(states), ..Limits::default() };
+        let limits = Limits { states: Some(max_states), ..Limits::default() };
         let cluster = cluster::<A, ()>(scope.clone()).with_faults(faults.clone());
-        let skipped = &mut Default::default();
+        let skipped_invariants = &mut Default::default();
         let no_goal = "";
         let threads = 1;
-        let (checked, _) =
-            invariants::check::<A, ()>(cluster, no_goal, engine, threads, &limits, &|_| true, skipped)
-                .map_err(|error| format!("{}: {error}", A::NAME))?;
+        let (checked, _) = invariants::check::<A, ()>(
+            cluster,
+            no_goal,
+            engine,
+            threads,
+            &limits,
+            &|_| true,
+            skipped_invariants,
+        )
+        .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
             // The test fails even if a replay cannot reproduce the violation.
             let (found, _can_be_replayed) = counterexample_of::<A>(&scope, found);
@@ -94,8 +102,9 @@ pub(super) fn check_scope<A: Simulated>(
         // Only an exhaustive search of the test's own budget proves that a check never applies.
         if checked.is_exhausted && budget == full_budget {
             let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
-            unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
+            unchecked_notes.replace(skipped_invariants.not_checked().into_iter().map(note).collect());
         }
+        // `sometimes` lists the coverage goals, each with whether some path has reached it.
         let has_reached = |name| checked.sometimes.iter().any(|goal| goal.name == name && goal.did);
         has_lost_a_disk.update(|earlier| earlier || has_reached(LOST_A_DISK));
         let is_answered = has_reached("a call returned");
@@ -108,9 +117,9 @@ pub(super) fn check_scope<A: Simulated>(
              If a leader must be elected first, allow timers: timers=2"
         ));
     }
-    let mut unchecked = unchecked.take();
+    let mut unchecked_notes = unchecked_notes.take();
     if !is_answered && !A::promise().is_nothing() {
-        unchecked.push(format!(
+        unchecked_notes.push(format!(
             "{}: not checked: {}: no call is ever answered",
             test.command(),
             A::promise().property()
@@ -122,12 +131,13 @@ pub(super) fn check_scope<A: Simulated>(
     }
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !scope.opening.is_empty();
     // If a search without faults finds no second state, the cluster does nothing by itself.
-    if !has_inputs && search(Budget::default(), Engine::Bfs, 2)?.counts.unique == 1 {
+    let max_states = 2;
+    if !has_inputs && search(Budget::default(), Engine::Bfs, max_states)?.counts.unique == 1 {
         let why =
             "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
-        unchecked.push(format!("{}: warning: this check tests almost nothing: {why}", test.command()));
+        unchecked_notes.push(format!("{}: warning: this check tests almost nothing: {why}", test.command()));
     }
-    Ok(note.into_iter().chain(unchecked).reduce(|notes, note| notes + "\n" + &note))
+    Ok(note.into_iter().chain(unchecked_notes).reduce(|notes, note| notes + "\n" + &note))
 }
 
 /// Returns the cluster of a test: three nodes, or the least that the algorithm needs.
@@ -236,10 +246,10 @@ mod tests {
 
     #[test]
     fn a_budget_and_scripts_that_ask_for_nothing_are_refused() {
-        let asks = |budget: &str, calls| check_calls(budget.parse().expect("a budget"), calls);
-        assert!(asks("crashes=1", 0).is_ok() && asks("requests=2", 3).is_ok());
-        insta::assert_snapshot!(asks("crashes=1", 3).unwrap_err(), @"the clients have 3 calls to make, and the budget has no `requests`, so none would be sent: add requests=3");
-        assert!(asks("requests=1", 0).is_err());
+        let check = |budget: &str, calls| check_calls(budget.parse().expect("a budget"), calls);
+        assert!(check("crashes=1", 0).is_ok() && check("requests=2", 3).is_ok());
+        insta::assert_snapshot!(check("crashes=1", 3).unwrap_err(), @"the clients have 3 calls to make, and the budget has no `requests`, so none would be sent: add requests=3");
+        assert!(check("requests=1", 0).is_err());
     }
 
     /// In this model, each call multiplies the states by a thousand, and each fault by ten.

@@ -4,7 +4,8 @@
 //! remembers the results, and interns states, messages and records as `TextId`s. A `Node` is plain data and cannot hold a process, so the
 //! search runs on one thread, and finds the cache in [`SEARCH_CONTEXT`].
 //!
-//! Whenever no message is in flight, the nodes also get time to converge without faults, and each must then answer a last read.
+//! A state with no message in flight is *quiet*. If the workload ends with a read at every node (the *last read*), the nodes of a quiet
+//! state get time to converge without faults, and must then answer that read.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -65,6 +66,7 @@ pub(super) struct Operation {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct NodeState {
     index: usize,
+    /// The JSON state that the program returned from this node's last step.
     state: TextId,
     /// The names of the timers that are set, in the order of their numbers.
     pub(super) timers: Vec<TextId>,
@@ -144,6 +146,7 @@ pub(super) fn request_message(steps: &mut StepCache, client: u32, call: u64, mut
     steps.message(&format!("c{client}"), &body)
 }
 
+/// A message between nodes: the interned JSON of its `src` and `body`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Envelope(pub(super) TextId);
 
@@ -215,7 +218,8 @@ impl Node for NodeState {
             let body = steps.value(*body);
             // The request's type is noted as not yet served, because the search prunes a request that the node ignores, and no history
             // would show it.
-            clients.note_request(body["type"].as_str().unwrap_or_default(), false);
+            let is_served = false;
+            clients.note_request(body["type"].as_str().unwrap_or_default(), is_served);
             let message = request_message(steps, from.client.0, from.number, body);
             self.handle(steps, message, None, out);
         });
@@ -234,7 +238,8 @@ impl Watch<NodeState> for Invariants {
     const JUDGES_QUIET_STATES: bool = true;
 
     fn watch(&mut self, moment: &Moment<'_, NodeState>, _: &mut Seen) -> Result<(), Violation> {
-        moment.after.verdict()
+        let node_after_step = &moment.after;
+        node_after_step.verdict()
     }
 
     fn quiet(

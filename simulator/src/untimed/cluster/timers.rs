@@ -1,4 +1,7 @@
 //! The armed timers of an untimed cluster, and the order in which they may fire.
+//!
+//! A node sets a timer with a range of delays, such as 150 to 300 ms. An untimed cluster fires a timer when an action says so, and never
+//! by itself. The deadlines here let the code that generates actions pick the timer that would expire next.
 use std::fmt::Debug;
 
 use synod_protocol::{Node, NodeId, Observer, Time};
@@ -38,7 +41,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         order.into_iter().map(|index| timers[index].0).collect()
     }
 
-    /// Returns the timer that is due first among the nodes that count, and when.
+    /// Returns the timer that is due first among the included nodes, with its deadline and its node.
     pub(in crate::untimed) fn next_due_timer(
         &self,
         is_included: &dyn Fn(NodeId) -> bool,

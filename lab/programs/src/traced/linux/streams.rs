@@ -1,6 +1,7 @@
-//! The program's stdin, stdout and stderr. All three are pipes, as under Maelstrom, but bytes pass only through the first.
+//! The stdin, stdout and stderr of a node's program that runs under ptrace.
 //!
-//! The ptrace driver intercepts writes to stdout and stderr, and hands their bytes to `print`.
+//! The program sees three pipes, as it would under Maelstrom, but only stdin carries data. The tracer intercepts writes to the other two,
+//! and hands their bytes to `print`, which buffers stdout as lines and appends stderr to a log file.
 use std::{
     collections::VecDeque,
     fs::{File, Metadata},
@@ -21,9 +22,9 @@ use nix::{
 use super::{TraceError, TraceResult};
 use crate::{MOST_BYTES, MOST_LINES, Stopped};
 
-/// A log grows to this size. Of the rest of stderr, only the last [`END_OF_LOG`] bytes are kept.
-const LONGEST_LOG: u64 = 32 << 20;
-const END_OF_LOG: usize = 16 << 10;
+/// A log grows to this size. Of the rest of stderr, only the last [`LOG_TAIL_BYTES`] bytes are kept.
+const MAX_LOG_BYTES: u64 = 32 << 20;
+const LOG_TAIL_BYTES: usize = 16 << 10;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Stream {
@@ -44,7 +45,7 @@ pub(super) struct Streams {
     lines: usize,
     log: Option<File>,
     room_in_log: u64,
-    end_of_log: Vec<u8>,
+    log_tail: Vec<u8>,
 }
 
 /// The device and the inode of a file.
@@ -68,8 +69,8 @@ impl Streams {
         let (stdout_reader, stdout_writer) = io::pipe()?;
         let (stderr_reader, stderr_writer) = io::pipe()?;
         fcntl(&stdin_writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
-        let ends = [stdin_reader.try_clone()?.into(), stdout_writer.into(), stderr_writer.into()];
-        let keep = |stream, reader: PipeReader| {
+        let child_ends = [stdin_reader.try_clone()?.into(), stdout_writer.into(), stderr_writer.into()];
+        let with_file_id = |stream, reader: PipeReader| {
             let file = File::from(OwnedFd::from(reader));
             file.metadata().map(|metadata| (stream, file, identity(&metadata)))
         };
@@ -77,21 +78,22 @@ impl Streams {
         let logged = log.as_ref().map(File::metadata).transpose()?.map_or(0, |log| log.len());
         let streams = Streams {
             pipes: [
-                keep(Stream::Input, stdin_reader)?,
-                keep(Stream::Output, stdout_reader)?,
-                keep(Stream::Errors, stderr_reader)?,
+                with_file_id(Stream::Input, stdin_reader)?,
+                with_file_id(Stream::Output, stdout_reader)?,
+                with_file_id(Stream::Errors, stderr_reader)?,
             ],
             input: stdin_writer,
             unsent: VecDeque::new(),
             printed: Vec::new(),
             lines: 0,
             log,
-            room_in_log: LONGEST_LOG.saturating_sub(logged),
-            end_of_log: Vec::new(),
+            room_in_log: MAX_LOG_BYTES.saturating_sub(logged),
+            log_tail: Vec::new(),
         };
-        Ok((streams, ends))
+        Ok((streams, child_ends))
     }
 
+    /// Returns which of the three streams an open file of the program is, if any.
     pub(super) fn identify(&self, file: &Metadata) -> Option<Stream> {
         self.pipes.iter().find(|(_, _, pipe)| *pipe == identity(file)).map(|(stream, ..)| *stream)
     }
@@ -132,9 +134,10 @@ impl Streams {
         if std::mem::take(&mut self.lines) == 0 {
             return Vec::new();
         }
-        let whole = self.printed.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
-        let lines = String::from_utf8_lossy(&self.printed[..whole]).lines().map(String::from).collect();
-        self.printed.drain(..whole);
+        let complete_bytes = self.printed.iter().rposition(|&byte| byte == b'\n').map_or(0, |last| last + 1);
+        let lines =
+            String::from_utf8_lossy(&self.printed[..complete_bytes]).lines().map(String::from).collect();
+        self.printed.drain(..complete_bytes);
         lines
     }
 
@@ -144,21 +147,21 @@ impl Streams {
         let (fits, rest) = bytes.split_at(bytes.len().min(self.room_in_log as usize));
         let _ = log.write_all(fits);
         self.room_in_log -= fits.len() as u64;
-        self.end_of_log.extend_from_slice(rest);
-        self.end_of_log.drain(..self.end_of_log.len().saturating_sub(END_OF_LOG));
+        self.log_tail.extend_from_slice(rest);
+        self.log_tail.drain(..self.log_tail.len().saturating_sub(LOG_TAIL_BYTES));
     }
 
     /// Appends the end of a stderr that was too long, because the end says why a program failed.
     pub(super) fn finish_log(&mut self) {
         let Some(mut log) = self.log.take() else { return };
-        if self.end_of_log.len() == END_OF_LOG {
+        if self.log_tail.len() == LOG_TAIL_BYTES {
             let _ = writeln!(
                 log,
                 "\n[Synod left out a part here: a log keeps {} MiB and its end.]",
-                LONGEST_LOG >> 20
+                MAX_LOG_BYTES >> 20
             );
         }
-        let _ = log.write_all(&self.end_of_log);
+        let _ = log.write_all(&self.log_tail);
     }
 }
 
