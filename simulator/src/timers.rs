@@ -15,7 +15,7 @@ pub(crate) struct Timers<T> {
     list: Vec<(T, Alarm)>,
     /// The index of each timer in the list, if there are more than [`MAX_LINEAR_SEARCH`].
     indices: HashMap<T, usize, DigestBuilder>,
-    /// At this length, the list is cleaned up.
+    /// When the list has this length, adding a timer first removes the disarmed ones.
     cleanup_length: usize,
 }
 
@@ -42,8 +42,9 @@ impl<T> Default for Timers<T> {
 }
 
 impl<T: Copy + Eq + Hash> Timers<T> {
-    /// Sets the timer to this time, when its event comes up. This is not inlined, so that the caller, which executes effects, has enough
-    /// registers to read each effect in its place.
+    /// Arms the timer to fire at `due`. `event` builds the queue's entry, if the alarm needs a new one.
+    ///
+    /// Inlining this would take registers from the caller's hot loop over effects.
     #[inline(never)]
     pub(crate) fn arm<E>(&mut self, timer: T, due: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) {
         if let Some(alarm) = self.alarm(timer) {
@@ -117,7 +118,7 @@ mod tests {
     use crate::queue::QueueKind;
 
     proptest! {
-        /// However many there are, each fires exactly when it would if it was alone.
+        /// Each timer fires when a plain map of deadlines says so. Each tick arms one timer with a delay, or cancels it (`None`).
         #[test]
         fn timers_do_not_disturb_each_other(
             operations in prop::collection::vec((0u16..200, prop::option::weighted(0.7, 1u64..50)), 1..600),
@@ -128,10 +129,12 @@ mod tests {
                 while let (at, Some(timer)) = queue.pop() {
                     let alarm = timers.alarm(timer).expect("it has an event");
                     if at.0 > now {
+                        // The event is not due yet, so it goes back into the queue, and its alarm learns the new position.
                         alarm.moved(queue.push(at, timer));
                         break;
                     }
-                    if alarm.ring(at, &mut queue, || timer) {
+                    let has_fired = alarm.ring(at, &mut queue, || timer);
+                    if has_fired {
                         prop_assert_eq!(model_deadlines.remove(&timer), Some(now));
                     }
                 }

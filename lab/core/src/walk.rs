@@ -25,14 +25,18 @@ const HELP: &str =
 /// # Errors
 /// Fails if reading the input or writing the output fails.
 pub fn walk(
-    subject: &Subject,
+    algorithm: &Subject,
     counterexample: &Counterexample,
     input: &mut dyn BufRead,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let play = |row: usize, state: Option<NodeId>| -> io::Result<Replayed> {
-        subject.replay_until(counterexample, Until { row: Some(row), state }).map_err(io::Error::other)
+    let replay_to = |row: usize, inspected_node: Option<NodeId>| -> io::Result<Replayed> {
+        algorithm
+            .replay_until(counterexample, Until { row: Some(row), state: inspected_node })
+            .map_err(io::Error::other)
     };
+    // A diagram has a row for each step, and has fewer rows than were asked for if the counterexample ends earlier.
+    let diagram_until = |step: usize| replay_to(step, None).map(|replayed| replayed.rows);
     let mut step = 0;
     // After which step each node was shown last, and its state then.
     let mut shown: BTreeMap<NodeId, (usize, Vec<Field>)> = BTreeMap::new();
@@ -42,7 +46,7 @@ pub fn walk(
         let words: Vec<&str> = line.split_whitespace().collect();
         match words[..] {
             ["n"] | [] => {
-                let next = play(step + 1, None)?.rows.len();
+                let next = diagram_until(step + 1)?.len();
                 if next == step {
                     writeln!(out, "it ends here")?;
                 }
@@ -50,11 +54,11 @@ pub fn walk(
             }
             ["b"] => step = step.saturating_sub(1),
             ["g", to] => match to.parse::<usize>() {
-                Ok(to) => step = play(to, None)?.rows.len(),
+                Ok(to) => step = diagram_until(to)?.len(),
                 Err(_) => writeln!(out, "{to} is not a step number")?,
             },
             ["d"] => {
-                for line in play(step, None)?.rows.lines(0) {
+                for line in diagram_until(step)?.lines(0) {
                     writeln!(out, "{line}")?;
                 }
                 continue;
@@ -63,7 +67,7 @@ pub fn walk(
             [node] => {
                 match node.strip_prefix('n').unwrap_or(node).parse().map(NodeId) {
                     Ok(id) if (1..=counterexample.nodes).contains(&id.0) => {
-                        let fields = state::fields(&play(step, Some(id))?.state.unwrap_or_default());
+                        let fields = state::fields(&replay_to(step, Some(id))?.state.unwrap_or_default());
                         let before = shown.insert(id, (step, fields.clone()));
                         print_state(id, &fields, before.filter(|(at, _)| *at != step), out)?;
                     }
@@ -81,7 +85,7 @@ pub fn walk(
         }
         writeln!(out, "after step {step}:")?;
         // Line 0 is the diagram's header, and the others are the row of the current step.
-        for row in &play(step, None)?.rows.lines(step.saturating_sub(1))[1..] {
+        for row in &diagram_until(step)?.lines(step.saturating_sub(1))[1..] {
             writeln!(out, "{row}")?;
         }
     }

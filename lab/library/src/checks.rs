@@ -1,7 +1,7 @@
 //! The invariants over all nodes of a third-party library under test: agreement, election safety, membership and convergence.
 //!
-//! `Hosted` is the simulated node that wraps a third-party library. The heal is the moment at which the simulator ends its
-//! faults.
+//! `Hosted` is the simulated node that wraps the library, and its field `observed` has what the library last reported about itself.
+//! The heal is the moment at which the simulator ends its faults.
 use std::{collections::BTreeMap, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use synod_lab_core::{
@@ -36,25 +36,25 @@ pub(crate) fn properties(kind: LibraryKind) -> &'static [&'static str] {
     }
 }
 
-/// Nodes that have applied equally many entries have executed the same calls, and a term has one leader. This also reports what a
-/// node found by itself.
+/// Checks that nodes that have applied equally many entries have executed the same calls, and that no term has two leaders. This
+/// observer also forwards the violations that a single node detects, such as a decided index that falls.
 #[derive(Clone, Default)]
 pub(crate) struct Agreement {
     /// The first node that reached each index.
-    first_at_index: BTreeMap<u64, Witness>,
+    first_at_index: BTreeMap<u64, FirstReport>,
     /// The leader of each term. Its `state` is unused.
-    leaders: BTreeMap<u64, Witness>,
+    leaders: BTreeMap<u64, FirstReport>,
     /// How many records each node has written.
-    written: BTreeMap<NodeId, u64>,
+    records_written: BTreeMap<NodeId, u64>,
 }
 
 /// The first node that reported an index or a term. `state` is a digest of the calls that it had executed.
 #[derive(Clone, Copy)]
-struct Witness {
+struct FirstReport {
     node: NodeId,
     state: u64,
     /// The number of records that the node had begun to sync.
-    after_records: u64,
+    records_before: u64,
 }
 
 impl Observer<Hosted> for Agreement {
@@ -63,19 +63,22 @@ impl Observer<Hosted> for Agreement {
         if let StepKind::Crashed { records } = step.what {
             // The crash kept only the node's first `records` records. A simulated node runs ahead of its sync, whereas a real one would
             // have crashed while blocked in it. So whatever the node reported after a lost record is forgotten.
-            for witnesses in [&mut self.first_at_index, &mut self.leaders] {
-                witnesses.retain(|_, first| first.node != node || first.after_records <= records);
+            for reports in [&mut self.first_at_index, &mut self.leaders] {
+                reports.retain(|_, first| first.node != node || first.records_before <= records);
             }
-            self.written.insert(node, records);
+            self.records_written.insert(node, records);
         }
         for effect in step.what.effects() {
             match effect {
-                Effect::Persist(_) => *self.written.entry(node).or_default() += 1,
+                Effect::Persist(_) => *self.records_written.entry(node).or_default() += 1,
                 Effect::Event(Event::Violated(violation)) => return Err(violation.clone()),
                 &Effect::Event(Event::LeadsTerm(term)) => {
-                    let after_records = self.written.get(&node).copied().unwrap_or(0);
-                    let first =
-                        self.leaders.entry(term).or_insert(Witness { node, state: 0, after_records }).node;
+                    let records_before = self.records_written.get(&node).copied().unwrap_or(0);
+                    let first = self
+                        .leaders
+                        .entry(term)
+                        .or_insert(FirstReport { node, state: 0, records_before })
+                        .node;
                     if first != node {
                         return Err(Violation::new(
                             ELECTION_SAFETY,
@@ -84,9 +87,12 @@ impl Observer<Hosted> for Agreement {
                     }
                 }
                 &Effect::Event(Event::Applied { index, state, .. } | Event::Restored { index, state }) => {
-                    let after_records = self.written.get(&node).copied().unwrap_or(0);
-                    let first =
-                        self.first_at_index.entry(index).or_insert(Witness { node, state, after_records });
+                    let records_before = self.records_written.get(&node).copied().unwrap_or(0);
+                    let first = self.first_at_index.entry(index).or_insert(FirstReport {
+                        node,
+                        state,
+                        records_before,
+                    });
                     if first.state != state {
                         let other = match first.node {
                             same if same == node => "it did before a crash".to_owned(),
@@ -126,8 +132,10 @@ impl LiveMembers {
         LiveMembers { tick, healed: BTreeMap::new(), has_checked: false }
     }
 
-    /// Returns a reason to keep the run going until the membership check is due. A node that boots at the heal waits by its `idle` time,
-    /// which counts from its boot or last call. The others wait by `awaits_check`, because they may have been idle since before the heal.
+    /// Returns a reason to keep the run going until the membership check is due.
+    ///
+    /// `mark_healed` flags the healed nodes that are up. A node that boots at the heal lacks that flag, so the run also continues while
+    /// a node's `idle` time, which counts from its boot or last call, is short.
     pub(crate) fn reason_to_wait(node: &Hosted) -> Option<String> {
         let is_early = matches!(node.observed.view, View::Membership { .. })
             && (node.observed.idle < FINDS_MEMBERS_WITHIN || node.awaits_check.load(Relaxed));

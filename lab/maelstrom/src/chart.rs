@@ -3,14 +3,18 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use crate::{Action, CheckedRun, Outcome, Test};
 
-/// The SVG template, with the legend. Its plot has the origin (60, 330), and is 900 pixels wide and 300 high. The latency axis is
-/// logarithmic: it begins at 0.1 ms, and 50 pixels are a factor of ten.
-const FRAME: &str = include_str!("chart.svg");
+/// The SVG template, with the legend. The pixel sizes in this file must match its plot. The latency axis is logarithmic, and covers six
+/// decades from 0.1 ms.
+const TEMPLATE: &str = include_str!("chart.svg");
+const PLOT_LEFT: u32 = 60;
+const PLOT_BOTTOM: f64 = 330.0;
+const PLOT_WIDTH: f64 = 900.0;
+const PIXELS_PER_DECADE: f64 = 50.0;
 
 pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -> io::Result<()> {
     let CheckedRun { plan, run, .. } = result;
-    let x = |at: Duration| 60 + (900.0 * at.div_duration_f64(run.length).min(1.0)) as u32;
-    write!(out, "{}", FRAME.trim_end().trim_end_matches("</svg>"))?;
+    let x = |at: Duration| PLOT_LEFT + (PLOT_WIDTH * at.div_duration_f64(run.length).min(1.0)) as u32;
+    write!(out, "{}", TEMPLATE.trim_end().trim_end_matches("</svg>"))?;
     // The timeline marks its current step in this rectangle.
     let plot = r#"class="plot" x="60" y="30" width="900" height="300" fill="none""#;
     writeln!(out, r#"<rect {plot} data-seconds="{}"/>"#, run.length.as_secs_f64())?;
@@ -31,13 +35,20 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
         writeln!(out, r#"<rect class="faulty" {band}><title>{what}</title></rect>"#)?;
     }
     // Calls that fall on the same spot share a dot, which bounds the size of the file.
-    let mut dots = [const { BTreeSet::new() }; 3];
+    let [mut served, mut refused, mut unknown] = [const { BTreeSet::<(u32, u32)>::new() }; 3];
     for call in &run.calls {
-        let decades = ((call.ended - call.began).as_secs_f64() * 1e4).log10().clamp(0.0, 6.0);
-        let class = if call.is_served() { 0 } else { 1 + usize::from(call.outcome == Outcome::Unknown) };
-        dots[class].insert((x(call.began), (330.0 - 50.0 * decades) as u32));
+        let tenths_of_ms = (call.ended - call.began).as_secs_f64() * 1e4;
+        let decades = tenths_of_ms.log10().clamp(0.0, 6.0);
+        let dots = if call.is_served() {
+            &mut served
+        } else if call.outcome == Outcome::Unknown {
+            &mut unknown
+        } else {
+            &mut refused
+        };
+        dots.insert((x(call.began), (PLOT_BOTTOM - PIXELS_PER_DECADE * decades) as u32));
     }
-    for (class, dots) in ["served", "refused", "unsure"].into_iter().zip(dots) {
+    for (class, dots) in [("served", served), ("refused", refused), ("unsure", unknown)] {
         let path: String = dots.iter().map(|(x, y)| format!("M{x} {y}h0")).collect();
         writeln!(out, r#"<path class="{class}" d="{path}"/>"#)?;
     }

@@ -100,7 +100,8 @@ impl Test {
         self.search(bounds, &start, progress).unwrap_or_else(CheckReport::not_run)
     }
 
-    /// Model-checks the program that `start` starts. The argument is false for the second process, which only repeats steps.
+    /// Model-checks the program that `start` starts. `start` returns a function that sends the process one input and reads its output.
+    /// Its argument is true for the process of the search, and false for a second one that repeats the steps to check determinism.
     pub fn check_with(
         &self,
         bounds: Bounds,
@@ -122,8 +123,9 @@ impl Test {
         let no_requests =
             || format!("the model checker has no requests for the workload {}", self.workload.name());
         let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
-        // This first process takes all steps of the search.
-        let mut steps = StepCache::new(start(true)?, &self.nodes);
+        let start_search_process = || start(true);
+        let start_replay_process = || start(false);
+        let mut steps = StepCache::new(start_search_process()?, &self.nodes);
         let description = "";
         let mut scope = Scope::new(
             "maelstrom",
@@ -132,6 +134,7 @@ impl Test {
             (),
             Budget { retries: 0, ..budget },
         );
+        // A script is one client's list of requests. The model holds only their ids in the step cache.
         for script in &clients.scripts {
             scope.scripts.push(script.iter().map(|request| steps.intern(request.clone())).collect());
         }
@@ -139,12 +142,12 @@ impl Test {
 
         SEARCH_CONTEXT.set(Some(SearchContext { steps, clients, verdicts: HashMap::new() }));
         // This checks the clients' history alone: with an empty list of nodes, `judge` adds no last reads.
-        let promise =
+        let history_check =
             Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
         let limits = Limits { states: Some(most_states), ..Limits::default() };
         // The search context is thread-local.
         let threads = 1;
-        let result = Cluster::<NodeState, Invariants>::new(scope, Some(promise)).check(
+        let result = Cluster::<NodeState, Invariants>::new(scope, Some(history_check)).check(
             Engine::Bfs,
             threads,
             &limits,
@@ -160,7 +163,7 @@ impl Test {
         let mut checked =
             Checked { counts: result.counts, steps: steps.executed.len(), ..Checked::default() };
         // A second process repeats the steps. If any differs, the program has hidden state, and no result of the search counts.
-        if let Some(difference) = steps.repeat(start(false)?) {
+        if let Some(difference) = steps.repeat(start_replay_process()?) {
             let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \
                           what comes out of a hash table";
             checked.problem =

@@ -20,7 +20,7 @@ use synod_runtime_log::Identity;
 use super::profile::Refusal;
 use crate::Error;
 
-const META: &str = "meta";
+const FILE_NAME: &str = "meta";
 /// A folder keeps the stamps of this many boots.
 const MAX_STAMPS: usize = 32;
 /// One write of the file reserves this many numbers for sessions.
@@ -38,11 +38,12 @@ pub(super) struct Meta {
     pub(super) first_members: Option<String>,
     /// The algorithm's settings at the last boot. A folder of an earlier release has none.
     pub(super) settings: Option<serde_json::Value>,
-    /// A random number for each of the latest boots. Two copies of a folder differ in these.
+    /// A random number for each of the latest boots, by boot count. Two copies of a folder differ in these.
     pub(super) stamps: BTreeMap<u64, u64>,
     /// No session from this folder has this number, or a higher one.
     sessions_below: u64,
-    /// The node has run in a chain without `rejoins`. If its master is of the first release, it takes a replaced disk for the server's first one.
+    /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a peer's replaced disk while
+    /// any node runs Synod's first release, whose master would mistake that disk for the server's original one.
     pub(super) ran_without_rejoins: bool,
     /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
     pub(super) refused: Option<String>,
@@ -58,28 +59,29 @@ pub(super) struct Meta {
 pub(super) struct Restored {
     /// The digest of the data that the cluster began with.
     pub(super) digest: String,
-    /// The first records fit these first members only: the master of a chain gets no data.
+    /// The members for which the restore wrote the log. A node's records depend on its role: the master of a chain gets no data.
     pub(super) first_members: String,
     pub(super) is_finished: bool,
 }
 
 impl Meta {
     pub(super) fn read(data: &Path, identity: &Identity) -> Result<Meta, Error> {
-        let meta = Some(read_json::<Meta>(data, META)?).filter(|meta| meta.folder == identity.folder);
+        let meta = Some(read_json::<Meta>(data, FILE_NAME)?).filter(|meta| meta.folder == identity.folder);
         Ok(Meta { data: data.to_owned(), folder: identity.folder, ..meta.unwrap_or_default() })
     }
 
     pub(super) fn write(&self) -> Result<(), Error> {
-        write_json(&self.data, META, self).map_err(Error::file(&self.data.join(META)))
+        write_json(&self.data, FILE_NAME, self).map_err(Error::file(&self.data.join(FILE_NAME)))
     }
 
-    /// Returns the first members that this folder is bound to, if it is bound yet.
+    /// Returns the first members that this folder must be used with, if a comparison with peers or a restore has fixed them.
     pub(super) fn bound_to(&self) -> Option<&str> {
         self.first_members.as_deref().or(self.restored.as_ref().map(|it| &*it.first_members))
     }
 
-    pub(super) fn stamp_boot(&mut self, boots: u64) {
-        self.stamps.insert(boots, RandomState::new().hash_one(boots));
+    /// Draws the random stamp of this boot, and forgets the oldest stamps.
+    pub(super) fn stamp_boot(&mut self, boot_count: u64) {
+        self.stamps.insert(boot_count, RandomState::new().hash_one(boot_count));
         while self.stamps.len() > MAX_STAMPS {
             self.stamps.pop_first();
         }

@@ -1,6 +1,7 @@
 //! Real nodes sign with Ed25519, and accept nothing else.
 //!
 //! An algorithm signs and verifies through its `Effects`. Without keys, those make the simulator's mock signatures.
+//! `Adder` is only a node type for `Effects`. `signing::write(folder, nodes)` creates the missing key pairs, as `synod certs` does.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;
@@ -14,27 +15,32 @@ use crate::adder::Adder;
 fn a_real_signature_binds_its_signer_and_survives_a_second_run_of_certs() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("signing");
     let _ = fs::remove_dir_all(&folder);
-    let signer = |id: u32, has_real_keys: bool| {
+    let nodes = 3;
+    let mock_signer = |id: NodeId| {
         let mut out = Effects::<Adder>::default();
-        out.set_place(NodeId(id));
-        if has_real_keys {
-            out.set_keys(signing::read(&folder, 3, NodeId(id)).unwrap());
-        }
+        out.set_place(id);
         out
     };
-    signing::write(&folder, 3).unwrap();
-    let signature = signer(1, true).sign(b"commit 7");
-    signing::write(&folder, 4).unwrap();
-    let other = signer(2, true);
-    assert!(other.verifies(NodeId(1), b"commit 7", &signature));
-    assert!(!other.verifies(NodeId(1), b"commit 8", &signature));
-    assert!([0, 2, 9].iter().all(|id| !other.verifies(NodeId(*id), b"commit 7", &signature)));
-    assert!(!other.verifies(NodeId(1), b"commit 7", &signer(1, false).sign(b"commit 7")));
+    let real_signer = |id: NodeId| {
+        let mut out = mock_signer(id);
+        out.set_keys(signing::read(&folder, nodes, id).unwrap());
+        out
+    };
+    signing::write(&folder, nodes).unwrap();
+    let signature = real_signer(NodeId(1)).sign(b"commit 7");
+    // Adding a node must keep the existing keys.
+    signing::write(&folder, nodes + 1).unwrap();
+    let verifier = real_signer(NodeId(2));
+    assert!(verifier.verifies(NodeId(1), b"commit 7", &signature));
+    assert!(!verifier.verifies(NodeId(1), b"commit 8", &signature));
+    assert!([0, 2, 9].iter().all(|id| !verifier.verifies(NodeId(*id), b"commit 7", &signature)));
+    assert!(!verifier.verifies(NodeId(1), b"commit 7", &mock_signer(NodeId(1)).sign(b"commit 7")));
 
     fs::copy(folder.join("n2.sign.key"), folder.join("n1.sign.key")).unwrap();
     let error = |nodes, id| signing::read(&folder, nodes, NodeId(id)).unwrap_err().to_string();
-    assert_snapshot!(redacted(&error(3, 1)), @"[dir]/n1.sign.key: it does not belong to [dir]/n1.sign.pub; these nodes need signing keys. For a new cluster, name the algorithm in the config and run `synod certs`. That command replaces no key, so restore a lost or damaged one from a copy");
-    assert!(error(5, 2).contains("n5.sign.pub") && error(5, 2).contains("synod certs"));
+    assert_snapshot!(redacted(&error(nodes, 1)), @"[dir]/n1.sign.key: it does not belong to [dir]/n1.sign.pub; these nodes need signing keys. For a new cluster, name the algorithm in the config and run `synod certs`. That command replaces no key, so restore a lost or damaged one from a copy");
+    let missing_key = error(nodes + 2, 2);
+    assert!(missing_key.contains("n5.sign.pub") && missing_key.contains("synod certs"));
 }
 
 #[test]
@@ -52,6 +58,7 @@ fn a_cluster_that_turns_tls_on_keeps_its_keys() {
         settings: Default::default(),
     };
     assert_eq!(signing::folder(&config, &file), certs);
+    // `signing::folder` chooses where the keys are read from: `certs`, unless only `keys` has any.
     signing::write(&keys, 1).unwrap();
     assert_eq!(signing::folder(&config, &file), keys);
     signing::write(&certs, 1).unwrap();

@@ -1,4 +1,7 @@
-//! Maps the released enum [`Fault`] to the table of [`FaultKind`]s, and a partition to its form in replay files.
+//! Conversions that keep the published enum [`Fault`] and stored replay files working.
+//!
+//! `Fault` is exhaustive, so newer faults exist only as a [`FaultKind`]. Both list their common faults in the same order, so they convert
+//! by index. A `Cut` is a network partition with the directed links that it cuts, and replay files store that partition as text.
 use serde::{Deserialize, Serialize};
 use synod_protocol::fault::{FaultKind, Partition};
 use synod_protocol::{NodeId, compat};
@@ -7,7 +10,7 @@ use crate::Fault;
 use crate::partition::Cut;
 
 impl Fault {
-    /// Returns the row of this class in the table of fault kinds.
+    /// Returns the `FaultKind` that corresponds to this variant.
     pub fn kind(self) -> FaultKind {
         FaultKind::ALL[self as usize]
     }
@@ -18,7 +21,7 @@ impl Fault {
     }
 }
 
-/// Returns the scheduled kinds that [`Fault`] has no variant for.
+/// Returns the kinds that are injected at intervals, and that [`Fault`] has no variant for.
 pub(crate) fn kinds_without_variant() -> impl Iterator<Item = FaultKind> {
     FaultKind::scheduled().filter(|kind| Fault::of_kind(*kind).is_none())
 }
@@ -45,14 +48,17 @@ impl From<Cut> for StoredCut {
 impl From<StoredCut> for Cut {
     fn from(StoredCut { links, text, is_one_way }: StoredCut) -> Cut {
         let stored = compat::parse_partition(&text, compat::Members::default());
-        Cut { partition: stored.unwrap_or_else(|| around_first_link(&links, is_one_way)), links }
+        Cut { partition: stored.unwrap_or_else(|| guess_partition(&links, is_one_way)), links }
     }
 }
 
 /// Guesses the sides of a cut whose text was edited by hand. Only reports show them; the links decide what is cut.
-fn around_first_link(links: &[(NodeId, NodeId)], is_one_way: bool) -> Partition {
-    let from = links.iter().filter(|link| link.1 == links[0].1).map(|link| link.0).collect();
-    let to = links.iter().filter(|link| link.0 == links[0].0).map(|link| link.1).collect();
+fn guess_partition(links: &[(NodeId, NodeId)], is_one_way: bool) -> Partition {
+    // The sides are the nodes that cannot reach the first link's receiver, and those that its sender cannot reach.
+    let from =
+        links.iter().filter(|(_, receiver)| *receiver == links[0].1).map(|(sender, _)| *sender).collect();
+    let to =
+        links.iter().filter(|(sender, _)| *sender == links[0].0).map(|(_, receiver)| *receiver).collect();
     if is_one_way {
         Partition::OneWay { from, to }
     } else {

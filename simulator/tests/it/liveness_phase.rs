@@ -1,6 +1,7 @@
 //! After an untimed run, the cluster continues without faults, and every client must get a response.
 //!
-//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent` it never answers.
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent` it never answers. `Checker` verifies
+//! the contract of `Node`, and the invariant `MajorityHoldsAcked` fails if an acknowledged value is lost.
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,10 @@ use crate::toys::{Bug, Ledger, LedgerConfig, MajorityHoldsAcked, unique_values};
 
 type UnfinishedWork = fn(&Ledger) -> Option<String>;
 
-/// Returns the liveness verdict and any violated property for three ledgers after a random walk.
+const NO_UNFINISHED_WORK: UnfinishedWork = |_| None;
+
+/// Returns the liveness verdict and any violated property for three ledgers after a random walk. At the end, `unsettled` describes
+/// a node's unfinished work, and `disagreement` a difference between the nodes. Both return `None` if all is well.
 fn after_random_walk(
     seed: u64,
     bug: Option<Bug>,
@@ -55,16 +59,18 @@ fn everybody_is_answered_in_the_end() {
 
 #[test]
 fn missing_answers_unfinished_work_and_divergence_are_reported() {
-    let (silent, _) = after_random_walk(1, Some(Bug::Silent), |_| None, None);
+    let seed = 1;
+    let (silent, _) = after_random_walk(seed, Some(Bug::Silent), NO_UNFINISHED_WORK, None);
     assert!(matches!(silent, Liveness::Stuck { succeeded: 0, wanted: 3, .. }), "{silent:?}");
     let (unfinished, _) =
-        after_random_walk(1, None, |ledger| Some(format!("{} owes something", ledger.id())), None);
+        after_random_walk(seed, None, |ledger| Some(format!("{} owes something", ledger.id())), None);
     assert!(matches!(unfinished, Liveness::Unsettled { .. }), "{unfinished:?}");
-    let (_, violated) = after_random_walk(1, None, |_| None, Some(|_| Some("they differ".into())));
+    let (_, violated) =
+        after_random_walk(seed, None, NO_UNFINISHED_WORK, Some(|_| Some("they differ".into())));
     assert_eq!(violated.as_deref(), Some(CONVERGENCE));
 }
 
-/// A node serves once it has ticked twice without hearing a tick of another. Nodes that tick in step never do.
+/// Each of two such nodes serves once it has ticked twice without hearing a tick of the other. Nodes that tick in step never do.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Ticker {
     other: NodeId,
@@ -75,7 +81,7 @@ struct Ticker {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 struct Tick;
 
-const A_TICK: Range<Duration> = Duration::from_millis(150)..Duration::from_millis(300);
+const TICK_INTERVAL: Range<Duration> = Duration::from_millis(150)..Duration::from_millis(300);
 
 impl Node for Ticker {
     type Config = ();
@@ -89,14 +95,14 @@ impl Node for Ticker {
     type View = ();
 
     fn boot(id: NodeId, (): &(), (): (), out: &mut Effects<Self>) -> Self {
-        out.set_timer((), A_TICK);
+        out.set_timer((), TICK_INTERVAL);
         Ticker { other: NodeId(3 - id.0), ticks: 0, serves: false }
     }
     fn on_timer(&mut self, (): (), out: &mut Effects<Self>) {
         self.ticks += 1;
         self.serves |= self.ticks == 2;
         out.send(self.other, Tick);
-        out.set_timer((), A_TICK);
+        out.set_timer((), TICK_INTERVAL);
     }
     fn on_message(&mut self, _: NodeId, _: &Tick, _: &mut Effects<Self>) {
         self.ticks = 0;

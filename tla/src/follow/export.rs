@@ -12,9 +12,10 @@ use super::{
 };
 use crate::{Engine, SpecDir, TlaError, value::Value};
 
-/// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder. The arguments are those of
-/// [`follow`](crate::follow()). `java -cp tla2tools.jar tlc2.TLC -deadlock Run` accepts the trace by finding the invariant
-/// `TraceNotAccepted` violated.
+/// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder. As in
+/// [`follow`](crate::follow()), `spec` is a name such as `raft/Raft`, whose trace spec is `raft/RaftTrace.tla` in `specs`.
+///
+/// `java -cp tla2tools.jar tlc2.TLC -deadlock Run` accepts the trace by finding the invariant `TraceNotAccepted` violated.
 ///
 /// # Errors
 /// The folder cannot be written, or the trace has a number that is too large for TLC.
@@ -28,35 +29,36 @@ pub fn export_for_tlc(
     let name = format!("{spec}Trace");
     let (algorithm, module) = name.rsplit_once('/').unwrap_or(("", &name));
     let source = specs.folder().join(algorithm);
-    let text_of = |value: Option<Value>| {
+    let to_tla_text = |value: Option<Value>| {
         let value = value.ok_or_else(|| bad_spec(&name, "a null in the trace".into()))?;
-        has_32_bits(&value).then(|| value.to_string()).ok_or_else(|| TlaError::LimitReached {
+        all_integers_fit_i32(&value).then(|| value.to_string()).ok_or_else(|| TlaError::LimitReached {
             engine: Engine::Tlc,
             cfg: format!("{name}.follow"),
             limit: "its numbers have 32 bits, and the trace has a larger one",
             distinct: 0,
         })
     };
-    let lines = events.iter().map(|event| text_of(value(event))).collect::<Result<Vec<_>, _>>()?;
-    let mut run = format!(
+    let lines = events.iter().map(|event| to_tla_text(value(event))).collect::<Result<Vec<_>, _>>()?;
+    let mut run_module = format!(
         "---- MODULE Run ----\nEXTENDS {module}, Integers\n\nRecords == <<\n    {}\n>>\n\n",
         lines.join(",\n    ")
     );
-    run += "\\* TLC evaluates a definition once, but the replacement of a constant at each use.\n";
+    run_module += "\\* TLC evaluates a definition once, but the replacement of a constant at each use.\n";
     let mut cfg = read(&source.join(format!("{module}.follow.cfg")))? + "CONSTANTS\n";
-    let given = constants.iter().map(|(name, json)| Ok((*name, text_of(Reader::default().constant(json))?)));
-    for given in [Ok((TRACE, "Records".to_owned()))].into_iter().chain(given) {
-        let (constant, text): (&str, String) = given?;
-        let _ = writeln!(run, "Recorded{constant} == {text}");
+    let constant_texts =
+        constants.iter().map(|(name, json)| Ok((*name, to_tla_text(Reader::default().constant(json))?)));
+    for assignment in [Ok((TRACE, "Records".to_owned()))].into_iter().chain(constant_texts) {
+        let (constant, text): (&str, String) = assignment?;
+        let _ = writeln!(run_module, "Recorded{constant} == {text}");
         let _ = writeln!(cfg, "    {constant} <- Recorded{constant}");
     }
     fs::create_dir_all(folder).map_err(|source| TlaError::Files { path: folder.to_owned(), source })?;
-    write(&folder.join("Run.tla"), &(run + "====\n"))?;
+    write(&folder.join("Run.tla"), &(run_module + "====\n"))?;
     write(&folder.join("Run.cfg"), &cfg)?;
     copy_specs(&source, folder)
 }
 
-/// Copies the modules of a folder, except its models and examples.
+/// Copies the modules of a folder, except those for model checking (`MC*.tla`) and the examples.
 fn copy_specs(from: &Path, to: &Path) -> Result<(), TlaError> {
     let files = fs::read_dir(from).map_err(|source| TlaError::Files { path: from.to_owned(), source })?;
     let names = files.flatten().filter_map(|file| file.file_name().into_string().ok());
@@ -65,8 +67,9 @@ fn copy_specs(from: &Path, to: &Path) -> Result<(), TlaError> {
     names.filter(is_spec).try_for_each(|name| write(&to.join(&name), &read(&from.join(&name))?))
 }
 
-fn has_32_bits(value: &Value) -> bool {
-    value.as_int().is_none_or(|it| i32::try_from(it).is_ok()) && value.items().iter().all(has_32_bits)
+fn all_integers_fit_i32(value: &Value) -> bool {
+    value.as_int().is_none_or(|it| i32::try_from(it).is_ok())
+        && value.items().iter().all(all_integers_fit_i32)
 }
 
 fn read(path: &Path) -> Result<String, TlaError> {

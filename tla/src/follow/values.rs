@@ -1,15 +1,16 @@
-//! The JSON of traces and constants as values of TLA+.
+//! Converts the JSON of a recorded run's events and of a spec's constants to TLA+ values, for trace validation.
 use std::collections::HashMap;
 
 use serde_json::Value as Json;
 
 use crate::value::Value;
 
-/// Converts JSON to values. Equal strings, and the keys of records with equal fields, share one node.
+/// Converts JSON to values. Equal strings, and the keys of records with equal fields, share one allocation.
 #[derive(Default)]
 pub(super) struct Reader<'a> {
     strings: HashMap<&'a str, Value>,
-    keys: HashMap<Vec<&'a str>, Value>,
+    /// In TLA+, a record is a function whose domain is the set of its field names.
+    record_domains: HashMap<Vec<&'a str>, Value>,
 }
 
 impl<'a> Reader<'a> {
@@ -21,7 +22,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Arrays become sequences, objects records, and `{"$set": […]}` a set. Null gives `None`.
+    /// Arrays become sequences, objects records, and `{"$set": […]}` a set. A null, a float or too large an integer gives `None`.
     pub(super) fn value(&mut self, json: &'a Json) -> Option<Value> {
         Some(match json {
             Json::Null => return None,
@@ -36,10 +37,11 @@ impl<'a> Reader<'a> {
                 let mut fields: Vec<_> = fields.iter().collect();
                 fields.sort_by_key(|(name, _)| *name);
                 let values = self.values(fields.iter().map(|(_, it)| *it))?;
-                let keys = self.keys.entry(fields.iter().map(|(name, _)| name.as_str()).collect());
-                let set =
+                let domain =
+                    self.record_domains.entry(fields.iter().map(|(name, _)| name.as_str()).collect());
+                let new_domain =
                     |names: &Vec<&str>| Value::sorted_set(names.iter().copied().map(Value::string).collect());
-                Value::function(keys.or_insert_with_key(set), values)
+                Value::function(domain.or_insert_with_key(new_domain), values)
             }
         })
     }

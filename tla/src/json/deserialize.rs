@@ -1,7 +1,7 @@
 //! A serde `Deserializer` for TLA+ values, by which a test driver reads arguments and variables into its own Rust types.
 //!
-//! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key may be a tuple. Here the type
-//! decides.
+//! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key may be a tuple. Here the target
+//! Rust type decides whether such a value is a map or a sequence. A model value of the cfg (`View::Model`) is read as its name.
 use serde::{
     Deserializer,
     de::{
@@ -15,18 +15,22 @@ use super::read::is_null;
 use crate::value::{Value, View};
 
 pub(crate) fn from_value<T: DeserializeOwned>(value: &Value) -> Result<T, Error> {
-    T::deserialize(Reader(value.clone()))
+    T::deserialize(ValueDeserializer(value.clone()))
 }
 
-struct Reader(Value);
+struct ValueDeserializer(Value);
 
-impl Reader {
-    fn entries<'de>(&self) -> MapDeserializer<'de, impl Iterator<Item = (Reader, Reader)>, Error> {
-        MapDeserializer::new(self.0.pairs().map(|(key, it)| (Reader(key), Reader(it.clone()))))
+impl ValueDeserializer {
+    fn entries<'de>(
+        &self,
+    ) -> MapDeserializer<'de, impl Iterator<Item = (ValueDeserializer, ValueDeserializer)>, Error> {
+        MapDeserializer::new(
+            self.0.pairs().map(|(key, it)| (ValueDeserializer(key), ValueDeserializer(it.clone()))),
+        )
     }
 }
 
-impl IntoDeserializer<'_> for Reader {
+impl IntoDeserializer<'_> for ValueDeserializer {
     type Deserializer = Self;
 
     fn into_deserializer(self) -> Self {
@@ -34,7 +38,7 @@ impl IntoDeserializer<'_> for Reader {
     }
 }
 
-impl<'de> Deserializer<'de> for Reader {
+impl<'de> Deserializer<'de> for ValueDeserializer {
     type Error = Error;
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
@@ -43,7 +47,7 @@ impl<'de> Deserializer<'de> for Reader {
             View::Int(number) => visitor.visit_i64(number),
             View::Str(text) | View::Model(text) => visitor.visit_str(text),
             View::Set(items) | View::Tuple(items) => {
-                SeqDeserializer::new(items.iter().cloned().map(Reader)).deserialize_any(visitor)
+                SeqDeserializer::new(items.iter().cloned().map(ValueDeserializer)).deserialize_any(visitor)
             }
             View::Function(..) => self.entries().deserialize_any(visitor),
         }
@@ -62,6 +66,7 @@ impl<'de> Deserializer<'de> for Reader {
         visitor.visit_string(super::key_text(&self.0))
     }
 
+    /// TLA+ has no null, so a string or model value named `null`, `nil` or `none`, in any letter case, stands for `None`.
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.0.view() {
             View::Str(name) | View::Model(name) if is_null(name) => visitor.visit_none(),
@@ -75,7 +80,7 @@ impl<'de> Deserializer<'de> for Reader {
             View::Function(keys, items)
                 if (0..).zip(keys.items()).all(|(at, key)| key.as_int() == Some(at)) =>
             {
-                Reader(Value::tuple(items.to_vec())).deserialize_any(visitor)
+                ValueDeserializer(Value::tuple(items.to_vec())).deserialize_any(visitor)
             }
             _ => self.deserialize_any(visitor),
         }
@@ -89,6 +94,7 @@ impl<'de> Deserializer<'de> for Reader {
         visitor.visit_newtype_struct(self)
     }
 
+    /// A name is a unit variant, and a record with one field is a variant with data.
     fn deserialize_enum<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
         match self.0.view() {
             View::Str(text) | View::Model(text) => visitor.visit_enum(text.into_deserializer()),

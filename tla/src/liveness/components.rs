@@ -1,7 +1,8 @@
 //! The liveness checker's search for a fair strongly connected component in the product of state graph and tableau.
 //!
 //! A move is an edge of the product. Fairness is a list of Streett conditions `[]<>trigger => []<>response`.
-//! A node's `location` is its state of the tableau. The `Meter` charges work and memory to the search's budget.
+//! Triggers and responses are atoms: formulas that are true or false of a single move. A node's `location` is its state of the tableau,
+//! whose `obligations` are the formulas that must hold from there on. The `Meter` charges work and memory to the search's budget.
 //!
 //! A cycle can take every move of a component, so a component is fair if it fulfils every eventuality `<>f` and has a
 //! response to each of its triggers. If a response is missing, a smaller cycle may still avoid the trigger:
@@ -18,7 +19,8 @@ pub(super) struct Component<'a> {
     pub banned: Vec<&'a Formula>,
 }
 
-// Every mark is OUTSIDE between operations. During a split, a node on the stack has its height as its mark.
+// `marks` is scratch space with an entry for each node, which says whether the node is in the set under examination. Every mark is
+// OUTSIDE between operations. During a split, INSIDE means unvisited, and a node on the stack has its height as its mark.
 const OUTSIDE: usize = 0;
 const INSIDE: usize = usize::MAX;
 
@@ -30,8 +32,10 @@ pub(super) fn nearest_fair<'a, B: Budget>(
 ) -> Result<Option<(usize, Component<'a>)>, B::Error> {
     let mut marks = meter.filled(OUTSIDE, product.size())?;
     let (mut pending, mut fair) = (Vec::new(), Vec::new());
-    let unanswerable = product.conditions.iter().filter(|condition| condition.response == FALSE);
-    let banned: Vec<_> = unanswerable.map(|condition| &condition.trigger).collect();
+    // A condition whose response is FALSE holds only on cycles that avoid its trigger.
+    let without_response = product.conditions.iter().filter(|condition| condition.response == FALSE);
+    let banned: Vec<_> = without_response.map(|condition| &condition.trigger).collect();
+    // `may_recur` is false for tableau states that cannot lie on an accepted cycle.
     let nodes = tree.nodes.iter().copied().filter(|&node| product.location(node).may_recur());
     split(product, nodes, &banned, &mut marks, &mut pending, meter)?;
     while let Some(mut component) = pending.pop() {
@@ -55,11 +59,13 @@ pub(super) fn nearest_fair<'a, B: Budget>(
             }
         }
     }
+    // From here on, a mark is the number of the node's fair component, from 1. `tree.nodes` lists the nearest nodes first.
     for (index, component) in fair.iter().enumerate() {
         mark(&mut marks, component, index + 1);
     }
-    let entry = tree.nodes.iter().position(|&node| marks[node] != OUTSIDE);
-    let nearest = entry.map(|rank| (rank, fair.swap_remove(marks[tree.nodes[rank]] - 1)));
+    let first_fair_node = tree.nodes.iter().position(|&node| marks[node] != OUTSIDE);
+    let nearest =
+        first_fair_node.map(|bfs_index| (bfs_index, fair.swap_remove(marks[tree.nodes[bfs_index]] - 1)));
     meter.free(marks);
     Ok(nearest)
 }
@@ -71,6 +77,7 @@ enum ComponentFairness<'a> {
     Avoid(Vec<&'a Formula>),
 }
 
+/// Decides whether a cycle through all moves of the component is fair. Exactly its nodes must be marked INSIDE.
 fn classify<'a, B: Budget>(
     product: &Product<'a>,
     component: &Component<'a>,
@@ -78,12 +85,13 @@ fn classify<'a, B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<ComponentFairness<'a>, B::Error> {
     let Component { nodes, banned } = component;
+    // An eventuality that is still owed at every node is never fulfilled.
     for eventuality in product.location(nodes[0]).eventualities() {
         if nodes.iter().all(|&node| product.location(node).obligations.contains(eventuality)) {
             return Ok(ComponentFairness::Unfair);
         }
     }
-    let mut occurs = |atom| {
+    let mut holds_on_some_move = |atom| {
         for &node in nodes {
             meter.tick(1)?;
             for step in product.moves(node, banned, &mut Cursor::default()) {
@@ -97,8 +105,8 @@ fn classify<'a, B: Budget>(
     let mut triggers = Vec::new();
     for condition in product.conditions {
         if !banned.contains(&&condition.trigger)
-            && occurs(&condition.trigger)?
-            && !occurs(&condition.response)?
+            && holds_on_some_move(&condition.trigger)?
+            && !holds_on_some_move(&condition.response)?
         {
             if condition.trigger == TRUE {
                 return Ok(ComponentFairness::Unfair);
@@ -120,6 +128,7 @@ fn split<'a, B: Budget>(
     meter: &mut Meter<'_, B>,
 ) -> Result<(), B::Error> {
     nodes.clone().for_each(|node| marks[node] = INSIDE);
+    // `path` replaces recursion: it has each node of the depth-first path, with a cursor at that node's next move.
     // The stack holds the nodes of unfinished components, and each boundary is the height at which one starts.
     let (mut path, mut stack, mut boundaries) = (Vec::new(), Vec::new(), Vec::new());
     for root in nodes {

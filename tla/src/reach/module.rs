@@ -1,4 +1,4 @@
-//! Splits a TLA+ module's tokens into definitions, so that `probes` can instrument them to measure coverage.
+//! Splits a TLA+ module's tokens into definitions, so that the module `probes` can instrument them to measure coverage.
 //!
 //! A definition begins in the first column, as in all specs here.
 use std::{
@@ -25,21 +25,26 @@ pub(super) struct Module {
 
 impl Module {
     pub(super) fn read(text: String) -> Module {
-        let mut units: Vec<Vec<Lexeme>> = Vec::new();
+        let mut statements: Vec<Vec<Lexeme>> = Vec::new();
         for token in lexemes(&text) {
-            match units.last_mut() {
-                Some(unit) if token.column > 1 => unit.push(token),
-                _ => units.push(vec![token]),
+            match statements.last_mut() {
+                Some(statement) if token.column > 1 => statement.push(token),
+                _ => statements.push(vec![token]),
             }
         }
-        let extends_clause = units.iter().find(|unit| unit[0].text == "EXTENDS");
-        let extends =
-            extends_clause.into_iter().flat_map(|unit| &unit[1..]).map(|token| token.text.clone()).collect();
-        let extends_offset =
-            extends_clause.and_then(|unit| unit.get(1)).or(units.get(1).map(|unit| &unit[0]));
-        let extends_offset = extends_offset.map_or(0, |token| token.bytes.start);
+        let extends_clause = statements.iter().find(|statement| statement[0].text == "EXTENDS");
+        let extends = extends_clause
+            .into_iter()
+            .flat_map(|statement| &statement[1..])
+            .map(|token| token.text.clone())
+            .collect();
+        // The first statement is the module's header line.
+        let insert_before = extends_clause
+            .and_then(|statement| statement.get(1))
+            .or(statements.get(1).map(|statement| &statement[0]));
+        let extends_offset = insert_before.map_or(0, |token| token.bytes.start);
         Module {
-            definitions: units.into_iter().filter_map(Definition::of).collect(),
+            definitions: statements.into_iter().filter_map(Definition::parse).collect(),
             text,
             extends,
             extends_offset,
@@ -52,15 +57,16 @@ impl Module {
 }
 
 impl Definition {
-    fn of(mut unit: Vec<Lexeme>) -> Option<Definition> {
-        let body = unit.split_off(unit.iter().position(|token| token.text == "==")? + 1);
+    /// Parses a top-level statement of the form `Name … == body`. Assumptions and instances of modules give `None`.
+    fn parse(mut statement: Vec<Lexeme>) -> Option<Definition> {
+        let body = statement.split_off(statement.iter().position(|token| token.text == "==")? + 1);
         let first = body.first()?;
         let last = body.last()?;
         let place = first.bytes.start..last.bytes.end;
-        let is_definition = is_name_char(unit[0].text.chars().next()?)
-            && unit[0].text != "ASSUME"
+        let is_definition = is_name_char(statement[0].text.chars().next()?)
+            && statement[0].text != "ASSUME"
             && first.text != "INSTANCE";
-        is_definition.then(|| Definition { name: unit.swap_remove(0).text, body, place })
+        is_definition.then(|| Definition { name: statement.swap_remove(0).text, body, place })
     }
 
     pub(super) fn token_texts(&self) -> impl Iterator<Item = &str> {
@@ -73,6 +79,7 @@ impl Definition {
         previous.zip(self.token_texts()).filter(|(previous, _)| *previous != "ENABLED").map(|(_, word)| word)
     }
 
+    /// Says whether the body itself refers to the next state, as an action does.
     pub(super) fn has_primes(&self) -> bool {
         self.token_texts().any(|word| word == "'" || word == "UNCHANGED")
     }

@@ -1,9 +1,10 @@
 //! Recorded runs of each algorithm conform, and none does after it is edited as an implementation with a bug would have written it.
 //!
-//! The edits change steps, and not the actions derived from them. Afterwards the harness's steps are made to fit, so that it is the bug
-//! that is found, and not the edit.
+//! The edits change steps, and not the actions derived from them. `made_consistent` then repairs the simulator's own steps, such as the
+//! sync of a removed record, so that a run is rejected for the planted bug and not for such a leftover.
 //!
 //! A step is a line of the trace as JSON: `what.handled` has the node's `input` and its `effects`, such as `Send`, `Persist` and `Reply`.
+//! A `Send` or a `Message` is the pair `[node, message]`, and a `Reply` is `[caller, answer]`: `Done`, or the redirect `Elsewhere`.
 //! A run conforms if the TLA+ spec accepts the actions derived from its steps. Each row of `algorithms!` has a type, its number of nodes,
 //! and its edits.
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
@@ -72,7 +73,7 @@ const COMMON_EDITS: &[Edit] = &[
     ("every answer has other contents", |run| {
         each_result(run, &mut |result| increment_fields(result, &|_| true))
     }),
-    (NO_ANSWERS, |run| remove_effects(run, |_, effect| result(effect).is_some())),
+    (NO_ANSWERS, |run| remove_effects(run, |_, effect| reply_result(effect).is_some())),
     ("nothing is written for a message", |run| {
         remove_effects(run, |input, effect| has_key(input, "Message") && has_key(effect, "Persist"))
     }),
@@ -142,13 +143,14 @@ const KV_EDITS: &[Edit] = &[
 /// For algorithms in which only one server answers reads.
 const LEADER_READ_EDITS: &[Edit] = &[("the other servers answer reads", |run| {
     let mut results =
-        run.iter_mut().filter_map(effects).flatten().filter_map(|effect| result(effect).cloned());
+        run.iter_mut().filter_map(effects).flatten().filter_map(|effect| reply_result(effect).cloned());
     let mut empty_read =
         results.find(|result| value_read(&mut result.clone()).is_some()).expect("a read is answered");
     value_read(&mut empty_read).into_iter().for_each(|value| *value = Json::Null);
     each_effect(run, &mut |input, effect| {
-        let passes_on = mentions(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
-        if passes_on && mentions(&input["Request"], "\"get\"") {
+        let redirects_or_forwards =
+            mentions(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
+        if redirects_or_forwards && mentions(&input["Request"], "\"get\"") {
             *effect = json!({ "Reply": [input["Request"][0], { "Done": empty_read }] });
         }
     });
@@ -233,12 +235,13 @@ fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
 fn record_steps<A: Conforms>(nodes: u32, faults: &[Fault]) -> Vec<Json> {
     let size =
         RunDefaults { nodes, clients: 3, operations: 24, sim_time: Duration::from_secs(2), scenario: None };
-    let mut harness = synod_lab_checks::config::<A>(3, &size, faults);
+    let seed = 3;
+    let mut simulator_config = synod_lab_checks::config::<A>(seed, &size, faults);
     let recorder = RefCell::new(Recorder(Vec::new()));
     for (name, value) in FREQUENT_CRASHES.iter().filter(|_| !faults.is_empty()) {
-        harness.set_knob(name, value).expect("there is such a knob");
+        simulator_config.set_knob(name, value).expect("there is such a knob");
     }
-    simulation::<A>(&harness, A::config(nodes), &recorder).expect("the knobs make sense").run();
+    simulation::<A>(&simulator_config, A::config(nodes), &recorder).expect("the knobs make sense").run();
     recorder.into_inner().0
 }
 
@@ -328,7 +331,7 @@ fn effects(step: &mut Json) -> Option<&mut Vec<Json>> {
     step["what"].as_object_mut()?.values_mut().next()?.get_mut("effects")?.as_array_mut()
 }
 
-fn result(effect: &Json) -> Option<&Json> {
+fn reply_result(effect: &Json) -> Option<&Json> {
     effect.pointer("/Reply/1/Done")
 }
 
@@ -381,7 +384,7 @@ fn change_client_values(value: &mut Json) {
     increment_fields(value, &|name| ["value", "body", "nth"].contains(&name));
 }
 
-/// Moves results into the steps in which their calls were asked, for the requests that have this text.
+/// Moves each reply into the step that received its request, if the request's JSON contains this text. An empty text selects all.
 fn answer_at_once(run: &mut [Json], request_text: &str) {
     let mut asked = BTreeMap::new();
     for at in 0..run.len() {
@@ -391,7 +394,7 @@ fn answer_at_once(run: &mut [Json], request_text: &str) {
             asked.insert(request[0].to_string(), at);
         }
         let asked_at =
-            |effect: &Json| result(effect).and(asked.get(&effect["Reply"][0].to_string()).copied());
+            |effect: &Json| reply_result(effect).and(asked.get(&effect["Reply"][0].to_string()).copied());
         let is_late = |effect: &mut Json| asked_at(effect).is_some_and(|asked| asked < at);
         let late: Vec<Json> =
             effects(&mut run[at]).map_or(Vec::new(), |all| all.extract_if(.., is_late).collect());
@@ -410,7 +413,7 @@ fn reads_and_events_at_once(run: &mut [Json]) {
     answer_at_once(run, "\"get\"");
     for all in run.iter_mut().filter_map(effects) {
         if let Some(reply) =
-            all.iter().position(|effect| result(effect).is_some_and(|it| mentions(it, "\"value\"")))
+            all.iter().position(|effect| reply_result(effect).is_some_and(|it| mentions(it, "\"value\"")))
         {
             all.insert(reply, event.clone());
         }

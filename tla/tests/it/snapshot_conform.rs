@@ -3,6 +3,9 @@
 //!
 //! A trace has a JSON event for each action of the spec. Snapshots are taken with Chandy–Lamport markers, or with coloured messages,
 //! which need no ordered channels. The stream is a pipeline that takes checkpoints with aligned or unaligned barriers.
+//!
+//! The runs must take each of the `required_actions` at least five times. A corrupted trace lacks one of the `actions_to_drop`, or has a
+//! `custom` edit, which here falsifies a number in the replies, disk records or packets of one event.
 use serde_json::{Value as Json, json};
 use synod_lab::{
     Algorithm,
@@ -24,7 +27,7 @@ const SNAPSHOT_RUNS: Runs =
     Runs { seeds: 2, cluster_sizes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
 const STREAM_RUNS: Runs = Runs { cluster_sizes: &[5, 6], operations: 30, max_events: 500, ..SNAPSHOT_RUNS };
 
-/// The usual crashes are too rare for runs as short as these.
+/// Makes nodes crash often, because the default rate is too low for such short runs. `config` maps a cluster size to node settings.
 fn frequent_crashes_setup<C>(config: C) -> RunSetup<C> {
     RunSetup {
         overrides: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")],
@@ -117,7 +120,7 @@ fn corrupted_traces_of_a_stream_are_rejected() {
     );
 }
 
-/// Increments one number in this field of an action.
+/// Finds an event, searching from the index `start`, whose `field` contains numbers, and increments one of them.
 fn increment_a_number(mut events: Vec<Json>, start: usize, field: &str) -> Option<Vec<Json>> {
     let at = find_event_from(&events, start, |event| !numbers(&mut event[field].clone()).is_empty())?;
     let mut numbers = numbers(&mut events[at][field]);

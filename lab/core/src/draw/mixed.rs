@@ -28,29 +28,30 @@ mod isolated;
 const MIXED_KEY: u64 = 1_011;
 
 /// The settings of this many other seeds are tried.
-const CANDIDATES: usize = 48;
+const OTHER_SEEDS: usize = 48;
 
 /// A node may change its values in this many boots, and keeps them afterwards.
-const BOOTS: usize = 6;
+const DRAWN_BOOTS: usize = 6;
 
 /// Returns the mixed run for this share of the seeds, unless no setting can differ.
 pub(crate) fn mixed_run(
-    subject: &Subject,
+    algorithm: &Subject,
     base_run: &Config,
     faults: &[Fault],
     overrides: &Overrides,
     share: f64,
 ) -> Option<Config> {
-    let mixing_rules = &subject.table().mixing;
+    let mixing_rules = &algorithm.table().mixing;
     let draws = &mut Draws::new(base_run.seed, Site::Swarm, MIXED_KEY, 0);
+    // An algorithm declares as "free" the settings that an operator may change in an existing cluster.
     let has_changeable_setting = || (mixing_rules.declared)().free().next().is_some();
     // The base run is already mixed if the user has given both the new values and the nodes that get them.
     if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
         return None;
     }
-    let old =
-        overrides.node(subject, base_run).ok()?.unwrap_or_else(|| subject.random_node_settings(base_run));
-    let search = SettingsSearch { subject, base_run, overrides, old: &old };
+    let overridden_settings = overrides.node(algorithm, base_run).ok()?;
+    let old = overridden_settings.unwrap_or_else(|| algorithm.random_node_settings(base_run));
+    let search = SettingsSearch { algorithm, base_run, overrides, old: &old };
     // In an isolating run, one node is cut off while all others restart with other values.
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
@@ -78,7 +79,8 @@ pub(crate) fn mixed_run(
     }
     // Requirements such as the longest allowed outage were chosen for the old settings.
     remove_requirements(&mut config);
-    if may_prevent_progress(&differences(&old, &mixing_rules.new_settings(&config, &old).ok()??)) {
+    let new = mixing_rules.new_settings(&config, &old).ok()??;
+    if may_prevent_progress(&differences(&old, &new)) {
         skip_liveness_check(&mut config);
     }
     Some(config)
@@ -95,27 +97,28 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
     let starting_new = 1 + draws.below(u64::from(config.nodes.max(2) - 1)) as usize;
     for (index, node) in nodes.into_iter().enumerate() {
         let mut is_new_at_boot = vec![index < starting_new];
-        is_new_at_boot.resize_with(BOOTS, || draws.chance(0.5));
+        is_new_at_boot.resize_with(DRAWN_BOOTS, || draws.chance(0.5));
         config.set_mixed_boots(node, &is_new_at_boot);
     }
 }
 
-/// Returns whether a correct cluster may stall, as when one node's heartbeats are too rare for another's timeout. Numbers may count ticks,
-/// so one that is below another on each node must stay well below it between nodes.
+/// Returns whether a correct cluster may stall, as when one node's heartbeats are too rare for another's timeout. Any changed duration
+/// counts. Plain numbers may be times too: if a heartbeat of 1 tick and a timeout of 5 become 4 and 20, a new heartbeat meets an old
+/// timeout with a margin of less than a factor of two.
 fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
-    let has_time = |value| !durations::in_settings(value).is_empty();
+    let has_duration = |value| !durations::in_settings(value).is_empty();
     let numbers: Vec<(f64, f64)> =
         changed.iter().filter_map(|it| it.old.as_f64().zip(it.new.as_f64())).collect();
     let may_lose_their_margin = |(old, new): (f64, f64), (other_old, other_new): (f64, f64)| {
         old < other_old && new < other_new && 2.0 * old.max(new) > other_old.min(other_new)
     };
-    changed.iter().any(|it| has_time(it.old) || has_time(it.new))
+    changed.iter().any(|it| has_duration(it.old) || has_duration(it.new))
         || numbers.iter().any(|one| numbers.iter().any(|other| may_lose_their_margin(*one, *other)))
 }
 
 /// The search for new values. Its methods return the base run with those values.
 struct SettingsSearch<'a> {
-    subject: &'a Subject,
+    algorithm: &'a Subject,
     base_run: &'a Config,
     overrides: &'a Overrides,
     old: &'a Json,
@@ -124,19 +127,19 @@ struct SettingsSearch<'a> {
 impl SettingsSearch<'_> {
     fn with_settings_of_another_seed(&self, draws: &mut Draws) -> Option<Config> {
         let mut other = self.base_run.clone();
-        (0..CANDIDATES).find_map(|_| {
+        (0..OTHER_SEEDS).find_map(|_| {
             other.seed = draws.bits();
-            self.config_changing_to(self.overrides.drawn_node(self.subject, &other))
+            self.config_changing_to(self.overrides.drawn_node(self.algorithm, &other))
         })
     }
 
     /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four mixed runs of an algorithm
     /// that draws no settings.
     fn with_one_setting_changed(&self) -> Option<Config> {
-        let mixing_rules = &self.subject.table().mixing;
+        let mixing_rules = &self.algorithm.table().mixing;
         let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 1);
-        let drawn = |seed| self.subject.random_node_settings(&Config { seed, ..self.base_run.clone() });
-        if !draws.chance(0.25) || (1..CANDIDATES as u64).any(|seed| drawn(seed) != drawn(0)) {
+        let drawn = |seed| self.algorithm.random_node_settings(&Config { seed, ..self.base_run.clone() });
+        if !draws.chance(0.25) || (1..OTHER_SEEDS as u64).any(|seed| drawn(seed) != drawn(0)) {
             return None;
         }
         let try_value = |setting: &str, value: Json| {
@@ -146,6 +149,7 @@ impl SettingsSearch<'_> {
             (mixing_rules.has_same_model)(self.old, &new, self.base_run.nodes).ok()?;
             self.config_changing_to((mixing_rules.adapted_to_faults)(self.base_run, &new)?)
         };
+        // `leaves` flattens nested settings to pairs of a path, such as `quorums.phase_2`, and a value.
         let mut settings = leaves(self.old);
         draws.shuffle(&mut settings);
         let mut config =
@@ -165,14 +169,14 @@ impl SettingsSearch<'_> {
     /// that must be equal on all nodes.
     fn partly_scaled(&self, factor: u32) -> Option<Config> {
         let lengths: BTreeSet<_> =
-            durations::in_settings(self.old).into_iter().map(|(_, it)| it.end).collect();
+            durations::in_settings(self.old).into_iter().map(|(_, range)| range.end).collect();
         lengths.into_iter().find_map(|unscaled_up_to| self.scaled(factor, unscaled_up_to))
     }
 
     /// Multiplies the integers, and the durations above `unscaled_up_to`. Nothing is divided, because a shorter timeout or a smaller
     /// margin could be wrong for the run's network and clocks.
     fn scaled(&self, factor: u32, unscaled_up_to: Duration) -> Option<Config> {
-        let mixing_rules = &self.subject.table().mixing;
+        let mixing_rules = &self.algorithm.table().mixing;
         // The result is an error for invalid settings, and `Ok(false)` if they change the fault model or the properties.
         let has_same_model = |new: &Json| (mixing_rules.has_same_model)(self.old, new, self.base_run.nodes);
         // A value that is invalid alone may be valid with the others. If it is not, the second candidate leaves such numbers out.
@@ -188,7 +192,7 @@ impl SettingsSearch<'_> {
             field(&mut alone, &setting).ok()?.clone_from(&scaled);
             let same_model = has_same_model(&alone);
             let stays_unscaled = !unscaled_up_to.is_zero()
-                && durations::in_settings(value).iter().any(|(_, it)| it.end <= unscaled_up_to);
+                && durations::in_settings(value).iter().any(|(_, range)| range.end <= unscaled_up_to);
             if value.is_array() || stays_unscaled || same_model == Ok(false) {
                 continue;
             }
@@ -210,14 +214,19 @@ impl SettingsSearch<'_> {
     }
 
     /// Applies the user's node settings.
-    fn with_overrides(&self, node: Json) -> Option<Json> {
-        node_knobs::with_overrides(self.subject, node, self.base_run.nodes, &self.overrides.node_overrides())
-            .ok()
+    fn with_overrides(&self, settings: Json) -> Option<Json> {
+        node_knobs::with_overrides(
+            self.algorithm,
+            settings,
+            self.base_run.nodes,
+            &self.overrides.node_overrides(),
+        )
+        .ok()
     }
 
     /// Returns the base run with a change to these settings, or `None` if they equal the old ones or cannot share a cluster with them.
     fn config_changing_to(&self, new: Json) -> Option<Config> {
-        let mixing_rules = &self.subject.table().mixing;
+        let mixing_rules = &self.algorithm.table().mixing;
         let new = self.with_overrides(new)?;
         let changed = differences(self.old, &new);
         // A list may name nodes, and the fault model depends on their roles.
@@ -236,7 +245,7 @@ impl SettingsSearch<'_> {
 }
 
 /// Compares each duration in the settings with each other one.
-fn order_of_durations(node: &Json) -> Vec<Ordering> {
-    let times = durations::in_settings(node);
+fn order_of_durations(settings: &Json) -> Vec<Ordering> {
+    let times = durations::in_settings(settings);
     times.iter().flat_map(|(_, one)| times.iter().map(|(_, other)| one.end.cmp(&other.start))).collect()
 }

@@ -20,7 +20,8 @@ use synod_simulator::{
 use super::{SearchResult, to_actions::Translator};
 use crate::simulated::{self, Invariants, Simulated};
 
-/// Searches a model, and checks the algorithm's invariants if it has any. `skipped` gets those that were not checked on every path.
+/// Searches a model, and checks the algorithm's invariants if it has any. `verdicts` gets `Holds` for each invariant, or the
+/// reason why it was not checked. A violation is part of the returned result.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     model: Cluster<A::Node, M>,
     goal: &str,
@@ -28,7 +29,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
-    skipped: &mut Verdicts,
+    verdicts: &mut Verdicts,
 ) -> SearchResult<A::Node> {
     let Some(invariants) = simulated::invariants::<A>() else {
         // Without invariants, the search needs no replay.
@@ -40,35 +41,35 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     }
     let scope = model.scope().clone();
     let opening = model.opening().to_vec();
-    let current =
+    let active_invariants =
         RefCell::new(Box::new(simulated::CorrectNodesOnly(invariants)) as Box<dyn Invariants<A::Node>>);
-    let mut replayer = PathReplayer::<A>::new(&scope, &opening, &current);
+    let mut replayer = PathReplayer::<A>::new(&scope, &opening, &active_invariants);
     // `check_paths` makes the same search, and passes each path to the closure.
     let searched =
         model.check_paths(goal, engine, threads, limits, progress, &mut |shared_prefix, actions| {
             replayer.check_path(shared_prefix, actions)
         });
-    for InvariantCoverage { name, reason, .. } in replayer.coverage {
-        skipped.set(name, Verdict::holds_unless_unchecked(reason));
+    for InvariantCoverage { name, why_unchecked, .. } in replayer.coverage {
+        verdicts.set(name, Verdict::holds_unless_unchecked(why_unchecked));
     }
     searched
 }
 
 /// Tracks whether the search may report an invariant as checked. Some path must have exercised it, for example with a read, and no path
-/// may have switched it off afterwards (`has_stopped`). `reason` says why it does not count as checked.
+/// may have switched it off afterwards.
 struct InvariantCoverage {
     name: &'static str,
-    has_stopped: bool,
-    reason: Option<String>,
+    was_switched_off: bool,
+    why_unchecked: Option<String>,
 }
 
 impl InvariantCoverage {
-    /// Takes the reasons for not checking the invariant that the observer gives before and after a step.
-    fn step(&mut self, before: &dyn Fn() -> Option<String>, after: Option<String>) {
+    /// Records one step. `before` and `after` are the observer's reasons for not checking the invariant, or `None` while it checks it.
+    fn record_step(&mut self, before: &dyn Fn() -> Option<String>, after: Option<String>) {
         match after {
-            _ if self.has_stopped => {}
-            None => self.reason = None,
-            Some(_) if before().is_none() => (self.has_stopped, self.reason) = (true, after),
+            _ if self.was_switched_off => {}
+            None => self.why_unchecked = None,
+            Some(_) if before().is_none() => (self.was_switched_off, self.why_unchecked) = (true, after),
             Some(_) => {}
         }
     }
@@ -78,7 +79,7 @@ impl InvariantCoverage {
 struct PathReplayer<'a, A: Simulated> {
     scope: &'a Scope<A::Node>,
     /// The invariants that all clusters report to. Each step first restores them from its checkpoint.
-    current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
+    active_invariants: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     /// The invariants before the first boot.
     initial: Box<dyn Invariants<A::Node>>,
     checkpoints: Vec<Checkpoint<'a, A>>,
@@ -100,23 +101,26 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
     fn new(
         scope: &'a Scope<A::Node>,
         opening: &[Action<A::Node>],
-        current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
+        active_invariants: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     ) -> Self {
-        let initial = current.borrow().clone();
-        let mut cluster = Self::boot(scope, current, RandomChoices::default());
+        let initial = active_invariants.borrow().clone();
+        let mut cluster = Self::boot(scope, active_invariants, RandomChoices::default());
         let mut translator = Translator::default();
         let mut untimed_actions = Vec::new();
         opening.iter().for_each(|action| translator.add(scope, action, &mut untimed_actions));
         for action in &untimed_actions {
             cluster.act(action);
         }
-        let invariants = current.borrow().clone();
-        let invariant =
-            |name| InvariantCoverage { name, has_stopped: false, reason: invariants.not_checked(name) };
+        let invariants = active_invariants.borrow().clone();
+        let invariant = |name| InvariantCoverage {
+            name,
+            was_switched_off: false,
+            why_unchecked: invariants.not_checked(name),
+        };
         let coverage = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
         PathReplayer {
             scope,
-            current,
+            active_invariants,
             initial,
             checkpoints: vec![Checkpoint { cluster, invariants, translator }],
             coverage,
@@ -147,13 +151,13 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
             let Checkpoint { cluster, invariants, translator } = self.checkpoints.last()?;
             let mut cluster = cluster.clone();
             let mut translator = translator.clone();
-            *self.current.borrow_mut() = invariants.clone();
+            *self.active_invariants.borrow_mut() = invariants.clone();
             translator.add(self.scope, action, &mut untimed_actions);
             // This action boots the cluster anew, with other random choices.
             if let Action::Start { .. } = action {
-                *self.current.borrow_mut() = self.initial.clone();
+                *self.active_invariants.borrow_mut() = self.initial.clone();
                 // `RandomChoices::of` dictates the choices that the translated actions list.
-                cluster = Self::boot(self.scope, self.current, RandomChoices::of(&untimed_actions));
+                cluster = Self::boot(self.scope, self.active_invariants, RandomChoices::of(&untimed_actions));
             }
             for action in untimed_actions.drain(..) {
                 cluster.act(&action);
@@ -161,10 +165,10 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
             if let Some(violation) = cluster.violation() {
                 return Some((length, violation.clone()));
             }
-            let after = self.current.borrow().clone();
+            let after = self.active_invariants.borrow().clone();
             for invariant in &mut self.coverage {
                 let name = invariant.name;
-                invariant.step(&|| invariants.not_checked(name), after.not_checked(name));
+                invariant.record_step(&|| invariants.not_checked(name), after.not_checked(name));
             }
             self.checkpoints.push(Checkpoint { cluster, invariants: after, translator });
         }

@@ -99,19 +99,19 @@ impl Engine<'_> {
 
     /// Delivers a packet to a node, or holds it while the node is paused or still handling `init`.
     pub(super) fn deliver_or_hold(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
-        let waits = match (packet.from, self.processes[node].held_senders) {
+        let is_held_for_init = match (packet.from, self.processes[node].held_senders) {
             (Endpoint::Client(_), _) | (_, Senders::None) => false,
             (Endpoint::Server(from), Senders::Peers) => from < self.processes.len(),
             (Endpoint::Server(_), Senders::PeersAndServices) => true,
         };
-        if waits || self.processes[node].pauses > 0 {
+        if is_held_for_init || self.processes[node].pauses > 0 {
             self.stored_message_bytes += packet.size();
             self.processes[node].held.push(packet);
             return Ok(());
         }
         let line = packet.message.line(packet.id.0);
         self.log_receive(&packet);
-        let input = self.input(&packet);
+        let input = self.trace_input(&packet);
         self.step(node, Some((line, input)))
     }
 
@@ -246,9 +246,10 @@ impl Engine<'_> {
         let is_service = |end: &Endpoint| matches!(end, Endpoint::Server(to) if *to >= self.test.nodes.len());
         let replies =
             self.endpoint(src).filter(|to| !is_service(to)).map(|to| (to, reply)).into_iter().collect();
-        let id = self.run.trace.id(self.now, dest);
-        let input = self.input(packet);
-        self.send(service, id, Some(input), replies);
+        // The trace shows a service as one more node.
+        let service_node_id = self.run.trace.id(self.now, dest);
+        let input = self.trace_input(packet);
+        self.send(service, service_node_id, Some(input), replies);
         Ok(())
     }
 
@@ -266,14 +267,14 @@ impl Engine<'_> {
             let body = Body(message.body.clone());
             let (place, caller) = if let Endpoint::Client(client) = to {
                 let in_reply_to = ReservedFields::of(&message.body).in_reply_to;
-                let why = match in_reply_to.as_u64() {
+                let protocol_error = match in_reply_to.as_u64() {
                     // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
                     Some(in_reply_to) => (!self.clients[client].answered.insert(in_reply_to)
                         && self.run.faults.is_empty())
                     .then_some("a request got a second reply"),
                     None => (!in_reply_to.is_null()).then_some("`in_reply_to` must be an integer"),
                 };
-                if let Some(why) = why {
+                if let Some(why) = protocol_error {
                     self.run
                         .ignored_reply
                         .get_or_insert_with(|| format!("{why}: {}", truncate_for_report(&message.body)));
@@ -299,9 +300,12 @@ impl Engine<'_> {
                 Packet { id: self.next_packet(), from: Endpoint::Server(from), to, message, caller },
             ));
         }
-        let cause = self.run.trace.handled(self.now, sender_id, input, effects);
+        let step_number = self.run.trace.handled(self.now, sender_id, input, effects);
         for (effect, (to, packet)) in (0..).zip(packets) {
-            self.trace(Place::Node(sender_id), StepKind::Sent { packet: packet.id, to, cause, effect });
+            self.trace(
+                Place::Node(sender_id),
+                StepKind::Sent { packet: packet.id, to, cause: step_number, effect },
+            );
             self.post(packet);
         }
     }
@@ -318,7 +322,7 @@ impl Engine<'_> {
         traffic.server_bytes += packet.message.body.len() as u64;
         // The matrix covers only nodes, so a message from or to a service is counted separately.
         *traffic.links.get_mut(from).and_then(|row| row.get_mut(to)).unwrap_or(&mut traffic.services) += 1;
-        self.let_replies_in(from, to);
+        self.allow_replies_during_init(from, to);
         // There is one delay for each copy that arrives: none if the packet is lost, and several if it is duplicated.
         let delays = self.network.delays(from, to);
         let Some((first, others)) = delays.split_first() else {
@@ -331,8 +335,9 @@ impl Engine<'_> {
         self.deliver_after(*first, packet);
     }
 
-    /// Stops holding messages of a kind that a node has asked for during `init`, because it may need the reply for its `init_ok`.
-    fn let_replies_in(&mut self, node: usize, receiver: usize) {
+    /// Lets replies reach a node that sends a message while it handles `init`, because it may need them for its `init_ok`. Until then,
+    /// `held_senders` makes the messages of peers and services wait.
+    fn allow_replies_during_init(&mut self, node: usize, receiver: usize) {
         let is_peer = receiver < self.processes.len();
         let Some(process) = self.processes.get_mut(node).filter(|it| it.held_senders != Senders::None) else {
             return;
@@ -363,7 +368,7 @@ impl Engine<'_> {
     }
 
     /// Converts a packet to the input that the trace records.
-    fn input(&mut self, packet: &Packet) -> (PacketId, Input<ExternalNode>) {
+    fn trace_input(&mut self, packet: &Packet) -> (PacketId, Input<ExternalNode>) {
         let body = Body(packet.message.body.clone());
         let input = match (packet.caller, packet.from) {
             (Some(caller), _) => Input::Request(caller, body),

@@ -3,6 +3,7 @@
 //! A node is a closure that handles one message, and `node.increment(name)` counts in its state. `new_test(workload, nodes)` makes
 //! requests for 4 s, and any final reads 10 s later. `request_at(ms, client, body)` builds an item of a fixed plan. Of the error codes,
 //! only `TIMEOUT`, `CRASH` and `USER_DEFINED` leave open whether a request took effect.
+//! `node.send` takes a JSON body, and `node.print` takes the body as raw text.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -138,10 +139,10 @@ fn ids_of_more_than_64_bits_are_not_rounded() {
     let wide_ids = |period: u64| {
         move |node: &mut Node| {
             let id = (1_u128 << 100) + u128::from(node.increment("n") % period);
-            let to = node.body["msg_id"].clone();
+            let msg_id = node.body["msg_id"].clone();
             node.print(
                 &node.src.clone(),
-                &format!(r#"{{"type":"generate_ok","in_reply_to":{to},"id":{id}}}"#),
+                &format!(r#"{{"type":"generate_ok","in_reply_to":{msg_id},"id":{id}}}"#),
             );
         }
     };
@@ -162,7 +163,8 @@ pub(crate) fn forward_broadcast(node: &mut Node) {
         }
         _ => {
             let value = node.body["message"].clone();
-            if std::mem::replace(&mut node.state[value.to_string()], value.clone()).is_null() {
+            let is_new = std::mem::replace(&mut node.state[value.to_string()], value.clone()).is_null();
+            if is_new {
                 let body = format!(r#"{{"type":"broadcast","message":{value}}}"#);
                 let src = node.src.clone();
                 node.peers
@@ -329,9 +331,10 @@ fn proxy(service: &'static str) -> impl Fn(&mut Node) {
     move |node| {
         let mut body = node.body.clone();
         if node.src == service {
-            let asked = node.state[body["in_reply_to"].to_string()].take();
-            body["in_reply_to"] = asked[1].clone();
-            node.send(asked[0].as_str().unwrap(), &body);
+            // The state maps the id of each forwarded request to `[client, its msg_id]`.
+            let origin = node.state[body["in_reply_to"].to_string()].take();
+            body["in_reply_to"] = origin[1].clone();
+            node.send(origin[0].as_str().unwrap(), &body);
         } else {
             body["msg_id"] = node.increment("n").into();
             node.state[body["msg_id"].to_string()] = json!([node.src, node.body["msg_id"]]);
@@ -370,15 +373,15 @@ fn only_a_write_with_an_unknown_outcome_may_take_effect() {
     );
 }
 
-/// Runs a transaction on the node's own state.
+/// Runs a transaction on the node's own state. Each operation is `[kind, key, value]`, and a read fills in its value.
 fn transact(node: &mut Node) -> Value {
     let mut operations = node.body["txn"].clone();
     for operation in list_mut(&mut operations) {
-        let held = &mut node.state[operation[1].to_string()];
+        let stored = &mut node.state[operation[1].to_string()];
         match operation[0].as_str().unwrap() {
-            "r" => operation[2] = held.clone(),
-            "w" => *held = operation[2].clone(),
-            _ => list_mut(held).push(operation[2].clone()),
+            "r" => operation[2] = stored.clone(),
+            "w" => *stored = operation[2].clone(),
+            _ => list_mut(stored).push(operation[2].clone()),
         }
     }
     json!({"txn": operations})
@@ -447,7 +450,8 @@ fn a_database_that_stores_nothing_is_not_valid() {
     let test = transaction_test(Name::TxnRwRegister, "read-committed", 1);
     let result = run_random_plan(&test, |node| node.reply(json!({"txn": node.body["txn"]})));
     assert_snapshot!(unknown_reasons(&result), @"no transaction read what another one wrote");
-    assert_eq!(result.findings.doubts[0].kind, "own write unseen");
+    let warnings = &result.findings.doubts;
+    assert_eq!(warnings[0].kind, "own write unseen");
 }
 
 #[test]

@@ -1,11 +1,14 @@
 //! Writes the spans of a voting round, as in PBFT, into the traces of the client calls that it decides.
 //!
-//! In a round, a node waits for a quorum of votes that the replicas broadcast. It gets one summary span (a row), with a child for each
-//! voter. A round without voters is a proposal, whose messages get a separate `batch` trace, and a round without calls is an election.
-//! `OpenSpans` holds the node's open traces, and a `SpanScope` is a span with what its children inherit. `epoch` converts the node's
-//! clock to Unix time.
+//! In a round, a node waits for a quorum of votes that the replicas broadcast. There are three cases:
 //!
-//! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own row.
+//! - An ordinary round adds a summary span to each call's trace, with a child span for each voter.
+//! - A proposal has calls but no votes. Its messages serve several calls, so they get a trace of their own, named `batch`.
+//! - An election has no calls, and is passed to the tracker of elections.
+//!
+//! A winner's announcement, such as PBFT's NEW-VIEW, has no reply. So each receiver writes its own summary span.
+//!
+//! `OpenSpans` holds a real node's unfinished traces. A `Context` has a span's ids, and a `SpanScope` adds what its children inherit.
 use super::{
     Context, ElectionNote, Loss, OpenSpans, PendingOutput, Round, Service, SpanScope, TraceKey, TraceKind,
 };
@@ -22,46 +25,49 @@ impl OpenSpans {
         self.open_roots.entry(call.id).or_insert(root);
     }
 
-    /// Writes the rows of a round that `step` ends. If the round has no voters, this returns the root of a trace for its messages.
+    /// Writes the summary spans of a round that ends in this step. For a proposal, this returns the root of a trace for its messages.
     pub(in crate::real) fn write_round_and_begin_batch(
         &mut self,
         round: &Round,
-        step: Context,
+        step_span: Context,
     ) -> Option<SpanScope> {
         // Elections are always traced, unless the sampling ratio is 0.
         if round.calls.is_empty() && self.settings.ratio > 0.0 {
-            self.elections.record_quorum(round, self.epoch, step);
+            self.elections.record_quorum(round, self.epoch, step_span);
         }
         let roots = round.calls.iter().filter_map(|call| self.open_roots.get(&call.id));
         let sampled_calls: Vec<_> =
             roots.filter(|it| it.scope.context.is_sampled).map(|it| (it.scope.clone(), it.start)).collect();
-        let batch = round.votes.is_empty().then(|| {
-            let trace = self.new_trace(TraceKind::Plain).context.trace;
+        let is_proposal = round.votes.is_empty();
+        let batch_root = is_proposal.then(|| {
+            let trace_id = self.new_trace(TraceKind::Plain).context.trace;
             let is_sampled = !sampled_calls.is_empty();
-            self.root(trace, is_sampled, sampled_calls.first().and_then(|(call, _)| call.headers.clone()))
+            self.root(trace_id, is_sampled, sampled_calls.first().and_then(|(call, _)| call.headers.clone()))
         });
-        if let Some(scope) = &batch {
+        if let Some(scope) = &batch_root {
             let parent = None;
             let outcome = None;
             let root = self.open_root(scope, parent, TraceKind::Plain, "batch".to_owned());
             self.write_root(&round.calls.first()?.id, &root, outcome);
         }
+        // The round's times are on the node's clock, and adding `epoch` converts them to Unix time.
         let epoch = self.epoch;
         let now = self.now;
         let name = round.name();
-        let cause = batch.as_ref().map_or(step, |it| it.context);
+        let cause = batch_root.as_ref().map_or(step_span, |it| it.context);
         let (_tracker, mut writer) = self.elections();
-        for (call, arrived) in sampled_calls {
-            // The row of a proposal shows how long its call has waited here.
-            let began = if batch.is_some() { arrived } else { epoch + round.began.0 };
+        for (call, call_start) in sampled_calls {
+            // The span of a proposal shows how long its call has waited here.
+            let began = if is_proposal { call_start } else { epoch + round.began.0 };
+            // `row` writes a child of the given span, with this start and end.
             let round_span =
                 writer.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
-            for (voter, text, at) in round.vote_rows(synod_protocol::Time(now - epoch)) {
-                let name = format!("{voter}: {text} ({})", round.phase);
-                writer.row(round_span, Service::Peer(voter), &name, (began, epoch + at.0), |_| {});
+            for (voter, vote, wait_end) in round.vote_rows(synod_protocol::Time(now - epoch)) {
+                let name = format!("{voter}: {vote} ({})", round.phase);
+                writer.row(round_span, Service::Peer(voter), &name, (began, epoch + wait_end.0), |_| {});
             }
         }
-        batch
+        batch_root
     }
 
     /// Writes a span with this node's reaction to a winner's announcement. `note` is the tracing metadata that came with the message.
@@ -70,7 +76,7 @@ impl OpenSpans {
         note: &ElectionNote,
         message_kind: &str,
         verdict: Option<&Verdict>,
-        step: Context,
+        step_span: Context,
     ) {
         if let ElectionNote::Announces(parent_span, sent_at) = *note
             && self.settings.ratio > 0.0
@@ -80,11 +86,11 @@ impl OpenSpans {
             // The sender's clock may be ahead of this one.
             let times = (sent_at, self.now.max(sent_at));
             let (_tracker, mut writer) = self.elections();
-            writer.row(parent_span, Service::Node, &name, times, |span| span.link(step));
+            writer.row(parent_span, Service::Node, &name, times, |span| span.link(step_span));
         }
     }
 
-    /// Writes the row of the receiver of a dropped message, if that is an announcement.
+    /// Writes the summary span of the receiver of a dropped message, if that is an announcement.
     pub(super) fn announcement_lost(&mut self, output: &PendingOutput, why: Loss) {
         if let (Some(message_kind), Some(ElectionNote::Announces(parent_span, sent_at))) =
             (output.announces, &output.note)

@@ -1,7 +1,7 @@
-//! The lab's calls of those functions that are stored only in the released fields of [`Subject`].
+//! Descriptively named methods that call the function pointers in the public fields of [`Subject`], a type-erased algorithm.
 //!
-//! A program may replace any of these fields, so each method calls its field, and the table has no copy. `settings` are the nodes'
-//! settings as JSON.
+//! The fields are published API, so they keep their short names, and a user's program may replace any of them. Each method therefore
+//! calls its field directly. `config` configures the simulator, and `settings` are the nodes' own settings as JSON.
 use std::io::Write;
 
 use serde_json::Value as Json;
@@ -112,7 +112,8 @@ impl Subject {
 
     /// Replays a counterexample into a trace, and returns its last state.
     pub(crate) fn write_trace(&self, run: &Counterexample, trace: &mut dyn Write) -> Scene {
-        let (scene, _actions) = (self.stage)(run, &AutoSteps::default(), trace);
-        scene
+        let no_further_steps = AutoSteps::default();
+        let (last_state, _actions) = (self.stage)(run, &no_further_steps, trace);
+        last_state
     }
 }
