@@ -1,6 +1,8 @@
-//! Injects and ends the faults that the nemesis, the fault scheduler, has planned. That happens only in the safety phase.
+//! Injects and ends the faults that the fault scheduler (`nemesis`) has planned. Faults occur only in the first phase of a run,
+//! `Phase::Safety`.
 //!
-//! A `FaultSource` is a class of random faults, a scenario's rule, or one listed fault of a shrunk run. Each has one fault at a time.
+//! A fault has one of three sources: the schedule of a kind of fault (`Random`), a rule of the user's fault script (`Rule`), or the
+//! recorded faults of a run that is being shrunk or replayed (`Deviation`). Each source has one fault at a time.
 use synod_protocol::fault::{FaultEvent, FaultKind};
 use synod_protocol::{NodeId, Time, Violation};
 
@@ -12,6 +14,7 @@ use crate::phase::Phase;
 use crate::scenario::When;
 
 impl Engine<'_> {
+    /// Queues the first fault of each source, and the end of all faults if the scenario gives a time for that.
     pub(crate) fn start_nemesis(&mut self) {
         FaultKind::scheduled().for_each(|fault| self.schedule_next_fault(FaultSource::Random(fault)));
         if let Some(scenario) = &self.config.scenario {
@@ -23,7 +26,8 @@ impl Engine<'_> {
             }
         }
         let Some(log) = &self.deviation_log else { return };
-        for (fault, number) in log.strikes().iter().zip(0..) {
+        let recorded_faults = log.strikes();
+        for (fault, number) in recorded_faults.iter().zip(0..) {
             self.queue.push(fault.at, Event::FaultBegins(FaultSource::Deviation(number)));
         }
     }
@@ -45,7 +49,10 @@ impl Engine<'_> {
                 let preferred_targets = self.cluster.preferred_targets();
                 self.nemesis.draw_for_kind(fault, &preferred_targets, &self.config, self.now)
             }
-            FaultSource::Rule(rule) => return self.begin_fault_of_rule(rule, None),
+            FaultSource::Rule(rule) => {
+                let matching_node = None;
+                return self.begin_fault_of_rule(rule, matching_node);
+            }
             FaultSource::Deviation(number) => {
                 self.deviation_log.as_ref().and_then(|log| log.injection(number, self.now))
             }
@@ -70,6 +77,7 @@ impl Engine<'_> {
 
     /// Injects a fault. The source's next one is planned when this one ends, or when all nodes that it took down have restarted.
     fn inject(&mut self, source: FaultSource, injection: Option<Injection>) {
+        // Victims are spared if more nodes would be down than the algorithm allows.
         let injection = injection.map(|injection| self.within_down_limit(injection));
         if !matches!(injection, None | Some(Injection::NoVictim)) {
             // The first fault ends the time that the cluster has to start up, so the `require.*` settings apply from now on.
@@ -175,7 +183,8 @@ impl Engine<'_> {
         self.end_traffic_shaping();
         for id in (1..=self.config.nodes).map(NodeId) {
             self.recover(id);
-            self.queue.push(self.now, Event::Boot(id, None));
+            let crashed_by = None;
+            self.queue.push(self.now, Event::Boot(id, crashed_by));
         }
     }
 }

@@ -1,9 +1,12 @@
-//! Validates any program's log against an ordinary spec, without a trace spec.
+//! Validates any program's log against an ordinary TLA+ spec, so that the user need not write a spec for traces.
 //!
-//! `input` streams the log as JSON objects, and `line` checks their names and values. `narrow` cuts the next-state relation down to the steps
-//! of one action, which read the current line through `queries`. `stepper` keeps the states that fit the lines so far. When none is
-//! left, `blame` finds the reason, and `verdict` decides whether that reason is certain. A `CHOOSE` puts it in doubt, unless
-//! `folds` shows that the choice has no effect.
+//! 1. `input` streams the log as JSON objects, and `line` checks their names and values against the spec.
+//! 2. `narrow` specialises the next-state relation to the logged action. The result reads the current line through `queries`.
+//! 3. `stepper` keeps the set of spec states that fit the lines so far. When that set becomes empty, `blame` finds the reason.
+//! 4. `verdict` drives these steps, and decides whether the program is certainly at fault.
+//!
+//! A rejection is inconclusive after a `CHOOSE` with several candidates, because the program may have picked another one. `folds`
+//! recognises the cases in which the pick cannot matter, such as a recursive sum over a set.
 use std::io::{self, Read};
 
 use thiserror::Error;
@@ -183,12 +186,13 @@ impl LogError {
     }
 }
 
-/// TLC cannot take over a log, so a refusal must not recommend it.
+/// Reports an unsupported construct as an invalid module, because the usual error recommends TLC, which cannot validate a log.
 impl From<SpecError> for LogError {
     fn from(spec_error: SpecError) -> Self {
         let what = format!("log validation does not support {}", spec_error.what);
+        let why_no_tlc = None;
         LogError::Spec(
-            if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) }.error(None),
+            if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) }.error(why_no_tlc),
         )
     }
 }

@@ -57,7 +57,9 @@ pub fn main(program: &str, mut words: Vec<OsString>) -> u8 {
         .and_then(|matches| MaelstromArgs::from_arg_matches(&matches).map(|args| (args.command, matches)));
     let result = match parsed {
         Ok((Command::Test(args), matches)) => {
-            test(&args.with_models(&matches), &|it| rerun_command(program, &words, it))
+            // `--consistency-models` is parsed again from its raw text, because clap's field keeps only part of each model.
+            let args = args.with_models(&matches);
+            run_tests(&args, &|overrides| rerun_command(program, &words, overrides))
         }
         Ok((Command::Check(args), _)) => check::run(args),
         Err(error) => {
@@ -113,10 +115,12 @@ fn replace_long_dashes(words: &mut [OsString]) -> Option<String> {
     note
 }
 
-fn test(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
+/// Runs `--test-count` tests with consecutive seeds, prints their reports, and returns the worst verdict.
+fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
     let mut test = args.test().map_err(Error::Usage)?;
     // A progress line would garble the log of sent or received messages, which also goes to stderr.
-    let shows_progress = stderr().is_terminal() && test.logs_network == (false, false);
+    let (logs_sent, logs_received) = test.logs_network;
+    let shows_progress = stderr().is_terminal() && !logs_sent && !logs_received;
     let progress = |what: &str| {
         if shows_progress {
             let _ = write!(stderr(), "\r\x1b[K{what}");
@@ -161,6 +165,7 @@ fn test(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Result<Ve
     Ok(worst)
 }
 
+/// Reads a saved plan, and gives `test` the timing and start-up mode of that file. An explicit `timing` overrides the file's.
 fn read_plan(path: &Path, timing: Option<Timing>, test: &mut Test) -> Result<Plan, Error> {
     let text = fs::read_to_string(path).map_err(|error| error.to_string());
     let plan = text.and_then(|text| {

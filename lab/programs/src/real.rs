@@ -1,4 +1,4 @@
-//! Programs in real time: a process with a thread for each of its three pipes.
+//! Runs a node's external program as an ordinary child process, in real time. One thread each serves its stdin, stdout and stderr.
 use std::{
     fs::File,
     io::{self, BufRead, BufReader, Read, Write},
@@ -10,9 +10,9 @@ use std::{
 
 use crate::{Launch, MOST_BYTES, Stopped};
 
-/// The log of a program keeps this many bytes of stderr from its start, and [`TAIL`] bytes from its end.
-const MAX_LOGGED: u64 = 256 << 20;
-const TAIL: usize = 8192;
+/// The log of a program keeps this many bytes of stderr from its start, and [`TAIL_BYTES`] bytes from its end.
+const HEAD_BYTES: u64 = 256 << 20;
+const TAIL_BYTES: usize = 8192;
 
 /// An event on the stdout of a process.
 #[derive(Debug)]
@@ -32,24 +32,24 @@ pub enum Printed {
 pub struct Process {
     child: Child,
     input: Sender<String>,
-    /// The sender is dropped when all of stderr is in the log.
+    /// This channel carries no value, and disconnects once all of stderr is in the log file.
     logged: Receiver<()>,
     group: group::Group,
 }
 
 impl Process {
-    /// Starts the program. Another thread calls `printed` for each line, until that returns `false`.
+    /// Starts the program. Another thread calls `on_output` for each line, until that returns `false`.
     ///
     /// # Errors
     /// Fails if the program or its log cannot be opened.
     pub fn start(
         launch: &Launch,
-        printed: Box<dyn FnMut(Printed) -> bool + Send>,
+        on_output: Box<dyn FnMut(Printed) -> bool + Send>,
     ) -> Result<Process, Stopped> {
-        Process::spawn(launch, printed).map_err(Stopped::NotStarted)
+        Process::spawn(launch, on_output).map_err(Stopped::NotStarted)
     }
 
-    fn spawn(launch: &Launch, printed: Box<dyn FnMut(Printed) -> bool + Send>) -> io::Result<Process> {
+    fn spawn(launch: &Launch, on_output: Box<dyn FnMut(Printed) -> bool + Send>) -> io::Result<Process> {
         let log = launch.stderr.as_ref().map(|path| File::options().create(true).append(true).open(path));
         let log = log.transpose()?;
         let mut command = Command::new(&launch.command[0]);
@@ -62,21 +62,21 @@ impl Process {
         let stdout = child.stdout.take();
         let stderr = child.stderr.take();
         let (input, lines) = mpsc::channel::<String>();
-        let (logging, logged) = mpsc::channel();
+        let (stderr_done_sender, logged) = mpsc::channel();
         let process = Process { child, input, logged, group };
         // A program that does not read must not block the caller, so a thread writes for it.
         if let Some(mut stdin) = stdin {
-            in_thread(Box::new(move || {
+            spawn_detached(Box::new(move || {
                 let _ = lines.iter().try_for_each(|line| stdin.write_all(line.as_bytes()));
             }))?;
         }
         if let Some(stdout) = stdout {
-            in_thread(Box::new(move || read_lines(&mut BufReader::new(stdout), printed)))?;
+            spawn_detached(Box::new(move || read_lines(&mut BufReader::new(stdout), on_output)))?;
         }
         if let (Some(mut stderr), Some(log)) = (stderr, log) {
-            in_thread(Box::new(move || {
-                let _ = keep_log(&mut stderr, log);
-                drop::<Sender<()>>(logging);
+            spawn_detached(Box::new(move || {
+                let _ = copy_head_and_tail(&mut stderr, log);
+                drop::<Sender<()>>(stderr_done_sender);
             }))?;
         }
         Ok(process)
@@ -97,7 +97,7 @@ impl Process {
         // The exit status follows the end of the pipes within a moment.
         for _ in 0..200 {
             if let Ok(Some(status)) = self.child.try_wait() {
-                return Stopped::Exited(exited(status));
+                return Stopped::Exited(describe_exit(status));
             }
             thread::sleep(Duration::from_millis(5));
         }
@@ -115,18 +115,18 @@ impl Drop for Process {
     }
 }
 
-fn in_thread(work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
+fn spawn_detached(work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
     thread::Builder::new().spawn(work).map(drop)
 }
 
-fn exited(status: ExitStatus) -> String {
+fn describe_exit(status: ExitStatus) -> String {
     status.code().map_or_else(
         || format!("was ended by {status}"),
         |code| format!("{} {code}", crate::EXITED_WITH_CODE),
     )
 }
 
-fn read_lines(stdout: &mut dyn BufRead, mut printed: Box<dyn FnMut(Printed) -> bool + Send>) {
+fn read_lines(stdout: &mut dyn BufRead, mut on_output: Box<dyn FnMut(Printed) -> bool + Send>) {
     let mut bytes = Vec::new();
     loop {
         bytes.clear();
@@ -136,20 +136,20 @@ fn read_lines(stdout: &mut dyn BufRead, mut printed: Box<dyn FnMut(Printed) -> b
             Ok(_) => Printed::Line(String::from_utf8_lossy(&bytes).trim_end_matches(['\n', '\r']).into()),
         };
         let is_last = !matches!(next, Printed::Line(_));
-        if !printed(next) || is_last {
+        if !on_output(next) || is_last {
             return;
         }
     }
 }
 
-fn keep_log(stderr: &mut dyn Read, mut log: File) -> io::Result<()> {
+fn copy_head_and_tail(stderr: &mut dyn Read, mut log: File) -> io::Result<()> {
     // The pipe is drained even if the disk is full, because the program would block otherwise.
-    let copied = io::copy(&mut stderr.take(MAX_LOGGED), &mut log);
+    let copied = io::copy(&mut stderr.take(HEAD_BYTES), &mut log);
     let mut tail = Vec::new();
-    let mut buffer = [0; TAIL];
+    let mut buffer = [0; TAIL_BYTES];
     while let Ok(read @ 1..) = stderr.read(&mut buffer) {
         tail.extend_from_slice(&buffer[..read]);
-        tail.drain(..tail.len().saturating_sub(TAIL));
+        tail.drain(..tail.len().saturating_sub(TAIL_BYTES));
     }
     copied?;
     if !tail.is_empty() {

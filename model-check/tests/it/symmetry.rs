@@ -1,6 +1,7 @@
 //! Tests symmetry reduction, which counts states as one if they differ only by a permutation of node ids.
 //!
-//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are durable.
+//! `voters` is a Raft-like election among three nodes, which can elect two leaders unless the votes are durable. `check_all`
+//! explores it exhaustively. A value of `Names` is one permutation of the ids, and the trait `Renamed` applies it to a node or message.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -50,14 +51,22 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     };
     assert_eq!(refused(voters("timers=1")), CheckError::NoSymmetry);
     let nodes = 3;
+    let description = "";
+    // A voter's only setting is the size of its cluster.
+    let voter_config = nodes;
     // With `CrashModel::Both`, a crash may fall between two sends, whose order depends on the node ids.
-    let scope =
-        Scope { cursors: CrashModel::Both, ..Scope::new("votes", "", nodes, nodes, budget("timers=1")) };
-    let ordered = Cluster::new(scope, None).with_symmetry(Some(Symmetry::new()));
+    let scope = Scope {
+        cursors: CrashModel::Both,
+        ..Scope::new("votes", description, nodes, voter_config, budget("timers=1"))
+    };
+    let history_check = None;
+    let ordered = Cluster::new(scope, history_check).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
-    let asymmetric =
-        Cluster::<FollowsHigherId, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
+    let asymmetric = Cluster::<FollowsHigherId, ()>::new(
+        Scope::new("elders", description, 2, (), budget("timers=1")),
+        None,
+    );
     let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
     let error =
         asymmetric.check(SYMMETRIC, THREADS, &Limits::default(), &|_| true).expect_err("it is found out");
@@ -66,7 +75,7 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
 }
 
 #[test]
-fn there_are_n_factorial_ways_to_name_n_nodes_and_the_first_changes_none() {
+fn n_ids_have_n_factorial_permutations_and_the_first_is_the_identity() {
     let all = Names::all(4);
     assert_eq!(all.len(), 24);
     let permuted_ids = |names: &Names| [1, 2, 3, 4].map(|id| names.of(NodeId(id)).0);

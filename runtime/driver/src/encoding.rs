@@ -11,7 +11,7 @@ pub(crate) trait Encoding: Send + 'static {
 
     /// Appends a record or a message to `bytes`.
     fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
-    /// Works like `write`, for a reader that knows only positions.
+    /// Works like `write`, but always omits the names, for a peer that can decode only `Compact`.
     fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
     /// Works like `write`, and always checks that the bytes decode to the same value.
     fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
@@ -19,12 +19,12 @@ pub(crate) trait Encoding: Send + 'static {
     /// Says whether a message must be sent in fragments.
     fn is_long<T: Data>(message: &T) -> bool;
 
-    /// Writes an answer as text that gives the very same value back.
+    /// Serialises a response to a client as text, which `from_text` decodes to an equal value.
     fn to_text<T: Data>(value: &T) -> Option<String>;
     fn from_text<T: Data>(text: &str) -> Result<T, String>;
 }
 
-/// Identifies fields and variants by position. Only Synod's own algorithms keep those from release to release.
+/// Identifies fields and variants by position. That is safe only for Synod's own algorithms, which never reorder them between releases.
 pub(crate) struct Compact;
 
 impl Encoding for Compact {
@@ -87,7 +87,7 @@ impl Encoding for Named {
         codec::read_strictly(bytes)
     }
 
-    /// A binary form with names may be some times longer than the JSON.
+    /// Leaves a margin of a factor of four, because the binary encoding with names can be several times as long as the JSON.
     fn is_long<T: Data>(message: &T) -> bool {
         codec::json_length(message) > MAX_UNFRAGMENTED_BYTES / 4
     }

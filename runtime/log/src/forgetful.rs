@@ -12,13 +12,13 @@ use std::{
 
 use crate::{File, Folder};
 
-/// Keeps the writes to the files of a folder in this process until they are synced. A sync takes `pause` longer, and stops twice in the
-/// middle of its last write, so that a kill often tears a record.
+/// Wraps a log's folder, and buffers the writes to its files in this process until they are synced. A sync makes its last write in two
+/// halves, and sleeps for half of `pause` before each, so that a kill often tears a record.
 ///
 /// A sync hangs while the folder has a file named `hung-disk`, and reports a full disk while it has one named `full-disk`.
 #[derive(Debug)]
 pub struct Forgetful<F> {
-    /// The real folder. Renames, removals and cuts reach it at once.
+    /// The real folder. Renames, removals and truncations (`cut`) reach it at once.
     pub folder: F,
     /// The time that is added to each sync with pending writes.
     pub pause: Duration,
@@ -63,7 +63,7 @@ impl<F: Folder> Folder for Forgetful<F> {
 }
 
 impl File for BufferedFile {
-    /// A log reads a file only before it writes to it, so the cache is not looked at.
+    /// A log reads a file only before it writes to it, so this ignores `unsynced_writes`.
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         self.file.read(range)
     }

@@ -22,10 +22,13 @@ const ANNOUNCEMENT_LASTS: Duration = Duration::from_secs(30);
 #[derive(Clone)]
 pub(super) struct Addresses {
     file: Config,
+    /// The members' addresses according to the replicated log.
     pub(super) replicated: Vec<(NodeId, String)>,
-    /// Two processes may announce one id. The earlier one comes first, so that the later one does not displace it.
+    /// The addresses that peers have announced, each with the time of its latest announcement. If two processes announce one id, the
+    /// earlier one comes first, so that the later one does not displace it.
     announced: Vec<(NodeId, String, Instant)>,
-    /// A pin lasts while a call holds its token, or while the change is pending.
+    /// The fixed addresses of nodes that are being added. A pin lasts while an operator's request to add the node holds the `Arc` behind
+    /// this `Weak`, or while that membership change is pending.
     pinned: BTreeMap<NodeId, (String, Weak<()>)>,
     /// The address that is in use for a peer, if the node has had to try more than one.
     chosen: BTreeMap<NodeId, String>,
@@ -67,7 +70,7 @@ impl Addresses {
         !self.pinned.is_empty()
     }
 
-    /// Returns the token of the pin, which all calls for this peer share.
+    /// Makes this the only address to try for the peer. Returns the token that keeps the pin alive, which all callers for this peer share.
     pub(super) fn pin(&mut self, peer: NodeId, address: &str) -> Arc<()> {
         let token = self.pinned.get(&peer).and_then(|(_, token)| token.upgrade()).unwrap_or_default();
         self.pinned.insert(peer, (address.to_owned(), Arc::downgrade(&token)));
@@ -75,6 +78,7 @@ impl Addresses {
         token
     }
 
+    /// Removes each pin whose token was dropped, unless the algorithm reports an unfinished membership change with that address.
     pub(super) fn unpin_unless_pending(&mut self, report: &Report) {
         let is_pending = |peer: &NodeId, address: &String| {
             report.pending.is_some() && report.addresses.contains(&(*peer, address.clone()))

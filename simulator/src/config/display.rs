@@ -1,6 +1,7 @@
-//! Prints a configuration.
+//! Implements `Display` for the simulator's `Config`, as one `name = value` line for each setting.
 //!
-//! The settings that have no field in `Config` come from `ExtraSettings`, and are printed as the user wrote them.
+//! Newer ("extra") settings have no field of their own. They share the string map `Config::load` with the workload's settings, and are
+//! printed as the user wrote them.
 use std::fmt;
 
 use crate::scenario::{Moment, Rule, Scenario};
@@ -95,6 +96,7 @@ impl fmt::Display for Config {
         writeln!(f, "process.loop_down = {:?}", process.loop_down)?;
         writeln!(f, "process.may_wipe = {}", process.may_wipe)?;
         writeln!(f, "nemesis.at_favourite = {}", nemesis.at_favourite)?;
+        // The nemesis injects each kind of fault on a schedule: the pause between two injections, and the duration of one.
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
@@ -109,13 +111,13 @@ impl fmt::Display for Config {
             let spared: Vec<String> = tolerance.spared.iter().map(ToString::to_string).collect();
             writeln!(f, "tolerance.spared = {}", spared.join(" "))?;
         }
-        for (sentence, number) in liars.plan.sentences().iter().zip(1..) {
-            writeln!(f, "liars.{number} = {sentence}")?;
+        for (byzantine_behaviour, number) in liars.plan.sentences().iter().zip(1..) {
+            writeln!(f, "liars.{number} = {byzantine_behaviour}")?;
         }
         if let Some(Scenario { name, rules, heal_at, .. }) = scenario {
             writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
-            for (Rule { when, pick }, number) in rules.iter().zip(1..) {
-                let actions: Vec<String> = pick
+            for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
+                let actions: Vec<String> = alternatives
                     .iter()
                     .zip(1..)
                     .map(|(action, nth)| action.describe(self.target_text(number, nth)))
@@ -125,8 +127,8 @@ impl fmt::Display for Config {
             if let Some(moment) = heal_at {
                 match moment {
                     Moment::After(time) => writeln!(f, "scenario.heal_at = {time:?}")?,
-                    Moment::Share(share) => {
-                        writeln!(f, "scenario.heal_at = {:.0}% of the time", share * 100.0)?
+                    Moment::Share(fraction_of_run) => {
+                        writeln!(f, "scenario.heal_at = {:.0}% of the time", fraction_of_run * 100.0)?
                     }
                 }
             }
@@ -134,6 +136,7 @@ impl fmt::Display for Config {
         for (name, value) in self.workload() {
             writeln!(f, "load.{name} = {value}")?;
         }
+        // A shrunk run is described by how it deviates from a fault-free (nominal) run.
         if let Some(deviations) = deviations {
             writeln!(f, "deviations = {}, and all else is nominal", deviations.len())?;
             for (deviation, number) in deviations.iter().zip(1..) {

@@ -1,44 +1,46 @@
-//! A two-level timing wheel (Varghese, Lauck 1987). A near event is stored in the slot of its tick, unsorted until the hand reaches it. A
-//! later event is stored in the slot of its turn of the wheel, and moves to the first level when that turn begins. All others are in a
-//! heap. These structures hold small keys, and a slab holds the events.
+//! The simulator's event queue: a two-level timing wheel (Varghese, Lauck 1987).
 //!
-//! The comparisons of a heap cause branch mispredictions. Here, most events are never compared.
+//! Time is divided into ticks, and one rotation of the wheel has `SLOTS` ticks. An event is stored according to how soon it is due:
 //!
-//! A tick is the time span of one slot, the hand is the current tick, and a turn is one revolution of `RING` ticks. Marks are bitmaps of
-//! the slots that may hold keys.
+//! 1. Within one rotation, it is in the list of its tick, which is sorted only when that tick is reached.
+//! 2. Within `SLOTS` rotations, it is in the list of its rotation, and moves to the first level when that rotation begins.
+//! 3. Any later event is in an overflow heap.
+//!
+//! These structures hold small keys, and a slab holds the events. The comparisons of a heap cause branch mispredictions, and here most
+//! events are never compared.
 use std::{cmp::Reverse, collections::BinaryHeap, mem, num::NonZeroU128};
 
 use synod_protocol::Time;
 
 /// The keys of the events, with these invariants:
 ///
-/// 1. Keys of ticks up to the hand are in `due`, in descending order, so that the next one is the last. No key is 0.
-/// 2. Keys of the next `RING` ticks are in `ring`, and their slots are marked.
-/// 3. Keys of the turns after the hand's, up to `RING` turns ahead, are in `turns`, unless they are in `ring`.
-/// 4. All other keys are in `far`. Cancelled ones stay there, but the first one is never cancelled.
+/// 1. Keys of ticks up to the current one are in `due`, in descending order, so that the next one is the last. No key is 0.
+/// 2. Keys of the next `SLOTS` ticks are in `tick_lists`, and their bits in `occupied_ticks` are set.
+/// 3. Keys of later rotations, up to `SLOTS` rotations ahead, are in `rotation_lists`, unless they are in `tick_lists`.
+/// 4. All other keys are in `overflow`. Cancelled ones stay there, but the first one is never cancelled.
 #[derive(Clone)]
 struct Keys {
-    /// A key is the time, then a running number, then the index of the event in the slab, so that one comparison of 16 bytes
+    /// A key is the time, then a sequence number, then the index of the event in the slab, so that one comparison of 16 bytes
     /// orders events.
     due: Vec<u128>,
-    hand: u64,
+    current_tick: u64,
     /// For each slot the first of a doubly linked list of keys, so that a run needs no allocation for each slot, and any key
     /// can be removed.
-    ring: Box<[u32; RING as usize]>,
-    marks: [u64; MARK_WORDS],
-    /// The list heads for turns of the wheel.
-    turns: Box<[u32; RING as usize]>,
-    turn_marks: [u64; MARK_WORDS],
-    /// The first tick of the first marked turn, or [`NEVER`].
-    next_turn: u64,
-    far: BinaryHeap<Reverse<u128>>,
-    /// The tick of the first key in `far`, or [`NEVER`].
-    far_tick: u64,
-    /// For each entry of the slab, the key of its event. 0 if the event was cancelled and its key is still in `far`.
+    tick_lists: Box<[u32; SLOTS as usize]>,
+    occupied_ticks: [u64; BITMAP_WORDS],
+    /// The list heads of the second level, one for each rotation.
+    rotation_lists: Box<[u32; SLOTS as usize]>,
+    occupied_rotations: [u64; BITMAP_WORDS],
+    /// The first tick of the first occupied rotation, or [`NEVER`].
+    next_rotation_start: u64,
+    overflow: BinaryHeap<Reverse<u128>>,
+    /// The tick of the first key in `overflow`, or [`NEVER`].
+    overflow_tick: u64,
+    /// For each entry of the slab, the key of its event. 0 if the event was cancelled and its key is still in `overflow`.
     links: Vec<Link>,
     /// The first free entry of the slab. Each free entry names the next one.
-    free: u32,
-    pushed: u64,
+    first_free: u32,
+    next_sequence: u64,
 }
 
 #[derive(Clone, Copy)]
@@ -57,10 +59,10 @@ const NEVER: u64 = u64::MAX;
 const INDEX_BITS: u32 = 26;
 const INDEX_MASK: u128 = (1 << INDEX_BITS) - 1;
 
-/// A tick is 262 µs and the ring 67 ms. So most messages and heartbeats are in the ring, and it stays in the L1 cache.
+/// A tick is 262 µs and a rotation 67 ms. So most messages and heartbeats are in the first level, which stays in the L1 cache.
 const TICK_BITS: u32 = 18;
-const RING: u64 = 256;
-const MARK_WORDS: usize = RING as usize / 64;
+const SLOTS: u64 = 256;
+const BITMAP_WORDS: usize = SLOTS as usize / 64;
 
 fn tick(key: u128) -> u64 {
     (key >> (64 + TICK_BITS)) as u64
@@ -81,16 +83,16 @@ impl<E> Wheel<E> {
     /// Queues an event, and returns its `order`: the lower half of its key, which `cancel` needs.
     #[inline(always)]
     pub(crate) fn push(&mut self, at: Time, event: impl FnOnce() -> E) -> u64 {
-        let mut index = self.keys.free;
+        let mut index = self.keys.first_free;
         if index == NONE {
             index = self.keys.grow();
             self.slab.push(None);
         }
-        self.keys.free = self.keys.links[index as usize].next;
+        self.keys.first_free = self.keys.links[index as usize].next;
         // The entry is empty, so there is no event to drop. Checking that at run time would take time for each event.
         mem::forget(self.slab[index as usize].replace(event()));
-        let order = self.keys.pushed << INDEX_BITS | u64::from(index);
-        self.keys.pushed += 1;
+        let order = self.keys.next_sequence << INDEX_BITS | u64::from(index);
+        self.keys.next_sequence += 1;
         self.keys.push(u128::from(at.0) << 64 | u128::from(order));
         order
     }
@@ -118,42 +120,42 @@ impl Keys {
     fn new() -> Self {
         Keys {
             due: Vec::new(),
-            hand: 0,
-            ring: Box::new([NONE; RING as usize]),
-            marks: [0; MARK_WORDS],
-            turns: Box::new([NONE; RING as usize]),
-            turn_marks: [0; MARK_WORDS],
-            next_turn: NEVER,
-            far: BinaryHeap::new(),
-            far_tick: NEVER,
+            current_tick: 0,
+            tick_lists: Box::new([NONE; SLOTS as usize]),
+            occupied_ticks: [0; BITMAP_WORDS],
+            rotation_lists: Box::new([NONE; SLOTS as usize]),
+            occupied_rotations: [0; BITMAP_WORDS],
+            next_rotation_start: NEVER,
+            overflow: BinaryHeap::new(),
+            overflow_tick: NEVER,
             links: vec![Link { key: 0, next: NONE, previous: NONE }],
-            free: NONE,
+            first_free: NONE,
             // Keys begin at 1: 0 stands for none.
-            pushed: 1,
+            next_sequence: 1,
         }
     }
 
     fn push(&mut self, key: u128) {
         let tick = tick(key);
         let index = (key & INDEX_MASK) as u32;
-        if (1..=RING).contains(&tick.wrapping_sub(self.hand)) {
-            let slot = (tick % RING) as usize;
-            let next = mem::replace(&mut self.ring[slot], index);
+        if (1..=SLOTS).contains(&tick.wrapping_sub(self.current_tick)) {
+            let slot = (tick % SLOTS) as usize;
+            let next = mem::replace(&mut self.tick_lists[slot], index);
             self.link(index, key, next);
-            self.marks[slot / 64] |= 1 << (slot % 64);
-        } else if tick <= self.hand {
+            self.occupied_ticks[slot / 64] |= 1 << (slot % 64);
+        } else if tick <= self.current_tick {
             let index = self.due.partition_point(|other| *other > key);
             self.due.insert(index, key);
-        } else if tick / RING - self.hand / RING < RING {
-            let slot = (tick / RING % RING) as usize;
-            let next = mem::replace(&mut self.turns[slot], index);
+        } else if tick / SLOTS - self.current_tick / SLOTS < SLOTS {
+            let slot = (tick / SLOTS % SLOTS) as usize;
+            let next = mem::replace(&mut self.rotation_lists[slot], index);
             self.link(index, key, next);
-            self.turn_marks[slot / 64] |= 1 << (slot % 64);
-            self.next_turn = self.next_turn.min(tick / RING * RING);
+            self.occupied_rotations[slot / 64] |= 1 << (slot % 64);
+            self.next_rotation_start = self.next_rotation_start.min(tick / SLOTS * SLOTS);
         } else {
             self.links[index as usize] = Link { key, next: NONE, previous: NONE };
-            self.far.push(Reverse(key));
-            self.far_tick = self.far_tick.min(tick);
+            self.overflow.push(Reverse(key));
+            self.overflow_tick = self.overflow_tick.min(tick);
         }
     }
 
@@ -170,14 +172,14 @@ impl Keys {
         let key = u128::from(at.0) << 64 | u128::from(order);
         let index = (key & INDEX_MASK) as u32;
         let tick = tick(key);
-        if tick <= self.hand {
+        if tick <= self.current_tick {
             let at = self.due.partition_point(|other| *other > key);
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
             // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its entry when it reaches the front.
             self.links[index as usize].key = 0;
-            self.refresh_far();
+            self.refresh_overflow();
             return index;
         }
         self.set_free(index);
@@ -186,36 +188,36 @@ impl Keys {
 
     #[inline(always)]
     fn set_free(&mut self, index: u32) {
-        self.links[index as usize].next = self.free;
-        self.free = index;
+        self.links[index as usize].next = self.first_free;
+        self.first_free = index;
     }
 
-    /// Removes cancelled keys from the front of `far`, and notes the tick of the first one that is left.
-    fn refresh_far(&mut self) {
-        while let Some(Reverse(key)) = self.far.peek()
+    /// Removes cancelled keys from the front of `overflow`, and notes the tick of the first one that is left.
+    fn refresh_overflow(&mut self) {
+        while let Some(Reverse(key)) = self.overflow.peek()
             && let index = (key & INDEX_MASK) as u32
             && self.links[index as usize].key == 0
         {
             self.set_free(index);
-            self.far.pop();
+            self.overflow.pop();
         }
-        self.far_tick = self.far.peek().map_or(NEVER, |Reverse(key)| tick(*key));
+        self.overflow_tick = self.overflow.peek().map_or(NEVER, |Reverse(key)| tick(*key));
     }
 
-    /// Removes a key from its list. `false`: it is in none. A turn that is left without keys keeps its mark, which does no harm.
+    /// Removes a key from its list, or returns `false` if it is in none. An emptied rotation still counts as occupied, which does no harm.
     fn unlink(&mut self, index: u32, tick: u64) -> bool {
         let Link { next, previous, .. } = self.links[index as usize];
-        let slot = (tick % RING) as usize;
-        let turn = (tick / RING % RING) as usize;
+        let slot = (tick % SLOTS) as usize;
+        let rotation = (tick / SLOTS % SLOTS) as usize;
         if previous != NONE {
             self.links[previous as usize].next = next;
-        } else if self.ring[slot] == index {
-            self.ring[slot] = next;
+        } else if self.tick_lists[slot] == index {
+            self.tick_lists[slot] = next;
             if next == NONE {
-                self.marks[slot / 64] &= !(1 << (slot % 64));
+                self.occupied_ticks[slot / 64] &= !(1 << (slot % 64));
             }
-        } else if self.turns[turn] == index {
-            self.turns[turn] = next;
+        } else if self.rotation_lists[rotation] == index {
+            self.rotation_lists[rotation] = next;
         } else {
             return false;
         }
@@ -236,77 +238,79 @@ impl Keys {
     fn pop(&mut self) -> Option<NonZeroU128> {
         match self.due.pop() {
             Some(key) => NonZeroU128::new(key),
-            None => self.advance_hand(),
+            None => self.pop_from_next_tick(),
         }
     }
 
-    /// Moves the hand to the next tick that has a key, and takes its first key.
+    /// Advances to the next tick that has a key, and takes its first key.
     #[inline(never)]
-    fn advance_hand(&mut self) -> Option<NonZeroU128> {
-        let mut next_ring_tick = next_mark(&self.marks, self.hand);
-        while self.next_turn <= next_ring_tick.min(self.far_tick) && self.next_turn != NEVER {
-            self.cascade_turn();
-            next_ring_tick = next_mark(&self.marks, self.hand);
+    fn pop_from_next_tick(&mut self) -> Option<NonZeroU128> {
+        let mut next_listed_tick = next_occupied(&self.occupied_ticks, self.current_tick);
+        while self.next_rotation_start <= next_listed_tick.min(self.overflow_tick)
+            && self.next_rotation_start != NEVER
+        {
+            self.cascade_rotation();
+            next_listed_tick = next_occupied(&self.occupied_ticks, self.current_tick);
         }
         // This also covers the end, when both are `NEVER`.
-        if next_ring_tick >= self.far_tick {
-            return self.advance_to_far(next_ring_tick);
+        if next_listed_tick >= self.overflow_tick {
+            return self.pop_from_overflow(next_listed_tick);
         }
-        self.hand = next_ring_tick;
-        let slot = (next_ring_tick % RING) as usize;
-        self.marks[slot / 64] &= !(1 << (slot % 64));
-        let Link { key, next, .. } = self.links[mem::replace(&mut self.ring[slot], NONE) as usize];
+        self.current_tick = next_listed_tick;
+        let slot = (next_listed_tick % SLOTS) as usize;
+        self.occupied_ticks[slot / 64] &= !(1 << (slot % 64));
+        let Link { key, next, .. } = self.links[mem::replace(&mut self.tick_lists[slot], NONE) as usize];
         // Most ticks have one key.
         if next != NONE {
-            return self.first_of(key, next);
+            return self.pop_earliest_of_list(key, next);
         }
         NonZeroU128::new(key)
     }
 
-    /// Begins the next turn, whose keys go into the ring.
+    /// Begins the next rotation, whose keys move to the first level.
     #[inline(never)]
-    fn cascade_turn(&mut self) {
-        // There is no key between the hand and that turn, and now all ticks of the turn have their slots.
-        self.hand = self.next_turn - 1;
-        let slot = (self.next_turn / RING % RING) as usize;
-        let mut next = mem::replace(&mut self.turns[slot], NONE);
+    fn cascade_rotation(&mut self) {
+        // There is no key between the current tick and that rotation, and now all ticks of the rotation have their slots.
+        self.current_tick = self.next_rotation_start - 1;
+        let slot = (self.next_rotation_start / SLOTS % SLOTS) as usize;
+        let mut next = mem::replace(&mut self.rotation_lists[slot], NONE);
         while next != NONE {
             let Link { key, next: after, .. } = self.links[next as usize];
             self.push(key);
             next = after;
         }
-        self.turn_marks[slot / 64] &= !(1 << (slot % 64));
-        let turn = next_mark(&self.turn_marks, self.next_turn / RING);
-        self.next_turn = if turn == NEVER { NEVER } else { turn * RING };
+        self.occupied_rotations[slot / 64] &= !(1 << (slot % 64));
+        let rotation = next_occupied(&self.occupied_rotations, self.next_rotation_start / SLOTS);
+        self.next_rotation_start = if rotation == NEVER { NEVER } else { rotation * SLOTS };
     }
 
-    /// Moves the hand to the next tick if it has a key in `far`. It may have others in the ring.
+    /// Advances to the next tick if it has a key in `overflow`. That tick may have more keys in `tick_lists`.
     #[inline(never)]
-    fn advance_to_far(&mut self, next_ring_tick: u64) -> Option<NonZeroU128> {
-        if self.far_tick == NEVER {
+    fn pop_from_overflow(&mut self, next_listed_tick: u64) -> Option<NonZeroU128> {
+        if self.overflow_tick == NEVER {
             return None;
         }
-        self.hand = self.far_tick;
-        while self.far_tick == self.hand {
-            self.due.extend(self.far.pop().map(|Reverse(key)| key));
-            self.refresh_far();
+        self.current_tick = self.overflow_tick;
+        while self.overflow_tick == self.current_tick {
+            self.due.extend(self.overflow.pop().map(|Reverse(key)| key));
+            self.refresh_overflow();
         }
-        if next_ring_tick == self.hand {
-            let slot = (next_ring_tick % RING) as usize;
-            self.marks[slot / 64] &= !(1 << (slot % 64));
-            let mut next = mem::replace(&mut self.ring[slot], NONE);
+        if next_listed_tick == self.current_tick {
+            let slot = (next_listed_tick % SLOTS) as usize;
+            self.occupied_ticks[slot / 64] &= !(1 << (slot % 64));
+            let mut next = mem::replace(&mut self.tick_lists[slot], NONE);
             while next != NONE {
                 let Link { key, next: after, .. } = self.links[next as usize];
                 self.due.push(key);
                 next = after;
             }
         }
-        self.first_due()
+        self.sort_and_pop_due()
     }
 
     /// Takes the first of this key and of the list that follows it. `due` is empty.
     #[inline(never)]
-    fn first_of(&mut self, key: u128, mut next: u32) -> Option<NonZeroU128> {
+    fn pop_earliest_of_list(&mut self, key: u128, mut next: u32) -> Option<NonZeroU128> {
         let second = self.links[next as usize];
         if second.next == NONE {
             self.due.push(key.max(second.key));
@@ -318,10 +322,10 @@ impl Keys {
             self.due.push(key);
             next = after;
         }
-        self.first_due()
+        self.sort_and_pop_due()
     }
 
-    fn first_due(&mut self) -> Option<NonZeroU128> {
+    fn sort_and_pop_due(&mut self) -> Option<NonZeroU128> {
         if self.due.len() > 1 {
             self.due.sort_unstable_by(|a, b| b.cmp(a));
         }
@@ -329,21 +333,21 @@ impl Keys {
     }
 }
 
-/// Returns the next tick after this one whose slot is marked, or [`NEVER`].
+/// Returns the first tick or rotation after `current` whose slot has its bit set, or [`NEVER`].
 #[inline]
-fn next_mark(marks: &[u64; MARK_WORDS], hand: u64) -> u64 {
-    let from = (hand + 1) % RING;
+fn next_occupied(bitmap: &[u64; BITMAP_WORDS], current: u64) -> u64 {
+    let from = (current + 1) % SLOTS;
     let word = (from / 64) as usize;
     let bit = from % 64;
-    let upper = marks[word] >> bit;
+    let upper = bitmap[word] >> bit;
     if upper != 0 {
-        return hand + 1 + u64::from(upper.trailing_zeros());
+        return current + 1 + u64::from(upper.trailing_zeros());
     }
     // The first word comes again at the end, for its lower part.
-    for words_ahead in 1..=MARK_WORDS {
-        let marks = marks[(word + words_ahead) % MARK_WORDS];
-        if marks != 0 {
-            return hand + 1 - bit + 64 * words_ahead as u64 + u64::from(marks.trailing_zeros());
+    for words_ahead in 1..=BITMAP_WORDS {
+        let bits = bitmap[(word + words_ahead) % BITMAP_WORDS];
+        if bits != 0 {
+            return current + 1 - bit + 64 * words_ahead as u64 + u64::from(bits.trailing_zeros());
         }
     }
     NEVER

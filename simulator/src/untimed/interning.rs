@@ -1,6 +1,7 @@
 //! Replaces the timers and requests of actions by numbers, so that the code that shrinks them is compiled only once.
 //!
 //! A request may reuse an earlier response, such as a lock's token. Shrinking changes the responses, so such a request is rebuilt each time.
+//! For example, `unlock(7)` is stored as "unlock with the latest token", and becomes `unlock(1)` once the earlier locks are removed.
 use synod_protocol::{Caller, ClientCall, Effects, Never, Node, NodeId};
 
 use super::Action;
@@ -45,12 +46,12 @@ pub(super) struct Interner<N: Node> {
     /// Equal requests are here once, so that numbers are equal where requests are.
     requests: Vec<InternedRequest<N>>,
     /// Inserts an earlier response into a request, if the algorithm's requests reuse any.
-    repeats: Option<ReuseResponse<N>>,
+    insert_response: Option<ReuseResponse<N>>,
 }
 
 struct InternedRequest<N: Node> {
     request: N::Request,
-    /// The index of the earlier response that the request reuses. The response itself changes when earlier calls are removed.
+    /// The position of the reused response among those that fit the request, where 0 is the latest.
     reused_response: Option<usize>,
 }
 
@@ -58,7 +59,7 @@ impl<N: Node> Interner<N> {
     /// Replaces timers and requests by numbers. `reused_response` gives the response that each action's request reuses.
     pub(super) fn intern(
         actions: &[Action<N>],
-        repeats: Option<ReuseResponse<N>>,
+        insert_response: Option<ReuseResponse<N>>,
         reused_response: &[Option<usize>],
     ) -> (Self, Vec<InternedAction>) {
         let mut timers = Vec::new();
@@ -90,10 +91,10 @@ impl<N: Node> Interner<N> {
             let number_of_request = |request: &N::Request| number_of_request(request, reused_response);
             numbered.push(map_action(action, number_of_timer, number_of_request));
         }
-        (Interner { timers, requests, repeats }, numbered)
+        (Interner { timers, requests, insert_response }, numbered)
     }
 
-    /// Returns the action that the numbers stand for, after these calls. Returns `None` if it repeats a response, and there is none.
+    /// Returns the real action, with a reused response taken from `calls`. Returns `None` if it needs such a response, and none fits.
     pub(super) fn action_after_calls(
         &self,
         action: &InternedAction,
@@ -103,7 +104,8 @@ impl<N: Node> Interner<N> {
             && let InternedRequest { request, reused_response: Some(index) } =
                 &self.requests[*request as usize]
         {
-            let mut variants = with_each_response(self.repeats?, request, calls);
+            // Each variant is the request with another earlier response in it. If too few are left, the oldest is used.
+            let mut variants = with_each_response(self.insert_response?, request, calls);
             let request = variants.swap_remove((*index).min(variants.len().checked_sub(1)?));
             return Some(self.action_with_request(action, |_| request.clone()));
         }
@@ -123,7 +125,8 @@ impl<N: Node> Interner<N> {
         map_action(action, |timer| self.timers[*timer as usize], request)
     }
 
-    /// Returns the number of this timer, or else of one with the same name, because its fields may contain a call number.
+    /// Returns the number of this timer, or else of one with the same enum variant. Its fields may contain a call number, which shrinking
+    /// changes.
     pub(super) fn timer_number(&self, timer: &N::Timer) -> Option<u32> {
         let exact = self.timers.binary_search(timer).ok();
         exact

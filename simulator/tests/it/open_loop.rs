@@ -11,6 +11,8 @@ use synod_simulator::{Config, Fault, Liveness, Outages, Outcome};
 
 use crate::toys::{Bug, Ledger, LedgerConfig, run, run_with, trace_of};
 
+const NO_OBSERVER: () = ();
+
 fn open_loop_config(rate: &str, seconds: u64) -> Config {
     let mut config =
         Config { nodes: 3, operations: 1, safety: Duration::from_secs(seconds), ..Config::new(1) };
@@ -28,15 +30,16 @@ fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
     config.liveness.operations = 0;
     config.client.try_for = Duration::from_secs(8);
     config.client.give_up_after = Duration::from_secs(8);
-    let served = run(config.clone(), ());
-    let ignored = run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), ());
+    let served = run(config.clone(), NO_OBSERVER);
+    let ignored = run_with(config.clone(), LedgerConfig::with_bug(&config, Bug::Silent), NO_OBSERVER);
     let times =
         |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.called.0).collect::<Vec<_>>();
     assert_eq!(times(&served), times(&ignored));
     assert!((2_850..3_150).contains(&served.calls.len()), "{}", served.calls.len());
     // Of the gaps of a Poisson process, a share of 1/e is longer than their mean.
-    let long = times(&served).windows(2).filter(|pair| pair[1] - pair[0] > 3_333_333).count();
-    assert!((1_020..1_190).contains(&long), "{long}");
+    let mean_gap_ns = 1_000_000_000 / 300;
+    let long_gaps = times(&served).windows(2).filter(|pair| pair[1] - pair[0] > mean_gap_ns).count();
+    assert!((1_020..1_190).contains(&long_gaps), "{long_gaps}");
     // Clients are reused, so there are about as many sessions as calls in progress.
     let clients = |outcome: &Outcome<Ledger>| outcome.calls.iter().map(|call| call.client.0).max();
     assert!(clients(&served) < Some(100) && clients(&ignored) > Some(2_800), "{:?}", clients(&served));
@@ -44,7 +47,7 @@ fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
 
 #[test]
 fn the_rate_changes_at_its_stages() {
-    let outcome = run(open_loop_config("20 then 400 at 2s then 20 at 3s", 5), ());
+    let outcome = run(open_loop_config("20 then 400 at 2s then 20 at 3s", 5), NO_OBSERVER);
     let counts = [0..2, 2..3, 3..5].map(|seconds| calls_in(&outcome, seconds));
     assert!((25..60).contains(&counts[0]) && (340..460).contains(&counts[1]), "{counts:?}");
     assert!((25..60).contains(&counts[2]), "{counts:?}");
@@ -56,9 +59,13 @@ fn under_faults_the_contract_holds_and_arrivals_end_with_the_safety_phase() {
     let outcome = run(config.clone(), Checker::<Ledger>::new(LedgerConfig::correct(&config)));
     assert_eq!(outcome.violation, None);
     assert!(matches!(outcome.liveness, Liveness::Live { .. }), "{:?}", outcome.liveness);
-    let later = outcome.calls.iter().filter(|call| call.called.0 >= 12_000_000_000).count() as u64;
-    assert!(later < config.liveness.operations + u64::from(config.clients), "{later}");
-    assert_eq!(run(config, ()).trace_hash, outcome.trace_hash);
+    let calls_after_faults =
+        outcome.calls.iter().filter(|call| call.called.0 >= 12_000_000_000).count() as u64;
+    assert!(
+        calls_after_faults < config.liveness.operations + u64::from(config.clients),
+        "{calls_after_faults}"
+    );
+    assert_eq!(run(config, NO_OBSERVER).trace_hash, outcome.trace_hash);
 }
 
 #[test]
@@ -77,7 +84,8 @@ fn bad_rates_and_too_many_calls_are_refused() {
     assert!(!config.is_open_loop());
 }
 
-/// `Outages` reads the text of announcements, so this test notices when they change.
+/// `Outages` tracks whether any fault is active or any node is down. Here it parses the texts of the trace's fault steps, so this test
+/// notices when their wording changes.
 #[test]
 fn every_lasting_fault_begins_and_ends_an_outage() {
     use Fault::{ClockStrobe, Clog, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode};
@@ -88,14 +96,14 @@ fn every_lasting_fault_begins_and_ends_an_outage() {
         let mut outages = Outages::default();
         let mut changes = 0;
         for step in trace_of(config) {
-            let before = outages.is_any();
+            let was_in_outage = outages.is_any();
             match (&step.what, step.place) {
                 (StepKind::Fault { what }, _) => outages.announce(what),
                 (StepKind::Booted { .. }, Place::Node(node)) => outages.set_up(node, true),
                 (StepKind::Crashed { .. }, Place::Node(node)) => outages.set_up(node, false),
                 _ => {}
             }
-            changes += u32::from(before != outages.is_any());
+            changes += u32::from(was_in_outage != outages.is_any());
         }
         assert!(changes >= 4, "{fault}: {changes} changes");
     }

@@ -1,4 +1,4 @@
-//! Faults ask no more of a cluster than its algorithm promises.
+//! Tests that the simulator injects no more node failures than the algorithm says it tolerates.
 //!
 //! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those of links. A node that
 //! `comes_back` may crash, but never fails for good (`Ended`). After the faults, the simulator heals the needed nodes, the `core`.
@@ -97,7 +97,8 @@ fn as_many_nodes_are_healed_as_are_needed() {
     for (needed, healed) in [(None, 3), (Some(1), 1), (Some(5), 5)] {
         let tolerance = Tolerance { needed, ..Tolerance::default() };
         let config = Config { tolerance, ..short_config(3) }.with_faults(&[Fault::Crash, Fault::BitRot]);
-        match trace_and_outcome(config).1.liveness {
+        let (_, outcome) = trace_and_outcome(config);
+        match outcome.liveness {
             Liveness::Live { core, .. } | Liveness::Stuck { core, .. } => assert_eq!(core.len(), healed),
             Liveness::Unsettled { who, owes, .. } => panic!("{needed:?}: {who} owes {owes}"),
             Liveness::NotJudged | Liveness::TooFewLeft { .. } => {
@@ -137,8 +138,9 @@ fn if_no_node_may_fail_none_does() {
 
 /// Returns a configuration in which a rule injects this fault between the second and the ninth second.
 fn config_with_rule(fault: Fault, who: Who) -> Config {
-    let s = Duration::from_secs;
-    let scenario = Scenario::new("").at(Moment::After(s(2)), [Action::new(fault, s(7)..s(7)).who(who)]);
+    let seconds = Duration::from_secs;
+    let scenario = Scenario::new("")
+        .at(Moment::After(seconds(2)), [Action::new(fault, seconds(7)..seconds(7)).who(who)]);
     let tolerance = Tolerance { spared: BTreeSet::from([PROTECTED]), ..Tolerance::default() };
     Config { operations: u64::MAX, tolerance, ..short_config(1) }.with_scenario(scenario)
 }
@@ -160,13 +162,14 @@ fn a_rule_may_hit_the_links_of_a_node_that_never_fails() {
 
 #[test]
 fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
-    for fault in Fault::striking() {
+    let scheduled_faults = Fault::striking();
+    for fault in scheduled_faults {
         let mut config = config_with_rule(fault, Who::Node(PROTECTED));
         config.process.may_wipe = true;
-        let is_of_links = config.check().is_ok();
-        let links =
+        let is_accepted = config.check().is_ok();
+        let link_faults =
             [Fault::Partition, Fault::OneWay, Fault::Flapping, Fault::Clog, Fault::Filter, Fault::Disconnect];
-        assert_eq!(is_of_links, links.contains(&fault), "{fault}");
+        assert_eq!(is_accepted, link_faults.contains(&fault), "{fault}");
     }
     let error =
         config_with_rule(Fault::Crash, Who::Node(PROTECTED)).check().expect_err("it never fails").to_string();
@@ -174,10 +177,11 @@ fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
     assert_eq!(config_with_rule(Fault::Crash, Who::Node(NodeId(4))).check(), Ok(()));
 }
 
-/// The configuration says which classes of damage can hit no node.
+/// Bit rot may stop a node for good, so it is never injected if all five nodes are needed. `idle_damage` lists such unused faults.
 #[test]
-fn damage_that_can_strike_nothing_is_named() {
+fn disk_damage_is_reported_as_ineffective_if_all_nodes_are_needed() {
     let config = Config::new(1).with_faults(&[Fault::BitRot, Fault::Crash]);
-    let all = Config { tolerance: Tolerance { needed: Some(5), ..Tolerance::default() }, ..config.clone() };
-    assert_eq!((config.idle_damage(), all.idle_damage()), (vec![], vec![Fault::BitRot]));
+    let all_needed =
+        Config { tolerance: Tolerance { needed: Some(5), ..Tolerance::default() }, ..config.clone() };
+    assert_eq!((config.idle_damage(), all_needed.idle_damage()), (vec![], vec![Fault::BitRot]));
 }

@@ -32,17 +32,19 @@ impl Target {
     ) -> Result<Target, TargetError> {
         // An empty variable counts as unset.
         let get = |name: &'static str| Some((name, variable(name).filter(|value| !value.trim().is_empty())?));
-        let either = |of_traces, of_all| get(of_traces).or_else(|| get(of_all));
+        let first_set =
+            |traces_variable, general_variable| get(traces_variable).or_else(|| get(general_variable));
         let mut warnings = Vec::new();
 
-        let protocol_variable = either("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL");
+        let protocol_variable =
+            first_set("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL");
         let (protocol, is_json) =
             match protocol_variable.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref() {
                 Some("grpc") => (Some(Protocol::Grpc), false),
                 Some("http/protobuf") => (Some(Protocol::Http), false),
                 Some("http/json") => (Some(Protocol::Http), true),
                 _ => {
-                    ignore(
+                    warn_if_set(
                         &mut warnings,
                         protocol_variable,
                         "not a protocol; use grpc, http/protobuf or http/json",
@@ -50,14 +52,16 @@ impl Target {
                     (None, false)
                 }
             };
-        // An explicit endpoint wins. One from a variable is parsed as not explicit (`false`), so the protocol variable overrides what its
-        // port implies. As OpenTelemetry specifies, only the general variable gets `/v1/traces` appended.
+        // An explicit endpoint wins. For one from a variable, the protocol variable overrides what its port implies. As OpenTelemetry
+        // specifies, only the general variable gets `/v1/traces` appended.
         let mut target = if let Some(endpoint) = endpoint {
             Target::parse_explicit(endpoint, protocol)?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") {
-            Target::parse(&endpoint, protocol, false).map_err(|error| in_variable(variable, &error))?
+            let is_explicit = false;
+            Target::parse(&endpoint, protocol, is_explicit).map_err(|error| in_variable(variable, &error))?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_ENDPOINT") {
-            let target = Target::parse(&endpoint, protocol, false);
+            let is_explicit = false;
+            let target = Target::parse(&endpoint, protocol, is_explicit);
             target
                 .and_then(|target| target.with_traces_path(&endpoint))
                 .map_err(|error| in_variable(variable, &error))?
@@ -68,18 +72,20 @@ impl Target {
         target.is_json = is_json;
 
         if let Some((variable, headers)) =
-            either("OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS")
+            first_set("OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS")
         {
-            target.headers = headers_of(&headers).map_err(|why| TargetError::Variable { variable, why })?;
+            target.headers =
+                parse_headers(&headers).map_err(|why| TargetError::Variable { variable, why })?;
         }
-        let compression = either("OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "OTEL_EXPORTER_OTLP_COMPRESSION");
+        let compression =
+            first_set("OTEL_EXPORTER_OTLP_TRACES_COMPRESSION", "OTEL_EXPORTER_OTLP_COMPRESSION");
         match compression.as_ref().map(|(_, name)| name.trim().to_lowercase()).as_deref() {
             Some("gzip") => target.compresses = true,
             Some("none") => {}
-            _ => ignore(&mut warnings, compression, "not a compression; use gzip or none"),
+            _ => warn_if_set(&mut warnings, compression, "not a compression; use gzip or none"),
         }
         // `patience.answer` limits one attempt, and `limit` a request with all its retries.
-        let timeout = either("OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "OTEL_EXPORTER_OTLP_TIMEOUT");
+        let timeout = first_set("OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "OTEL_EXPORTER_OTLP_TIMEOUT");
         match timeout.as_ref().map(|(_, millis)| millis.trim().parse()) {
             // Zero means no timeout.
             Some(Ok(0)) => target.patience.answer = Duration::MAX,
@@ -87,10 +93,11 @@ impl Target {
                 target.patience.answer = Duration::from_millis(millis);
                 target.limit = Some(target.patience.answer);
             }
-            _ => ignore(&mut warnings, timeout, "not a number of milliseconds, such as 10000"),
+            _ => warn_if_set(&mut warnings, timeout, "not a number of milliseconds, such as 10000"),
         }
-        let file =
-            |of_traces, of_all| either(of_traces, of_all).map(|(name, path)| (name, PathBuf::from(path)));
+        let file = |traces_variable, general_variable| {
+            first_set(traces_variable, general_variable).map(|(name, path)| (name, PathBuf::from(path)))
+        };
         target.certificates = file("OTEL_EXPORTER_OTLP_TRACES_CERTIFICATE", "OTEL_EXPORTER_OTLP_CERTIFICATE")
             .map(|(_, path)| path);
         let certificate =
@@ -112,7 +119,7 @@ impl Target {
 }
 
 /// Warns that a variable is ignored, if it is set.
-fn ignore(warnings: &mut Vec<String>, set: Option<SetVariable>, problem: &str) {
+fn warn_if_set(warnings: &mut Vec<String>, set: Option<SetVariable>, problem: &str) {
     warnings.extend(set.map(|(variable, value)| format!("{variable} is ignored: {value:?} is {problem}")));
 }
 
@@ -125,7 +132,7 @@ fn in_variable(variable: &'static str, error: &ExportError) -> TargetError {
 }
 
 /// Parses `name=value,name=value`. Values are percent-encoded.
-fn headers_of(list: &str) -> Result<HeaderMap, String> {
+fn parse_headers(list: &str) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
     for (pair, part_number) in list.split(',').zip(1..) {
         if pair.trim().is_empty() {
@@ -163,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_counts_more_than_the_environment() {
+    fn an_explicit_endpoint_overrides_the_environment() {
         use Protocol::{Grpc, Http};
         let elsewhere = ("ENDPOINT", "http://elsewhere:4317");
         for (given, variables, endpoint, protocol) in [
@@ -219,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn no_time_out_is_no_limit() {
+    fn a_timeout_of_zero_means_no_limit() {
         let target = target(None, &[("TIMEOUT", "0")]).expect("it makes sense");
         assert_eq!((target.patience.answer, target.limit), (Duration::MAX, None));
         assert!(target.warnings().is_empty());
@@ -245,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_variable_that_leads_elsewhere_is_an_error_and_a_secret_is_not_shown() {
+    fn an_invalid_endpoint_header_or_identity_is_an_error_that_shows_no_secret() {
         for (variable, value, expected) in [
             ("ENDPOINT", "ftp://there:1", "ENDPOINT: \"ftp://there:1\" is not an OTLP endpoint"),
             ("HEADERS", "secret", "HEADERS: part 1 is not of the form name=value"),

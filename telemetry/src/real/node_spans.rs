@@ -59,7 +59,7 @@ enum Cause<'a> {
         question: Option<&'static str>,
         /// The sender's span for the packet.
         packet: Option<SpanScope>,
-        /// What the sender's tracer has put into the packet's headers about an election, such as the id of a vote request.
+        /// The election metadata in the packet's headers. `Asks` marks a vote request and `Answers` its reply, both with the request's id.
         note: Option<&'a ElectionNote>,
     },
     Request(Caller),
@@ -108,9 +108,11 @@ impl<N: Node> NodeSpans<N> {
         });
         self.narrator.watch(step);
         match &step.what {
-            StepKind::Booted { effects, .. } => {
-                self.node_step(step.number, Cause::Local { name_parts: ["boot", ""], root: None }, effects)
-            }
+            StepKind::Booted { effects, .. } => self.write_step_span(
+                step.number,
+                Cause::Local { name_parts: ["boot", ""], root: None },
+                effects,
+            ),
             StepKind::Handled { input, effects, view, .. } => {
                 let node = open_spans.settings.node;
                 let mut sender = None;
@@ -122,7 +124,7 @@ impl<N: Node> NodeSpans<N> {
                         let trace_key = self.narrator.timer_story(node, *timer, effects, view);
                         let root = trace_key.and_then(|it| open_spans.find_or_begin_trace(it));
                         let title = self.narrator.timer_title(*timer);
-                        self.node_step(
+                        self.write_step_span(
                             step.number,
                             Cause::Local { name_parts: ["timer ", title_without_values(&title)], root },
                             effects,
@@ -138,20 +140,20 @@ impl<N: Node> NodeSpans<N> {
                             open_spans.join_remote_call(call, packet);
                         }
                         sender = Some(*from);
-                        self.node_step(
+                        self.write_step_span(
                             step.number,
                             Cause::Message { from: *from, kind, question, packet, note },
                             effects,
                         );
                     }
                     Input::Request(caller, _) => {
-                        self.node_step(step.number, Cause::Request(*caller), effects)
+                        self.write_step_span(step.number, Cause::Request(*caller), effects)
                     }
                 }
                 let (elections, mut writer) = self.open_spans.elections();
                 match self.narrator.leader(view) {
-                    Some(it) if it == node || Some(it) == sender => {
-                        elections.note_leader_contact(it, note, &mut writer)
+                    Some(leader) if leader == node || Some(leader) == sender => {
+                        elections.note_leader_contact(leader, note, &mut writer)
                     }
                     Some(leader) => elections.note_known_leader(leader),
                     None => {}
@@ -182,7 +184,7 @@ impl<N: Node> NodeSpans<N> {
     }
 
     /// Writes the span of a boot or of a handled input, and queues the spans of its outputs.
-    fn node_step(&mut self, number: u64, cause: Cause<'_>, effects: &[Effect<N>]) {
+    fn write_step_span(&mut self, step_number: u64, cause: Cause<'_>, effects: &[Effect<N>]) {
         let NodeSpans { narrator, open_spans } = self;
         let node = open_spans.settings.node;
         let now = open_spans.now;
@@ -194,6 +196,7 @@ impl<N: Node> NodeSpans<N> {
                 (None, open_spans.find_or_begin_trace(TraceKey::call(caller.client, caller.number)))
             }
         };
+        // The scope holds the ids of this step's span, and the W3C headers that its children inherit.
         let scope = call.unwrap_or_else(|| match parent {
             Some(parent) => open_spans.child(parent),
             None => open_spans.new_trace(TraceKind::Plain),
@@ -210,8 +213,8 @@ impl<N: Node> NodeSpans<N> {
             );
         }
 
-        // This writes the spans of the voting rounds that end here, as in PBFT. A proposal also gets a `batch` trace, which takes the
-        // messages that would otherwise go into the traces of its calls.
+        // An algorithm such as PBFT works in rounds of messages, and the spans of those that end in this step are written here. A round
+        // that proposes a batch of calls begins a trace of its own, so that its messages do not go into the traces of those calls.
         let mut rounds = narrator.rounds();
         // An announcement is the round of messages in which a new leader reports its victory.
         let announcement = rounds.extract_if(.., |round| round.is_announcement).next();
@@ -258,10 +261,10 @@ impl<N: Node> NodeSpans<N> {
             let (elections, mut writer) = open_spans.elections();
             Some((round.phase, elections.announce(round.phase, scope.context, &mut writer)?))
         });
-        if let Cause::Message { question: Some(what), note: Some(note), .. } = &cause {
-            open_spans.announcement_received(note, what, grant_or_refusal.as_ref(), scope.context);
+        if let Cause::Message { question: Some(phase), note: Some(note), .. } = &cause {
+            open_spans.announcement_received(note, phase, grant_or_refusal.as_ref(), scope.context);
         }
-        for (effect, index) in effects.iter().zip(0..) {
+        for (effect, effect_index) in effects.iter().zip(0..) {
             match effect {
                 Effect::Send(to, message) => {
                     grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
@@ -280,18 +283,25 @@ impl<N: Node> NodeSpans<N> {
                         Some(proposal_root) if !trace_keys.is_empty() => (proposal_root, Vec::new()),
                         _ => (&scope, trace_keys),
                     };
-                    let output =
-                        open_spans.queue_output((number, index), scope, trace_keys, message.kind(), *to);
+                    let output = open_spans.queue_output(
+                        (step_number, effect_index),
+                        scope,
+                        trace_keys,
+                        message.kind(),
+                        *to,
+                    );
                     output.attributes = fields_if_collected(&output.scope, message);
                     output.note = note;
-                    if let Some((what, note)) = &announcement
-                        && narrator.question(message) == Some(what)
+                    if let Some((phase, note)) = &announcement
+                        && narrator.question(message) == Some(phase)
                     {
-                        output.announces = Some(what);
+                        output.announces = Some(phase);
                         output.note = Some(note.clone());
                     }
                 }
-                Effect::Reply(caller, _) => open_spans.record_reply((number, index), &scope, *caller),
+                Effect::Reply(caller, _) => {
+                    open_spans.record_reply((step_number, effect_index), &scope, *caller)
+                }
                 _ => {}
             }
         }
@@ -331,7 +341,7 @@ impl<N: Node> NodeSpans<N> {
     }
 }
 
-/// Fields are slow to collect, so only the sampled traces of attempts, such as elections, have them.
+/// Returns the fields of a message or event as span attributes. That is slow, so only sampled traces of elections and the like get them.
 fn fields_if_collected(scope: &SpanScope, value: &impl Serialize) -> Vec<Attribute> {
     if scope.has_fields() { fields_without_strings(value) } else { Vec::new() }
 }

@@ -3,8 +3,8 @@
 //! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails if that is a difference in
 //! type, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
 //!
-//! TLC orders strings and model values by when it first read them. `Ranks` has that position, or
-//! `None` if it is uncertain. If `mixes_types` is false, the model needs no checks of types.
+//! TLC orders strings and model values by when it first read them. That position, the rank, is not always known here, so a
+//! function of this module returns `None` where it cannot be sure of TLC's order.
 use std::{
     cell::{Cell, RefCell},
     iter,
@@ -133,8 +133,11 @@ fn has_certain_order<'a>(keys: impl Iterator<Item = &'a SortKey<'a>> + Clone) ->
 }
 
 /// The numbers of entries in the two caches of an [`Order`].
-const COMPARED_PAIRS: usize = 1 << 16;
-const SORTED_SETS: usize = 1 << 8;
+const PAIR_CACHE_SLOTS: usize = 1 << 16;
+const SET_CACHE_SLOTS: usize = 1 << 8;
+
+/// A sorted set is cached only if it has fewer values than this, counting nested ones.
+const MAX_CACHED_SET_SIZE: u32 = 10_000;
 
 /// Up to this many pairs of values are compared one by one. More values are sorted.
 const MAX_PAIRS: usize = 1_000;
@@ -148,8 +151,8 @@ pub(super) struct Order {
     /// Whether values of different types may meet, so that each comparison has to be checked.
     pub(super) mixes_types: bool,
     /// The hashes of pairs that TLC can compare.
-    compared: Vec<Cell<u64>>,
-    sorted: RefCell<Vec<Option<SortedSet>>>,
+    comparable_pairs: Vec<Cell<u64>>,
+    sorted_sets: RefCell<Vec<Option<SortedSet>>>,
 }
 
 impl Order {
@@ -157,8 +160,8 @@ impl Order {
         Order {
             ranks: model.ranks.clone(),
             mixes_types: model.mixes_types,
-            compared: vec![Cell::new(0); if model.mixes_types { COMPARED_PAIRS } else { 0 }],
-            sorted: vec![None; SORTED_SETS].into(),
+            comparable_pairs: vec![Cell::new(0); if model.mixes_types { PAIR_CACHE_SLOTS } else { 0 }],
+            sorted_sets: vec![None; SET_CACHE_SLOTS].into(),
         }
     }
 
@@ -170,6 +173,7 @@ impl Order {
 
     /// Returns whether a quick look shows that TLC enumerates this set in our order.
     pub(super) fn is_sorted(&self, set: &Elements) -> bool {
+        // The only other form is a range of integers, which is always in order.
         let Elements::Explicit(set) = set else { return true };
         let all @ [first, .., last] = set.items() else { return true };
         match (first.view(), last.view()) {
@@ -187,14 +191,14 @@ impl Order {
             Elements::Explicit(set) if !self.is_sorted(elements) => set,
             _ => return Some(elements.clone()),
         };
-        let cached = &mut self.sorted.borrow_mut()[set.digest() as usize % SORTED_SETS];
+        let cached = &mut self.sorted_sets.borrow_mut()[set.digest() as usize % SET_CACHE_SLOTS];
         if let Some((_, sorted)) = cached.as_ref().filter(|(other, _)| other == set) {
             return sorted.clone();
         }
         let keys = self.sorted_keys(set.items());
         let sorted = has_certain_order(keys.iter().map(|(key, _)| key))
             .then(|| Elements::Explicit(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
-        *cached = (set.nested_count() < 10_000).then(|| (set.clone(), sorted.clone()));
+        *cached = (set.nested_count() < MAX_CACHED_SET_SIZE).then(|| (set.clone(), sorted.clone()));
         sorted
     }
 
@@ -229,7 +233,7 @@ impl Order {
             return Ok(());
         }
         let hash = mix(mix(0, one.digest()), other.digest());
-        let cached = &self.compared[hash as usize % COMPARED_PAIRS];
+        let cached = &self.comparable_pairs[hash as usize % PAIR_CACHE_SLOTS];
         if cached.get() != hash && !has_same_types(one, other) {
             self.check_types_of_all(&mut [one, other].into_iter())?;
         }
@@ -268,7 +272,7 @@ impl Order {
         self.comparable_across(std::slice::from_ref(element), elements).map(|()| false)
     }
 
-    /// Fails unless TLC can tell that a value is none of these `others`, which are of another type.
+    /// Fails if TLC would refuse to compare `value` with values of another type, which `others` describes for the error message.
     pub(super) fn check_comparable_with_type(&self, value: &Value, others: &str) -> EvalResult<()> {
         if self.mixes_types && !matches!(value.view(), View::Model(_)) {
             incomparable(value, others)

@@ -1,7 +1,10 @@
-//! The negation of a property, split into cases with small tableaux.
+//! Prepares a liveness check: negates a temporal property, and splits the negation into cases that are searched for one by one.
 //!
-//! A tableau can be exponential in its formula. Each disjunct therefore gets a search of its own, and
-//! conjuncts such as `[]<>p` and `<>[]p` become conditions on the cycle, which need no tableau.
+//! The search for a violating cycle needs a tableau, which can be exponential in its formula. Each disjunct therefore gets a search of its
+//! own, and conjuncts such as `[]<>p` and `<>[]p` become conditions on the cycle, which need no tableau. For example, the property `[]p /\
+//! []<>q` gives two cases: the formula `<>~p`, and the condition `<>[]~q`.
+//!
+//! The leaves of a formula are state predicates (`State`) and action predicates (`Step`).
 
 use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
 use super::{Fairness, Formula};
@@ -26,7 +29,7 @@ pub(super) struct Condition {
 /// Lists the ways in which a fair behaviour can violate the property.
 pub(super) fn violations(property: &Formula, fairness: &[Fairness]) -> impl Iterator<Item = Case> {
     let negate = true;
-    split_into_cases(normal_form(property, negate)).into_iter().map(move |disjunct| {
+    split_into_cases(negation_normal_form(property, negate)).into_iter().map(move |disjunct| {
         let (mut rest, mut conditions) = (Vec::new(), Vec::new());
         for conjunct in conjuncts(disjunct) {
             match Condition::of_formula(&conjunct) {
@@ -35,7 +38,7 @@ pub(super) fn violations(property: &Formula, fairness: &[Fairness]) -> impl Iter
             }
         }
         conditions.extend(fairness.iter().map(Condition::of_fairness));
-        Case { formula: all(rest), conditions }
+        Case { formula: conjunction(rest), conditions }
     })
 }
 
@@ -89,14 +92,14 @@ impl Formula {
 }
 
 /// Moves negations down to the leaves.
-fn normal_form(formula: &Formula, negate: bool) -> Formula {
-    let convert = |part| normal_form(part, negate);
+fn negation_normal_form(formula: &Formula, negate: bool) -> Formula {
+    let convert = |part| negation_normal_form(part, negate);
     match (formula, negate) {
         (State(_) | Step(_), false) => formula.clone(),
         (State(_) | Step(_), true) => Not(Box::new(formula.clone())),
-        (Not(inner), _) => normal_form(inner, !negate),
-        (And(parts), false) | (Or(parts), true) => all(parts.iter().map(convert)),
-        (Or(parts), false) | (And(parts), true) => any(parts.iter().map(convert)),
+        (Not(inner), _) => negation_normal_form(inner, !negate),
+        (And(parts), false) | (Or(parts), true) => conjunction(parts.iter().map(convert)),
+        (Or(parts), false) | (And(parts), true) => disjunction(parts.iter().map(convert)),
         (Always(inner), false) | (Eventually(inner), true) => always(convert(inner)),
         (Eventually(inner), false) | (Always(inner), true) => eventually(convert(inner)),
     }
@@ -113,7 +116,7 @@ fn split_into_cases(formula: Formula) -> Vec<Formula> {
             let splits = parts.iter().cloned().map(split_into_cases).enumerate();
             let (index, widest) = splits.max_by_key(|(_, split)| split.len()).expect("TRUE is an atom");
             parts.remove(index);
-            widest.into_iter().map(|choice| all(parts.iter().cloned().chain([choice]))).collect()
+            widest.into_iter().map(|choice| conjunction(parts.iter().cloned().chain([choice]))).collect()
         }
         _ => vec![formula],
     }
@@ -123,31 +126,31 @@ fn always(formula: Formula) -> Formula {
     match formula {
         Always(_) => formula,
         _ if formula.is_prefix_independent() => formula,
-        And(parts) if !formula.is_atom() => all(parts.into_iter().map(always)),
+        And(parts) if !formula.is_atom() => conjunction(parts.into_iter().map(always)),
         _ => Always(Box::new(formula)),
     }
 }
 
 /// Builds `<>formula`. The rule `<>(p /\ []<>q) = <>p /\ []<>q` brings conditions to the top.
 fn eventually(formula: Formula) -> Formula {
-    let (mut outside, inside): (Vec<_>, Vec<_>) =
+    let (mut hoisted, inside): (Vec<_>, Vec<_>) =
         conjuncts(formula).into_iter().partition(Formula::is_prefix_independent);
     if inside.iter().all(|part| matches!(part, Always(_))) {
-        outside.extend(inside.into_iter().map(|part| Eventually(Box::new(part))));
+        hoisted.extend(inside.into_iter().map(|part| Eventually(Box::new(part))));
     } else if inside.iter().all(|part| matches!(part, Eventually(_))) {
-        outside.extend(inside);
+        hoisted.extend(inside);
     } else {
-        outside.push(Eventually(Box::new(all(inside))));
+        hoisted.push(Eventually(Box::new(conjunction(inside))));
     }
-    all(outside)
+    conjunction(hoisted)
 }
 
-fn all(parts: impl IntoIterator<Item = Formula>) -> Formula {
+fn conjunction(parts: impl IntoIterator<Item = Formula>) -> Formula {
     join(parts.into_iter().flat_map(conjuncts).collect(), And)
 }
 
 /// Builds a disjunction whose atoms are merged, so that they make one branch in the tableau.
-fn any(parts: impl Iterator<Item = Formula>) -> Formula {
+fn disjunction(parts: impl Iterator<Item = Formula>) -> Formula {
     let (atoms, mut parts): (Vec<_>, Vec<_>) = parts.flat_map(disjuncts).partition(Formula::is_atom);
     if !atoms.is_empty() {
         parts.push(join(atoms, Or));

@@ -67,9 +67,9 @@ fn map_subactions(formula: &Expr, replace: &mut dyn FnMut(&Expr) -> Expr) -> Exp
         }
         Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), mapped(body)),
         Expr::Forall(name, set, body) => Expr::Forall(name.clone(), set.clone(), mapped(body)),
-        Expr::Scope(numbers, body) => Expr::Scope(numbers.clone(), mapped(body)),
+        Expr::Scope(cached_subexpressions, body) => Expr::Scope(cached_subexpressions.clone(), mapped(body)),
         Expr::Action(label, body) => Expr::Action(label.clone(), mapped(body)),
-        Expr::Quoted(quote, body) => Expr::Quoted(quote.clone(), mapped(body)),
+        Expr::Quoted(source_text, body) => Expr::Quoted(source_text.clone(), mapped(body)),
         _ => formula.clone(),
     }
 }
@@ -95,7 +95,7 @@ impl Narrowing<'_> {
             Expr::Action(label, _)
                 if self.model.actions[label.action].qualified_name().as_deref() == self.action =>
             {
-                Some(self.with_arguments(label, formula.clone()))
+                Some(self.with_argument_checks(label, formula.clone()))
             }
             Expr::Or(one, other) => {
                 disjunction([self.restricted_to_action(one), self.restricted_to_action(other)])
@@ -120,16 +120,17 @@ impl Narrowing<'_> {
         }
     }
 
-    /// An argument such as `Head(queue)` or `x'` may have a value only after the action's conjuncts, so it is compared there again.
-    fn with_arguments(&self, label: &Label, action: Expr) -> Expr {
+    /// Adds the condition that the action's arguments equal the logged ones. An argument such as `Head(queue)` or `x'` may have a value
+    /// only after the action's conjuncts, so it is compared there again.
+    fn with_argument_checks(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
         let test_before =
             self.queries.register(Query::HasArguments { is_after_action: false }, arguments.clone());
         let test_after =
             || self.queries.register(Query::HasArguments { is_after_action: true }, arguments.clone());
         let guarded = and(test_before, action);
-        let have_values = arguments.iter().all(|it| matches!(it, Expr::Var(_) | Expr::Lit(_)));
-        if have_values { guarded } else { and(guarded, test_after()) }
+        let are_known_before_action = arguments.iter().all(|it| matches!(it, Expr::Var(_) | Expr::Lit(_)));
+        if are_known_before_action { guarded } else { and(guarded, test_after()) }
     }
 
     /// Restricts each nondeterministic choice to the logged value, for the entries that have one.
@@ -158,21 +159,22 @@ impl Narrowing<'_> {
                 let set = [fields_in_state, fields_in_arguments].into_iter().flatten().fold(
                     set.clone(),
                     |otherwise, log_fields| {
-                        let (is_logged, decoded) = self.decoding_queries(log_fields, set);
+                        let (is_logged, logged_values) = self.decoding_queries(log_fields, set);
                         // `bound.test` is the quantifier's `x \in S`, which a logged value must satisfy too.
                         let members =
-                            Expr::SetFilter(name.clone(), decoded.into(), bound.test.clone().into());
+                            Expr::SetFilter(name.clone(), logged_values.into(), bound.test.clone().into());
                         Expr::If(is_logged.into(), members.into(), otherwise).into()
                     },
                 );
                 Expr::Exists(name.clone(), set, self.with_logged_choices(body, compiler).into())
             }
             Expr::AssignFromSet(operands) if let Some(log_field) = variable(&operands[0]) => {
-                let [left, set, test] = (**operands).clone();
-                let (is_logged, decoded) = self.decoding_queries(vec![log_field], &set);
+                let [left, set, is_in_set] = (**operands).clone();
+                let (is_logged, logged_values) = self.decoding_queries(vec![log_field], &set);
+                // This builds `x' \in logged_values /\ x' \in S`, whose first conjunct assigns, and whose second only tests.
                 let logged = and(
-                    Expr::AssignFromSet([left, decoded, test.clone()].into()),
-                    Expr::ValueOnly(test.into()),
+                    Expr::AssignFromSet([left, logged_values, is_in_set.clone()].into()),
+                    Expr::ValueOnly(is_in_set.into()),
                 );
                 Expr::If(is_logged.into(), logged.into(), formula.clone().into())
             }

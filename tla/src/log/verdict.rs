@@ -32,18 +32,18 @@ pub(super) fn validate_lines(
         model,
         stepper: Stepper::new(model, options.max_states)?,
         unlogged: unlogged.map_err(bad)?,
-        possible: Vec::new(),
+        possible_states: Vec::new(),
         steps: 0,
         has_specific_step: false,
         has_values: false,
-        last_full_state: 0,
-        skipped: None,
+        last_fully_logged_line: 0,
+        skipped_lines: None,
         misplaced: None,
     };
     while let Some((number, object)) = log.next()? {
         match vocabulary.line(number, object).map_err(|why| LogError::BadLine { line: number, why })? {
             None => {
-                let (_, count) = validation.skipped.get_or_insert((number, 0));
+                let (_, count) = validation.skipped_lines.get_or_insert((number, 0));
                 *count += 1;
             }
             Some(line) => {
@@ -63,44 +63,48 @@ struct Validation<'a> {
     /// The actions that the program may take without logging them.
     unlogged: Vec<String>,
     /// The states that fit the lines so far. There are none before the first line, and after one that the spec does not allow.
-    possible: Vec<PossibleState>,
+    possible_states: Vec<PossibleState>,
     steps: u64,
     /// Whether some step has logged a variable, or an action other than the whole `Next`. A log without such a step proves nothing.
     has_specific_step: bool,
     /// Whether some line has had arguments or variables.
     has_values: bool,
-    /// The last line that had all variables. No possible state is missing after it, whatever failed or was chosen before.
-    last_full_state: u64,
+    /// The last line that logged all variables. Such a line fixes the state, so earlier evaluation errors and `CHOOSE`s no longer matter.
+    last_fully_logged_line: u64,
     /// The first line without an action, and the number of such lines.
-    skipped: Option<(u64, u64)>,
-    /// The first line with a variable outside `state`, and that variable.
+    skipped_lines: Option<(u64, u64)>,
+    /// The first line whose JSON has a spec variable outside the object `state`, and the index of that variable.
     misplaced: Option<(u64, usize)>,
 }
 
 impl Validation<'_> {
+    /// Advances the possible states by one line. Returns a rejection if none is left, or if each has violated a property.
     fn check_line(&mut self, line: Rc<LogLine>) -> Result<Option<RejectedLine>, LogError> {
         let number = line.number;
         self.misplaced = self.misplaced.or(line.misplaced.map(|var| (number, var)));
         // A line whose `action` is `None` stands for `Init`. A log that begins without one gets an empty one.
-        if line.action.is_none() && !self.possible.is_empty() {
+        if line.action.is_none() && !self.possible_states.is_empty() {
             let why = "Init may only be the first action; give each run a log of its own".into();
             return Err(LogError::BadLine { line: number, why });
         }
         if line.action.is_some()
-            && self.possible.is_empty()
+            && self.possible_states.is_empty()
             && let Some(misfit) = self.check_line(LogLine { number, ..LogLine::default() }.into())?
         {
             return Ok(Some(misfit));
         }
-        let before =
-            self.stepper.close_under_unlogged(&self.unlogged, number, mem::take(&mut self.possible))?;
-        self.possible = self.stepper.states_after(&line, &before)?;
-        if self.possible.iter().all(|it| !it.violations.is_empty()) {
-            return self.misfit(&line, &before).map(Some);
+        let states_before = self.stepper.close_under_unlogged(
+            &self.unlogged,
+            number,
+            mem::take(&mut self.possible_states),
+        )?;
+        self.possible_states = self.stepper.states_after(&line, &states_before)?;
+        if self.possible_states.iter().all(|it| !it.violations.is_empty()) {
+            return self.explain_rejection(&line, &states_before).map(Some);
         }
         self.has_values |= !line.state.is_empty() || line.arguments.as_ref().is_some_and(|it| !it.is_empty());
         if line.state.len() == self.model.spec.vars.len() {
-            self.last_full_state = number;
+            self.last_fully_logged_line = number;
         }
         if line.action.is_some() {
             self.steps += 1;
@@ -116,18 +120,27 @@ impl Validation<'_> {
     }
 
     /// Explains why no state is possible after a line, or why each one has violated a property.
-    fn misfit(&mut self, line: &LogLine, before: &[PossibleState]) -> Result<RejectedLine, LogError> {
+    fn explain_rejection(
+        &mut self,
+        line: &LogLine,
+        states_before: &[PossibleState],
+    ) -> Result<RejectedLine, LogError> {
         let model_with_source_text =
             translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
         Ok(match self.stepper.evaluation_error.clone() {
-            _ if !self.possible.is_empty() => {
-                blame::explain_violation(&mut self.stepper, &model_with_source_text, line, &self.possible)
+            _ if !self.possible_states.is_empty() => blame::explain_violation(
+                &mut self.stepper,
+                &model_with_source_text,
+                line,
+                &self.possible_states,
+            ),
+            Some((error_line, why)) if error_line == line.number => {
+                return Err(LogError::Evaluation { line: error_line, why });
             }
-            Some((at, why)) if at == line.number => return Err(LogError::Evaluation { line: at, why }),
             _ if line.action.is_none() && line.state.is_empty() => {
                 return Err(self.model.at.invalid("no state satisfies the initial predicate").into());
             }
-            _ => blame::explain_line(&mut self.stepper, &model_with_source_text, line, before),
+            _ => blame::explain_line(&mut self.stepper, &model_with_source_text, line, states_before),
         })
     }
 
@@ -154,7 +167,7 @@ impl Validation<'_> {
         }
         let mut notes = self.model.notes.clone();
         let mut warnings = self.model.warnings.clone();
-        warnings.extend(self.skipped.map(|(first, count)| match count {
+        warnings.extend(self.skipped_lines.map(|(first, count)| match count {
             1 => format!("line {first} has no `action`, and was skipped"),
             _ => format!("{count} lines have no `action`, and were skipped; the first is line {first}"),
         }));
@@ -184,9 +197,9 @@ impl Validation<'_> {
     /// Returns a reason why the spec may allow more than the stepper has found.
     fn why_inconclusive(&self) -> Option<String> {
         let evaluation_error =
-            self.stepper.evaluation_error.as_ref().filter(|(line, _)| *line > self.last_full_state);
+            self.stepper.evaluation_error.as_ref().filter(|(line, _)| *line > self.last_fully_logged_line);
         evaluation_error.map(evaluation_error_text).or_else(|| {
-            let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_full_state)?;
+            let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_fully_logged_line)?;
             Some(format!(
                 r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",
                 at.file, at.line
@@ -201,8 +214,8 @@ impl Validation<'_> {
             let (_, violation) = state.violations.iter().find(|(index, _)| names[**index] == property)?;
             Some(violation.line)
         };
-        let lines: Vec<_> = self.possible.iter().filter_map(line_of_violation).collect();
-        if *log_status == Status::Violated && !lines.is_empty() && lines.len() == self.possible.len() {
+        let lines: Vec<_> = self.possible_states.iter().filter_map(line_of_violation).collect();
+        if *log_status == Status::Violated && !lines.is_empty() && lines.len() == self.possible_states.len() {
             return Status::Violated;
         }
         Status::NotChecked(if let Some(misfit) = misfit {

@@ -1,5 +1,6 @@
 //! Instruments a spec to measure its coverage: each part, which is an action, a disjunct or a branch of an `IF`, gets a probe. A probe is
-//! true, and prints its number the first time that TLC evaluates it.
+//! true, and prints its number the first time that TLC evaluates it. For example, `a \/ b` becomes
+//! `((a) /\ ReachProbe(0)) \/ ((b) /\ ReachProbe(1))`.
 //!
 //! Added text would move the bullets of lists out of their columns. So a definition with probes is written on one line, with parentheses
 //! where the columns were.
@@ -12,11 +13,11 @@ use crate::translate::Lexeme;
 pub(super) const MODULE: &str = "ReachProbes";
 
 /// An expression ends before any of these, unless it has opened what they close.
-const ENDS: &[&str] =
+const TERMINATORS: &[&str] =
     &[")", "]", "}", ">>", ",", ":", "|->", "->", "[]", "==", "THEN", "ELSE", "IN", "EXCEPT"];
 
 /// These bind less tightly than a disjunction.
-const LOOSER: &[&str] = &["=>", "<=>", "\\equiv"];
+const LOOSER_THAN_OR: &[&str] = &["=>", "<=>", "\\equiv"];
 
 pub(super) struct Probe {
     pub(super) module: String,
@@ -38,19 +39,20 @@ impl Probes {
         let mut copied = module.extends_offset;
         for definition in &module.definitions {
             let Some(&is_action) = chosen.get(&*definition.name) else { continue };
-            let title = format!("{name}!{}", definition.name);
+            let qualified_name = format!("{name}!{}", definition.name);
             let first_probe = self.0.len();
-            let mut writer = Writer {
+            let mut instrumenter = Instrumenter {
                 probes: self,
                 module: name,
-                title: &title,
+                qualified_name: &qualified_name,
                 tokens: &definition.body,
                 next_token: 0,
                 bullet_column: 0,
             };
-            let mut body = writer.all_before("");
+            // No token is empty, so this reads the whole body.
+            let mut body = instrumenter.expressions_until("");
             if is_action {
-                body = format!("({body}) /\\ ReachProbe({})", self.add(name, title, first_probe));
+                body = format!("({body}) /\\ ReachProbe({})", self.add(name, qualified_name, first_probe));
             }
             text += &module.text[copied..definition.place.start];
             text += &body;
@@ -98,12 +100,12 @@ pub(super) fn taken_in(printed: &str) -> impl Iterator<Item = usize> {
     printed.lines().filter_map(|line| line.strip_prefix("<<\"taken\", ")?.strip_suffix(">>")?.parse().ok())
 }
 
-/// Reads the body of one definition, and writes it with probes.
-struct Writer<'a> {
+/// A recursive-descent parser for the body of one definition. Each rule returns the text that it has read, with probes inserted.
+struct Instrumenter<'a> {
     probes: &'a mut Probes,
     module: &'a str,
-    /// `Raft!Restart`
-    title: &'a str,
+    /// The module and name of the definition, such as `Raft!Restart`.
+    qualified_name: &'a str,
     tokens: &'a [Lexeme],
     next_token: usize,
     /// The column of the innermost list. Its item ends before a token that is not to the right of this.
@@ -117,7 +119,7 @@ struct Piece {
     first_probe: usize,
 }
 
-impl<'a> Writer<'a> {
+impl<'a> Instrumenter<'a> {
     fn peek(&self) -> Option<&'a str> {
         self.tokens
             .get(self.next_token)
@@ -125,7 +127,7 @@ impl<'a> Writer<'a> {
             .map(|token| &*token.text)
     }
 
-    fn take(&mut self) -> String {
+    fn take_token(&mut self) -> String {
         self.next_token += 1;
         self.source(self.next_token - 1)
     }
@@ -143,7 +145,7 @@ impl<'a> Writer<'a> {
     }
 
     fn probe(&mut self, what: &str, first_probe: usize) -> usize {
-        self.probes.add(self.module, format!("{}: {}", self.title, what.trim()), first_probe)
+        self.probes.add(self.module, format!("{}: {}", self.qualified_name, what.trim()), first_probe)
     }
 
     /// Gives the disjunct that has just been read its probe.
@@ -156,10 +158,10 @@ impl<'a> Writer<'a> {
     }
 
     /// Reads expressions and their separators, up to the token `end`.
-    fn all_before(&mut self, end: &str) -> String {
+    fn expressions_until(&mut self, end: &str) -> String {
         let mut text = self.expression();
         while self.peek().is_some_and(|next| next != end) {
-            text += &self.take();
+            text += &self.take_token();
             text += &self.expression();
         }
         text
@@ -167,8 +169,8 @@ impl<'a> Writer<'a> {
 
     fn expression(&mut self) -> String {
         let mut text = self.disjunction();
-        while self.peek().is_some_and(|next| LOOSER.contains(&next)) {
-            text += &self.take();
+        while self.peek().is_some_and(|next| LOOSER_THAN_OR.contains(&next)) {
+            text += &self.take_token();
             text += &self.disjunction();
         }
         text
@@ -176,14 +178,14 @@ impl<'a> Writer<'a> {
 
     fn disjunction(&mut self) -> String {
         // The left side of an update in an `EXCEPT` is no part of the value's first disjunct.
-        let mut text = if self.peek() == Some("!") { self.path() } else { String::new() };
+        let mut text = if self.peek() == Some("!") { self.except_target() } else { String::new() };
         let first_operand = self.piece(Self::operand);
         if self.peek() != Some("\\/") {
             return text + &first_operand.text;
         }
         text += &self.disjunct(&first_operand);
         while self.peek() == Some("\\/") {
-            text += &self.take();
+            text += &self.take_token();
             let next = self.piece(Self::operand);
             text += &self.disjunct(&next);
         }
@@ -191,12 +193,12 @@ impl<'a> Writer<'a> {
     }
 
     /// Reads the left side of an update, such as `![s].match[t] =`.
-    fn path(&mut self) -> String {
+    fn except_target(&mut self) -> String {
         let mut text = String::new();
         while self.peek().is_some_and(|next| next != "=") {
-            text += &self.unit();
+            text += &self.token_or_construct();
         }
-        text + &self.take()
+        text + &self.take_token()
     }
 
     /// Reads up to the next `\/` between two operands, or to the end of the expression.
@@ -206,11 +208,11 @@ impl<'a> Writer<'a> {
         while let Some(next) = self.peek() {
             // After a value, such a sign is an infix operator. Anywhere else it begins a bulleted list.
             let is_bullet = ["/\\", "\\/"].contains(&next) && !is_after_value;
-            let is_end = next == "\\/" || ENDS.contains(&next) || LOOSER.contains(&next);
+            let is_end = next == "\\/" || TERMINATORS.contains(&next) || LOOSER_THAN_OR.contains(&next);
             if !is_bullet && is_end || is_after_value && self.is_at_definition() {
                 break;
             }
-            text += &if is_bullet { self.bulleted_list() } else { self.unit() };
+            text += &if is_bullet { self.bulleted_list() } else { self.token_or_construct() };
             let last = &*self.tokens[self.next_token.min(self.tokens.len()) - 1].text;
             is_after_value = last == ">>"
                 || !last.starts_with('\\') && last.ends_with(|it| is_name_char(it) || ")]}'\"@".contains(it));
@@ -231,7 +233,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Reads a token, and the whole construct that it opens.
-    fn unit(&mut self) -> String {
+    fn token_or_construct(&mut self) -> String {
         let (end, has_body) = match self.peek() {
             Some("IF") => return self.if_then_else(),
             Some("CASE") => return self.case_arms(),
@@ -241,37 +243,37 @@ impl<'a> Writer<'a> {
             Some("<<") => (">>", false),
             Some("\\E" | "\\A" | "CHOOSE" | "LAMBDA") => (":", true),
             Some("LET") => ("IN", true),
-            _ => return self.take(),
+            _ => return self.take_token(),
         };
-        let text = self.take() + &self.all_before(end) + &self.take();
+        let text = self.take_token() + &self.expressions_until(end) + &self.take_token();
         if has_body { text + &self.expression() } else { text }
     }
 
     fn bulleted_list(&mut self) -> String {
         let outer = self.bullet_column;
-        let Lexeme { text: sign, column, .. } = &self.tokens[self.next_token];
+        let Lexeme { text: bullet, column, .. } = &self.tokens[self.next_token];
         let mut items = Vec::new();
         while self
             .tokens
             .get(self.next_token)
-            .is_some_and(|next| next.text == *sign && next.column == *column)
+            .is_some_and(|next| next.text == *bullet && next.column == *column)
         {
             self.next_token += 1;
             self.bullet_column = *column;
             let item = self.piece(Self::expression);
-            items.push(if sign == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });
+            items.push(if bullet == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });
         }
         self.bullet_column = outer;
-        format!(" ({})", items.join(&format!(" {sign}")))
+        format!(" ({})", items.join(&format!(" {bullet}")))
     }
 
     fn if_then_else(&mut self) -> String {
-        let mut text = self.take();
+        let mut text = self.take_token();
         let condition = self.piece(Self::expression);
         let source = self.source(condition.start);
         let [(then, if_true), (otherwise, if_false)] = ["THEN", "ELSE"].map(|keyword| {
             let first_probe = self.probes.count();
-            let branch = self.take() + &self.expression();
+            let branch = self.take_token() + &self.expression();
             (branch, self.probe(&format!("the {keyword} of IF {}", source.trim()), first_probe))
         });
         // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so the condition keeps its value.
@@ -280,9 +282,9 @@ impl<'a> Writer<'a> {
     }
 
     fn case_arms(&mut self) -> String {
-        let mut text = self.take() + &self.expression();
+        let mut text = self.take_token() + &self.expression();
         while self.peek().is_some_and(|next| next == "->" || next == "[]") {
-            text += &self.take();
+            text += &self.take_token();
             text += &self.expression();
         }
         text
@@ -318,7 +320,8 @@ Up == /\ x < 2 => a \/ \E y, z \in S : b \/ c   \* \/ d
     }
 
     #[test]
-    fn parts_within_one_that_is_missed_are_not_told() {
+    fn only_the_outermost_missed_part_is_reported() {
+        // Probe 11 is the THEN branch, and 9 and 10 are its disjuncts `j` and `l`.
         let printed: String =
             (0..15).filter(|n| ![9, 10, 11].contains(n)).map(|n| format!("<<\"taken\", {n}>>\n")).collect();
         let (probes, _) = probed();

@@ -41,7 +41,7 @@ struct Node {
     /// The edges still to plan, the next one last. `None` before the first look at them.
     untried: Option<Vec<EdgeIndex>>,
     /// The edges that were planned from here, each with the node that the code went to.
-    exits: BTreeSet<(EdgeIndex, NodeIndex)>,
+    observed_steps: BTreeSet<(EdgeIndex, NodeIndex)>,
     /// The node before this one on its route, and the edge to plan there.
     parent: Option<(NodeIndex, EdgeIndex)>,
     /// Whether the breadth-first search is done with this node.
@@ -64,6 +64,7 @@ struct Cover {
 }
 
 impl Walk<'_, '_> {
+    /// Runs the whole test, and returns which transitions the code took. A mismatch or an error halts it early.
     pub(super) fn cover(&mut self) -> Result<Coverage, Halt> {
         let test = self.test;
         let progress_timer = test.options.progress.map(|(after, _)| (Instant::now(), after));
@@ -109,10 +110,11 @@ impl Walk<'_, '_> {
     }
 
     /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
-    fn walk_randomly(&mut self, initial_edges: &[usize]) -> Result<(), Halt> {
+    fn walk_randomly(&mut self, initial_edges: &[EdgeIndex]) -> Result<(), Halt> {
         self.take(initial_edges[self.random(0) % initial_edges.len()])?;
         while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
-            let rank = |walk: &Self, edge: usize| {
+            // The lowest rank wins: edges that were never taken come first, and ties are broken at random.
+            let rank = |walk: &Self, edge: EdgeIndex| {
                 let action = walk.graph.action(edge).bytes().fold(0, |hash, it| mix(hash, it.into()));
                 (walk.graph.edges[edge].is_taken, walk.random(action), walk.random(edge as u64))
             };
@@ -132,6 +134,7 @@ impl Walk<'_, '_> {
     }
 
     fn count_coverage(&mut self) -> Result<Coverage, TestError> {
+        // `START` is a pseudo-state whose edges lead to the initial states, so they do not count as transitions.
         let initial_edges = self.graph.edges_of(START)?;
         let mut coverage = self.coverage.clone();
         for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_within_constraints) {
@@ -174,8 +177,8 @@ impl Cover {
                 misses = if has_arrived { 0 } else { misses + 1 };
             }
             self.nodes[node].is_finished = true;
-            for (planned_edge, to) in self.nodes[node].exits.clone() {
-                self.note_exit(node, planned_edge, to);
+            for (planned_edge, to) in self.nodes[node].observed_steps.clone() {
+                self.record_step(node, planned_edge, to);
             }
             next += 1;
         }
@@ -183,14 +186,17 @@ impl Cover {
     }
 
     /// Runs one path: the route to the node, and then untried edges. Returns whether the code followed the route.
-    fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<bool, Halt> {
+    fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: NodeIndex) -> Result<bool, Halt> {
         let route: Vec<_> =
             iter::successors(self.nodes[node].parent, |&(parent, _)| self.nodes[parent].parent).collect();
-        self.follow(walk, &route)?;
+        self.follow_route(walk, &route)?;
         let has_arrived = walk.current_node == node;
         for _ in 0..self.depth {
             if self.untried(walk, walk.current_node)?.is_empty() {
-                self.follow(walk, &self.detour(walk.current_node, route.len() / STEPS_PER_DETOUR_NODE))?;
+                self.follow_route(
+                    walk,
+                    &self.detour(walk.current_node, route.len() / STEPS_PER_DETOUR_NODE),
+                )?;
             }
             if walk.coverage.steps >= self.max_steps {
                 break;
@@ -206,7 +212,7 @@ impl Cover {
         Ok(has_arrived)
     }
 
-    fn follow(&mut self, walk: &mut Walk<'_, '_>, route: &Route) -> Result<(), Halt> {
+    fn follow_route(&mut self, walk: &mut Walk<'_, '_>, route: &Route) -> Result<(), Halt> {
         for &(from, planned_edge) in route.iter().rev() {
             if walk.current_node != from || walk.coverage.steps >= self.max_steps {
                 break;
@@ -218,7 +224,7 @@ impl Cover {
 
     /// Returns the route to a near node with an untried edge, or an empty one. Starting afresh at each dead end would make the steps
     /// grow with the square of the model's depth.
-    fn detour(&self, start: usize, max_nodes: usize) -> Route {
+    fn detour(&self, start: NodeIndex, max_nodes: usize) -> Route {
         let mut parents = BTreeMap::from([(start, None)]);
         let mut queue = vec![start];
         for next in 0..max_nodes {
@@ -226,7 +232,7 @@ impl Cover {
             if self.nodes[from].untried.as_ref().is_none_or(|it| !it.is_empty()) {
                 return iter::successors(parents[&from], |(node, _)| parents[node]).collect();
             }
-            for &(planned_edge, to) in self.nodes[from].exits.iter().take(max_nodes) {
+            for &(planned_edge, to) in self.nodes[from].observed_steps.iter().take(max_nodes) {
                 parents.entry(to).or_insert_with(|| {
                     queue.push(to);
                     Some((from, planned_edge))
@@ -236,18 +242,18 @@ impl Cover {
         Route::new()
     }
 
-    fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: usize) -> Result<MatchingEdges, Halt> {
+    fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: EdgeIndex) -> Result<MatchingEdges, Halt> {
         let from = walk.current_node;
         let matching = walk.take(planned_edge)?;
         self.nodes.resize_with(self.nodes.len().max(walk.current_node + 1), Node::default);
-        self.note_exit(from, planned_edge, walk.current_node);
+        self.record_step(from, planned_edge, walk.current_node);
         self.report_progress(walk);
         Ok(matching)
     }
 
-    /// Only the exits of finished nodes extend the routes, which keeps those shortest.
-    fn note_exit(&mut self, from: usize, planned_edge: usize, to: usize) {
-        self.nodes[from].exits.insert((planned_edge, to));
+    /// Records that the code went from one node to another. Only steps from finished nodes extend the routes, which keeps those shortest.
+    fn record_step(&mut self, from: NodeIndex, planned_edge: EdgeIndex, to: NodeIndex) {
+        self.nodes[from].observed_steps.insert((planned_edge, to));
         if self.nodes[from].is_finished && self.nodes[to].parent.is_none() {
             self.nodes[to].parent = Some((from, planned_edge));
             self.queue.push(to);
@@ -255,8 +261,8 @@ impl Cover {
     }
 
     /// Counts a miss. After `MAX_MISSES`, the other results of this action are no longer planned at this node.
-    fn note_miss(&mut self, walk: &Walk<'_, '_>, node: usize, planned_edge: usize) {
-        let label = |edge: usize| walk.graph.edges[edge].label;
+    fn note_miss(&mut self, walk: &Walk<'_, '_>, node: NodeIndex, planned_edge: EdgeIndex) {
+        let label = |edge: EdgeIndex| walk.graph.edges[edge].label;
         let misses = self.misses.entry((node, label(planned_edge))).or_default();
         *misses += 1;
         if *misses == MAX_MISSES
@@ -266,9 +272,14 @@ impl Cover {
         }
     }
 
-    fn untried(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<&mut Vec<usize>, TestError> {
+    fn untried(
+        &mut self,
+        walk: &mut Walk<'_, '_>,
+        node: NodeIndex,
+    ) -> Result<&mut Vec<EdgeIndex>, TestError> {
         if self.nodes[node].untried.is_none() {
             let mut planned_edges = walk.candidate_edges(node)?;
+            // The node and its edges count towards the test's memory limit.
             walk.graph.take_memory(2 * size_of::<Node>() + size_of_val(&*planned_edges))?;
             // Steps that change nothing come first, so that the rest of the path shows any hidden damage from them.
             planned_edges.sort_by_cached_key(|it| (walk.graph.is_loop(*it), walk.random(*it as u64)));

@@ -1,5 +1,7 @@
-//! A `SpecError` says why the built-in engine has no verdict on a module: it has a mistake, or a construct that the engine refuses because
-//! it does not support it. A `Refusal` is the public form of the latter.
+//! The errors of translating a TLA+ module for the built-in model checker.
+//!
+//! A module is either invalid, so that TLC would reject it too, or it uses a construct that only TLC supports. `SpecError` covers both
+//! cases within this crate, and users see the second one as a `Refusal`.
 use std::{fmt, sync::Arc};
 
 use crate::TlaError;
@@ -17,14 +19,14 @@ pub struct Refusal {
     pub file: String,
     /// The first line is 1.
     pub line: usize,
-    /// The words that complete "does not support".
+    /// The name of the construct, as it appears in the message after "does not support".
     pub construct: String,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct SpecError {
     pub(crate) at: Location,
-    /// A sentence for a mistake, and otherwise the name of a construct.
+    /// The error message if `is_invalid`, and otherwise the name of the unsupported construct.
     pub(crate) what: String,
     pub(crate) is_invalid: bool,
 }
@@ -34,7 +36,7 @@ impl Location {
         SpecError { at: self.clone(), what: construct.into(), is_invalid: false }
     }
 
-    /// Reports what TLC rejects too.
+    /// Creates the error for a mistake at this location, which TLC would reject too.
     pub(crate) fn invalid(&self, sentence: impl Into<String>) -> SpecError {
         SpecError { at: self.clone(), what: sentence.into(), is_invalid: true }
     }
@@ -46,7 +48,7 @@ impl SpecError {
         Refusal { file: self.at.file.to_string(), line: self.at.line, construct }
     }
 
-    /// `no_tlc` says why TLC could not take over, if it was tried.
+    /// Converts this to the crate's public error. `no_tlc` says why the fallback to TLC failed, if it was tried.
     pub(crate) fn error(self, no_tlc: Option<String>) -> TlaError {
         match self.is_invalid {
             true => TlaError::BadModule {

@@ -52,7 +52,8 @@ pub struct Executed {
 struct Committed {
     entry: Entry,
     committer: Committer,
-    /// The committer lost one of its records. If it decides alone, no other node has seen the entry, and another may take its place.
+    /// Whether the committer has lost, in a crash, a disk record that it wrote before this commit. If it is a quorum by itself, no other
+    /// node has seen the entry, and another entry may take its place.
     may_be_undone: bool,
 }
 
@@ -71,8 +72,9 @@ struct State {
     versions: BTreeMap<Key, Vec<(u64, Output)>>,
     /// The index at which each call took effect, and its result.
     results: BTreeMap<(ClientId, u64), (u64, Option<Output>)>,
-    /// Each client's latest call number, which keeps a retry from taking effect again; now and at the last expiry.
+    /// Each client's latest call number, which keeps a retry from taking effect again.
     sessions: BTreeMap<ClientId, u64>,
+    /// The sessions at the last `Entry::Expiry`. Those that are unchanged at the next one expire.
     sessions_at_expiry: BTreeMap<ClientId, u64>,
     /// The highest id of a client whose session has expired.
     expired_up_to: Option<ClientId>,
@@ -156,12 +158,12 @@ impl Executed {
     }
 
     /// Checks the response to a read. The value must be one that its key had between the first try of the read and the server's commit
-    /// index. `asked` has the commands that the client sent in this call.
+    /// index. `sent_commands` has the commands that the client sent in this call.
     pub fn answers_read<'c>(
         &self,
         node: NodeId,
         caller: Caller,
-        asked: impl Iterator<Item = &'c Command>,
+        sent_commands: impl Iterator<Item = &'c Command>,
         reported: &Output,
     ) -> Result<(), String> {
         let commit_index = self.commit_index(node);
@@ -171,7 +173,7 @@ impl Executed {
             .map_or(commit_index, |min_index| commit_index.min(*min_index));
         let mut verdict =
             Err(format!("answers {} with a value, but the call is not a read", format_call(caller)));
-        for read in asked.filter(|command| Store::is_read_only(command)) {
+        for read in sent_commands.filter(|command| Store::is_read_only(command)) {
             let later_versions = self.state.versions_between(read.key(), min_index, commit_index);
             if later_versions.iter().any(|(_, value)| value == reported) {
                 return Ok(());
@@ -181,7 +183,7 @@ impl Executed {
         verdict
     }
 
-    /// Returns the value that a read returns at a server that also applies these updates, which are not committed.
+    /// Returns the result of a dirty read: the key's value at the server's commit index, after the `uncommitted` updates are applied too.
     pub fn read_ahead<'c>(
         &self,
         node: NodeId,
@@ -267,26 +269,27 @@ impl State {
     }
 }
 
-/// Rejects listings. The specs and this module model only single-key reads, and would reject a correct response to a listing.
+/// Returns why a run with this command cannot be validated, if it lists keys. The specs and this module model only single-key reads, and
+/// would reject a correct response to a listing.
 pub fn unknown_command(command: &Command) -> Option<&'static str> {
     matches!(command, Command::List { .. }).then_some("a client lists keys")
 }
 
-/// Checks that a client made the call in a record, with exactly this request.
+/// Fails unless `client_sent_it`: a server must write to its log only a request (`stored`) that the client sent in the call `number`.
 pub fn was_asked<R: serde::Serialize>(
     client: ClientId,
     number: u64,
     stored: &R,
-    is_asked: bool,
+    client_sent_it: bool,
 ) -> Result<(), String> {
-    if is_asked {
+    if client_sent_it {
         Ok(())
     } else {
         Err(format!("writes {} for {client}#{number}, which the client did not request", short_json(stored)))
     }
 }
 
-/// Returns the error for a read that is answered outside the actions that confirm reads.
+/// Returns the error for a server that answers a read in a step in which the spec answers none.
 pub fn unconfirmed(caller: Caller) -> String {
     format!("answers the read {} outside the actions that answer reads", format_call(caller))
 }

@@ -1,4 +1,6 @@
-//! The options and the result of a model check. `explore` re-exports them.
+//! The options, errors and result of `synod check`, which the module `explore` re-exports.
+//!
+//! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and perhaps some fixed opening steps.
 use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits};
 use synod_protocol::verdicts::{Verdict, Verdicts};
 use thiserror::Error;
@@ -12,8 +14,8 @@ pub struct Options {
     pub scope: Option<String>,
     /// The size of the cluster; `None` keeps that of the scope.
     pub nodes: Option<u32>,
-    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the scope's liars, and
-    /// `wipes=1` lets one crash lose its disk.
+    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the scope's Byzantine nodes,
+    /// and `wipes=1` lets one crash lose its disk.
     pub budget: Option<String>,
     /// The search strategy.
     pub engine: Engine,
@@ -38,14 +40,14 @@ pub enum OptionError {
         /// The names of its scopes.
         known: String,
     },
-    /// The scope has no event of this name.
+    /// The scope has no coverage goal of the name that `--show` gives.
     #[error("--show {asked}: the scope {scope} has no such event: its events are {known}")]
     NoSuchEvent {
         /// The requested name.
         asked: String,
         /// The name of the scope.
         scope: &'static str,
-        /// The names of its events.
+        /// The names of its coverage goals.
         known: String,
     },
     /// The fault budget cannot be parsed.
@@ -73,7 +75,7 @@ pub enum OptionError {
         /// The highest node that the opening names.
         named: u32,
     },
-    /// The cluster cannot have the requested liars, or lose the requested disks.
+    /// The cluster cannot have the requested Byzantine nodes, or lose the requested disks.
     #[error("{0}")]
     Liars(String),
     /// The model checker returned an error.
@@ -150,7 +152,7 @@ impl CheckReport {
     }
 }
 
-/// A view of a [`CheckReport`] with a fixed set of fields, which programs may construct.
+/// The older form of [`CheckReport`], without `unchecked`. Users may construct it, so it cannot gain fields.
 #[derive(Clone, Debug)]
 pub struct Exploration {
     /// The name of the scope.

@@ -7,23 +7,24 @@ use synod_simulator::{Config, Draws, Site, Tolerance};
 
 use crate::byzantine::{ByzantineModel, PREFIX};
 
-/// Separates the settings of the liars from the other parts of a budget.
+/// Splits `crashes=1,liars.twins=1` into the fault budget `crashes=1` and the list of the `liars.*` settings.
 pub(super) fn split(budget: &str) -> (String, Vec<&str>) {
     let (settings, others): (Vec<&str>, Vec<&str>) =
         budget.split(',').partition(|part| part.trim().starts_with(PREFIX));
     (others.join(","), settings)
 }
 
-/// Returns the plan that the settings ask for, or the scope's own if there are none. `liars.seed` draws the rule of each mutating node.
+/// Chooses the Byzantine nodes and their behaviour as the settings ask, or returns `default_liars` if there are no settings. `model` says
+/// how the algorithm's nodes can misbehave, and `liars.seed` seeds the choice of each node's mutation rule.
 pub(super) fn plan(
     model: &ByzantineModel,
-    scope_plan: Liars,
+    default_liars: Liars,
     settings: &[&str],
     nodes: u32,
     tolerance: &Tolerance,
 ) -> Result<Liars, String> {
     let mut config = Config { nodes, ..Config::new(0) };
-    config.liars.plan = Liars { mutator: model.mutator, ..scope_plan };
+    config.liars.plan = Liars { mutator: model.mutator, ..default_liars };
     for part in settings {
         match part.trim().split_once('=').ok_or_else(|| format!("{part}: write NAME=VALUE"))? {
             ("liars.seed", seed) => {
@@ -32,9 +33,10 @@ pub(super) fn plan(
             (name, value) => config.set_knob(name, value).map_err(|error| error.to_string())?,
         }
     }
-    let draws = &mut Draws::new(config.seed, Site::Swarm, 0, 0);
-    // `None` asks for a plan without times, because the model checker has no clock.
-    if let Some(plan) = model.draw_plan(&config.liars, nodes, tolerance, None, draws) {
+    let rng = &mut Draws::new(config.seed, Site::Swarm, 0, 0);
+    // The model checker has no clock, so the misbehaviour has no end time.
+    let faults_end = None;
+    if let Some(plan) = model.draw_plan(&config.liars, nodes, tolerance, faults_end, rng) {
         config.liars = synod_simulator::Lying { plan, ..Default::default() };
     }
     config.check().map_err(|error| error.to_string())?;

@@ -1,4 +1,4 @@
-//! `lin-kv`: reads, writes and compare-and-sets are linearizable.
+//! Maelstrom's workload `lin-kv`: generates random reads, writes and compare-and-sets, and checks that their history is linearizable.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -10,6 +10,7 @@ use crate::{
     error_code::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED},
 };
 
+/// A key is replaced by a fresh one after this many calls, which keeps the history of each key short.
 const CALLS_PER_KEY: u64 = 100;
 
 pub(super) struct LinKv(pub(super) Options);
@@ -24,8 +25,9 @@ impl Workload for LinKv {
     }
 
     fn requests(&self, test: &Test) -> Requests {
-        let count = self.0.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
-        let mut keys = Keys::new(count, CALLS_PER_KEY);
+        let LinKv(options) = self;
+        let concurrent_keys = options.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
+        let mut keys = Keys::new(concurrent_keys, CALLS_PER_KEY);
         Box::new(move |random| {
             let (key, _) = keys.draw_and_count(random);
             let from = random.below(5);
@@ -48,13 +50,13 @@ impl Workload for LinKv {
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values that such calls observed, and
-        // its failure is only a warning (a doubt).
+        // its failure is only a warning.
         for with_failed_cas in [false, true] {
-            let mut indices = Vec::new();
+            let mut call_indices = Vec::new();
             let mut operations = Vec::new();
             for (index, call) in calls.iter().enumerate() {
                 if let Some(operation) = operation(call, with_failed_cas) {
-                    indices.push(index);
+                    call_indices.push(index);
                     operations.push(operation);
                 }
             }
@@ -69,9 +71,12 @@ impl Workload for LinKv {
             match check(&history, &search_limits()) {
                 Verdict::Linearizable { .. } => {}
                 Verdict::NotLinearizable(violation) => {
-                    let shown: Vec<usize> = violation.counterexample.iter().map(|it| indices[*it]).collect();
+                    let offending_calls: Vec<usize> =
+                        violation.counterexample.iter().map(|it| call_indices[*it]).collect();
                     let report = if with_failed_cas { Findings::warn } else { Findings::violate };
-                    return report(findings, "not linearizable", &shown, &|| violation.reason.clone());
+                    return report(findings, "not linearizable", &offending_calls, &|| {
+                        violation.reason.clone()
+                    });
                 }
                 _ if with_failed_cas => findings.notes.push("the failed `cas` calls were not checked".into()),
                 _ => return findings.unknown.push("the search for a linearization passed its limits".into()),
@@ -80,7 +85,7 @@ impl Workload for LinKv {
     }
 }
 
-/// Returns the operation, unless the call says nothing about its key.
+/// Converts a call to an operation for the checker, or returns `None` if its outcome does not constrain the key's value.
 fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
     let request = &call.request;
     let cas = || Op::Cas { from: checker_value(&request["from"]), to: checker_value(&request["to"]) };

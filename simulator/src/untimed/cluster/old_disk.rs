@@ -1,7 +1,8 @@
 //! The fault `old-disk`: a machine whose disk was replaced boots again from the old disk, and runs beside its replacement.
 //!
 //! For example, if n2 of three nodes was replaced, the old disk runs as process 4. Processes 2 and 4 send as n2, and each message to n2
-//! is in flight to both. A correct algorithm ignores the old one, so from then on the cluster asks [`Node::fences`] before each delivery.
+//! is in flight to both. A correct algorithm must ignore the old process. So before each later delivery, the cluster asks the receiver
+//! whether it rejects messages from the sender's disk ([`Node::fences`]). A node's disks are numbered from 0.
 use synod_protocol::{
     DiskId, Input, Node, NodeId, Observer, Place, StepKind, compat,
     fault::{FaultEvent, FaultKind, InjectedFault},
@@ -22,10 +23,9 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Links like TCP rule the fault out, because they promise one ordered stream for each peer.
     pub(super) fn is_free_for_old_disk(&self, process: NodeId) -> bool {
         let has_byzantine_nodes = self.liars != 0;
-        node_index(process) == self.nodes.len()
-            && self.replaced.is_some()
-            && !has_byzantine_nodes
-            && !self.has_connections()
+        let is_next_process = node_index(process) == self.nodes.len();
+        let has_replaced_disk = self.replaced.is_some();
+        is_next_process && has_replaced_disk && !has_byzantine_nodes && !self.has_connections()
     }
 
     /// Adds a process for the disk that was replaced last. The process is down until it is booted.
@@ -42,13 +42,14 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.emit_with(Place::Network, what, Some(&event));
     }
 
-    /// Notes the sender's disk on the message that was added last, because the message may outlast that disk.
+    /// Tags the message that was just sent with its sender's disk, because that disk may be replaced before the message arrives.
     pub(super) fn set_sender_disk(&mut self, link: Link, disk_number: u64) {
         let in_flight = &mut self.flights.index;
+        // Tickets number the packets in the order of sending.
         if disk_number > 0
-            && let Some(flight) = in_flight.get_mut(link, in_flight.next_ticket - 1)
+            && let Some(packet) = in_flight.get_mut(link, in_flight.next_ticket - 1)
         {
-            flight.disk = disk_number;
+            packet.disk = disk_number;
         }
     }
 
