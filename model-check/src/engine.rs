@@ -158,7 +158,7 @@ pub(crate) struct SearchResult {
 
 /// The first path to a coverage goal.
 pub(crate) struct GoalPath {
-    /// The goal, as a bit.
+    /// The goal's bit in the mask of reached goals.
     pub(crate) bit: u64,
     pub(crate) depth: u64,
     /// The action indices, as in [`SearchResult`].
@@ -207,7 +207,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         limits: &Limits,
         progress: &Progress<'_>,
     ) -> Result<Checked<N>, CheckError> {
-        self.check_with_goal_path("", engine, threads, limits, progress).map(|(checked, _)| checked)
+        let no_goal = "";
+        self.check_with_goal_path(no_goal, engine, threads, limits, progress).map(|(checked, _)| checked)
     }
 
     /// Names the functions in which a search spends its time, so that the calling crate compiles them and others share its copies.
@@ -237,7 +238,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.run_check(goal, engine, threads, limits, progress, None)
     }
 
-    /// Also passes `judge` the path to every state, or every random walk. Use it for invariants whose state a [`Watch`] cannot hold.
+    /// Runs a check, and also passes `path_checker` the path to every state, or every random walk. Use it for invariants whose state a
+    /// [`Watch`] cannot hold.
     ///
     /// # Errors
     /// The node cannot be checked.
@@ -248,9 +250,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        judge: &mut PathChecker<'_, N>,
+        path_checker: &mut PathChecker<'_, N>,
     ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.run_check(goal, engine, threads, limits, progress, Some(judge))
+        self.run_check(goal, engine, threads, limits, progress, Some(path_checker))
     }
 
     /// Runs the search, and replays its paths to build the result. `goal` names the coverage goal whose path is returned too.
@@ -261,7 +263,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        mut judge: Option<&mut PathChecker<'_, N>>,
+        mut path_checker: Option<&mut PathChecker<'_, N>>,
     ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
         if N::reconnected(&self.scope.config).is_some() {
             return Err(CheckError::NeedsConnections);
@@ -278,16 +280,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // second one branches.
         cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
         let mut attempt = || {
-            Ok::<_, CheckError>(match (engine, judge.as_deref_mut()) {
-                (Engine::Bfs | Engine::Simulation { .. }, Some(judge)) => {
-                    paths::search(&cluster, engine, threads, limits, &should_continue, judge)
+            Ok::<_, CheckError>(match (engine, path_checker.as_deref_mut()) {
+                (Engine::Bfs | Engine::Simulation { .. }, Some(path_checker)) => {
+                    paths::search(&cluster, engine, threads, limits, &should_continue, path_checker)
                 }
-                (_, judge) => {
+                (_, path_checker) => {
                     let found = search(&cluster, engine, threads, limits, &should_continue)?;
                     // stateright keeps no paths, so a second search finds them.
-                    let judge = judge.filter(|_| found.path.is_none());
-                    let path_violation = judge.map(|judge| {
-                        paths::search(&cluster, Engine::Bfs, threads, limits, &should_continue, judge)
+                    let path_checker = path_checker.filter(|_| found.path.is_none());
+                    let path_violation = path_checker.map(|path_checker| {
+                        paths::search(&cluster, Engine::Bfs, threads, limits, &should_continue, path_checker)
                     });
                     (found, path_violation.and_then(|(_, path_violation)| path_violation))
                 }
@@ -300,12 +302,17 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             (found, path_violation) = attempt()?;
         }
         let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
-        let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
-        let goal_path = found.goal_paths.iter().find(|path| Some(path.bit) == bit);
-        let goal_path = goal_path.map(|path| with_opening(cluster.replay(&path.action_indices).0));
+        let goal_bit =
+            cluster.properties.sometimes.iter().find(|(name, _)| *name == goal).map(|(_, bit)| *bit);
+        let goal_path = found.goal_paths.iter().find(|path| Some(path.bit) == goal_bit);
+        let goal_path = goal_path.map(|path| {
+            let (actions, _) = cluster.replay(&path.action_indices);
+            with_opening(actions)
+        });
         let has_violation = found.path.is_some();
         let (path, last_state) = cluster.replay(&found.path.unwrap_or_default());
         let violation = last_state.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
+        // The model stops the search with one of these two violations if it cannot check the node. Neither is a bug of the algorithm.
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
             return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
         }
@@ -326,7 +333,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     fn require_symmetry(&self) -> Result<(), CheckError> {
-        match (&self.symmetry, self.scope.cursors) {
+        let crash_model = self.scope.cursors;
+        match (&self.symmetry, crash_model) {
             (None, _) => Err(CheckError::NoSymmetry),
             (Some(_), CrashModel::Records) => Ok(()),
             (Some(_), _) => Err(CheckError::OutputsInOrder),
@@ -373,8 +381,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         threads: usize,
         limits: &Limits,
         progress: &Progress<'_>,
-        judge: &mut PathChecker<'_, N>,
+        path_checker: &mut PathChecker<'_, N>,
     ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        self.check_paths(goal, engine, threads, limits, progress, judge)
+        self.check_paths(goal, engine, threads, limits, progress, path_checker)
     }
 }

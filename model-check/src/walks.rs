@@ -19,7 +19,9 @@ use crate::{
     threads::{lock, on_threads},
 };
 
+/// The state that the threads of one search share.
 struct Walks<'a> {
+    /// The initial state. `AnyState` wraps a trait object, which identifies each enabled action by its index.
     start: &'a AnyState,
     seed: u64,
     limits: &'a Limits,
@@ -30,7 +32,7 @@ struct Walks<'a> {
     max_depth: AtomicU64,
     stop: AtomicBool,
     /// The number of the first walk that found a violation, and its path.
-    found: Mutex<Option<(u64, Vec<usize>)>>,
+    first_failure: Mutex<Option<(u64, Vec<usize>)>>,
 }
 
 /// Walks until it finds a violation or reaches a limit. The first failing walk is the same for any number of threads.
@@ -43,7 +45,7 @@ pub(crate) fn search(
 ) -> SearchResult {
     let walks = Walks::new(start, seed, limits, progress);
     on_threads(threads, &|| walks.walk_until_stopped(&mut |_| true));
-    walks.end()
+    walks.into_result()
 }
 
 /// Searches on one thread. `should_continue` receives the action indices of each walk without a violation, and returns `false` to stop.
@@ -56,7 +58,7 @@ pub(crate) fn search_checking_paths(
 ) -> SearchResult {
     let walks = Walks::new(start, seed, limits, progress);
     walks.walk_until_stopped(should_continue);
-    walks.end()
+    walks.into_result()
 }
 
 impl<'a> Walks<'a> {
@@ -70,12 +72,12 @@ impl<'a> Walks<'a> {
             generated: AtomicU64::new(1),
             max_depth: AtomicU64::new(0),
             stop: AtomicBool::new(false),
-            found: Mutex::new(None),
+            first_failure: Mutex::new(None),
         }
     }
 
-    fn end(self) -> SearchResult {
-        let path = mem::take(&mut *lock(&self.found)).map(|(_, path)| path);
+    fn into_result(self) -> SearchResult {
+        let path = mem::take(&mut *lock(&self.first_failure)).map(|(_, path)| path);
         SearchResult { counts: self.counts(), path, is_exhausted: false, goal_paths: Vec::new() }
     }
 
@@ -87,7 +89,7 @@ impl<'a> Walks<'a> {
             }
             let path = self.walk(number);
             self.max_depth.fetch_max(path.len() as u64, Ordering::Relaxed);
-            let has_violation = lock(&self.found).is_some();
+            let has_violation = lock(&self.first_failure).is_some();
             // If the initial state has no actions, every walk is empty.
             if path.is_empty()
                 || !(self.progress)(self.counts())
@@ -98,29 +100,30 @@ impl<'a> Walks<'a> {
         }
     }
 
-    /// Takes the walk with this number, and returns its action indices. Either none or a quarter of its links are slow. One step in 1, 2,
-    /// 4 or 8 picks among all actions, and the others prefer quick links. Faults, timers and requests use the budget, and have no link.
+    /// Takes the walk with this number, and returns its action indices.
+    ///
+    /// With uniform choices, a walk would spend its budget of faults before there is anything for a crash to damage, and would eventually
+    /// deliver every message. So only some steps pick among all actions. The others deliver a message on a fast link, if there is one.
     fn walk(&self, number: u64) -> Vec<usize> {
         let mut state = self.start.clone();
         let mut path = Vec::new();
         let mut random = mix64(self.seed ^ mix64(number));
-        // With uniform choices, a walk would spend its budget before there is anything for a crash to damage, and would eventually deliver
-        // every message. So each walk has slow links, and only rarely picks a slow delivery or an action that uses the budget.
+        // On average, one step in 1, 2, 4 or 8 picks among all actions.
         let unrestricted_one_in = 1 << (random % 4);
-        let slow_quarters = random >> 8 & 1;
-        // `link` identifies the link on which an action delivers. Its hash with the walk's number decides whether it is slow in this
-        // walk.
-        let is_quick = |state: &AnyState, index: usize| {
-            state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow_quarters)
-        };
+        let has_slow_links = (random >> 8) & 1 == 1;
+        // In half of the walks, a hash makes a quarter of the network's links slow.
+        let is_slow = |link: u64| has_slow_links && mix64(link ^ mix64(number)).is_multiple_of(4);
+        // Faults, timers and requests have no link.
+        let is_fast_delivery =
+            |state: &AnyState, index: usize| state.0.link(index).is_some_and(|link| !is_slow(link));
         while !self.is_at_limit(path.len() as u64) {
             // The indices of the candidate actions.
             let mut actions: Vec<usize> = (0..state.0.action_count()).collect();
             random = mix64(random);
             if !random.is_multiple_of(unrestricted_one_in)
-                && actions.iter().any(|index| is_quick(&state, *index))
+                && actions.iter().any(|index| is_fast_delivery(&state, *index))
             {
-                actions.retain(|index| is_quick(&state, *index));
+                actions.retain(|index| is_fast_delivery(&state, *index));
             }
             let (action, after) = loop {
                 if actions.is_empty() {
@@ -144,22 +147,23 @@ impl<'a> Walks<'a> {
     }
 
     fn is_at_limit(&self, depth: u64) -> bool {
-        let is_enough = self.limits.states.is_some_and(|max| self.generated.load(Ordering::Relaxed) >= max);
-        if is_enough {
+        let has_enough_states =
+            self.limits.states.is_some_and(|max| self.generated.load(Ordering::Relaxed) >= max);
+        if has_enough_states {
             self.stop.store(true, Ordering::Relaxed);
         }
-        is_enough || self.limits.depth.is_some_and(|max_depth| depth >= max_depth)
+        has_enough_states || self.limits.depth.is_some_and(|max_depth| depth >= max_depth)
     }
 
     fn record_violation(&self, number: u64, path: Vec<usize>) {
-        let mut found = lock(&self.found);
+        let mut found = lock(&self.first_failure);
         if found.as_ref().is_none_or(|(first, _)| number < *first) {
             *found = Some((number, path));
         }
     }
 
     fn has_earlier_failure(&self, number: u64) -> bool {
-        let found = lock(&self.found);
+        let found = lock(&self.first_failure);
         found.as_ref().is_some_and(|(first, _)| number > *first)
     }
 

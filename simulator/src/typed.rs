@@ -1,5 +1,7 @@
 //! [`TypedCluster`] is the part of a simulation that knows an algorithm's types. It holds the nodes with their messages, records and
 //! timers, and implements [`Cluster`], through which the non-generic engine refers to those by numbers.
+//!
+//! Each step goes to the observer, and into the trace hash of the `StepStream`, by which two runs are compared for determinism.
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -263,6 +265,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.booted.is_some()
     }
 
+    /// Adds the node that `boot` made to the cluster, reports the boot to the observer, and returns the number of that step.
     fn finish_boot(&mut self, StepContext { id, now: at, clock, stream, .. }: StepContext<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
         self.observed.nodes[node_index(id)] = Some(node);
@@ -285,6 +288,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         number
     }
 
+    /// Takes the next effect of the last step, adds it to the trace hash, and returns it with a handle in place of its typed content.
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect> {
         let hash = stream.hash();
         Some(match self.pending_effects.pop_front()? {
@@ -335,10 +339,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.observed.notify_untyped(stream, now, place, what);
     }
 
-    fn crash(&mut self, id: NodeId, records: u64) {
-        self.records[node_index(id)].crash(self.observed.nodes[node_index(id)].take(), records);
+    fn crash(&mut self, id: NodeId, kept_records: u64) {
+        self.records[node_index(id)].crash(self.observed.nodes[node_index(id)].take(), kept_records);
     }
 
+    /// Drops the crashed node's memory, so that its next boot relies on the disk alone.
     fn forget_crashed(&mut self, id: NodeId) {
         self.records[node_index(id)].crashed = None;
     }
@@ -347,6 +352,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.records[node_index(id)] = Records::default();
     }
 
+    /// Encodes the node's newest record onto its simulated disk. `is_built_in` is set for Synod's own algorithms.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation> {
         self.records[node_index(id)].write_newest(id, store, is_built_in)
     }
@@ -376,6 +382,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         codec::json_length(self.payloads.message(payload))
     }
 
+    /// Returns whether an answer is a response, and not a redirect to another node.
     fn is_result(&self, payload: Payload) -> bool {
         matches!(self.payloads.answer(payload), Answer::Done(_))
     }
@@ -384,6 +391,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         format!("{:?}", self.timers.timer(timer))
     }
 
+    /// Frees the ids of the timers that are not marked as used.
     fn keep_timers(&mut self, is_used: &[bool]) {
         self.timers.retain(is_used);
     }
@@ -397,6 +405,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         (self.hooks.is_write)(&self.calls[call])
     }
 
+    /// Creates the packet for one attempt of the call with this index, and reports the attempt to the observer.
     fn request_packet(
         &mut self,
         stream: &mut StepStream,
@@ -417,6 +426,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         Packet { id, payload }
     }
 
+    /// Delivers a response or a redirect to the client of the call with this index.
     fn answer(
         &mut self,
         stream: &mut StepStream,
@@ -444,6 +454,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         answer
     }
 
+    /// Records whether an unanswered call may have reached a node.
     fn set_call_reached(&mut self, call: usize, reached: bool) {
         self.calls[call].reached = reached;
     }

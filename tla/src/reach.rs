@@ -1,9 +1,11 @@
-//! Finds the parts of a spec that its models never cover. The folder's `unreached.toml` must list each, with the reason.
+//! Measures the branch coverage of the TLA+ specs in one folder. Its `unreached.toml` must list each uncovered part, with the reason.
 //!
-//! The parts are the actions, and in them and in the definitions that they use each disjunct and both branches of each `IF`. In a copy of
-//! the specs every part gets a probe (`probes`), and TLC explores the models that must hold, without their properties. An action is taken
-//! if all its conjuncts were true once. A disjunct or a branch is taken if it was true once when TLC came to it, which is after the
-//! conjuncts before it.
+//! The parts are the actions, and the disjuncts and `IF` branches within them or within the definitions that they use. In a copy of the
+//! specs, each part gets a probe: a formula that is true, and prints its number when TLC first evaluates it. TLC then explores the models
+//! that must hold, without their properties.
+//!
+//! An action counts as taken if all its conjuncts were true once. A disjunct or a branch is taken if it was true once when TLC came to
+//! it, which is after the conjuncts before it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -45,15 +47,16 @@ struct Row {
 }
 
 impl Reach {
-    /// Returns the models that count, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
+    /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
     pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
-        let counts = |model: &&Model| {
+        let is_eligible = |model: &&Model| {
+            let is_checked_in_ci = model.when != When::Asked;
             model.algorithm() == folder
-                && model.when != When::Asked
+                && is_checked_in_ci
                 && model.engines.contains(&Engine::Tlc)
                 && model.distinct.is_some_and(|states| states <= MAX_STATES)
         };
-        let mut models: Vec<_> = specs.models().iter().filter(counts).collect();
+        let mut models: Vec<_> = specs.models().iter().filter(is_eligible).collect();
         models.sort_by_key(|model| model.distinct);
         models
     }
@@ -63,7 +66,7 @@ impl Reach {
     /// # Errors
     /// A file cannot be read, a row of the table has no reason, or TLC has no verdict.
     pub fn measure(specs: &SpecDir, folder: &str) -> Result<Reach, TlaError> {
-        let excused = excused(specs, folder)?;
+        let excused = read_excused_parts(specs, folder)?;
         let mut modules = BTreeMap::new();
         let mut cfgs = Vec::new();
         for model in specs.models().iter().filter(|model| model.algorithm() == folder) {
@@ -72,16 +75,16 @@ impl Reach {
         }
         let copy = specs.copy(folder)?;
         let mut probes = Probes::default();
-        for (name, chosen) in definitions_to_probe(&modules, &cfgs) {
-            copy.write(&format!("{folder}/{name}.tla"), &probes.put_into(name, &modules[name], &chosen))?;
+        for (name, to_probe) in definitions_to_probe(&modules, &cfgs) {
+            copy.write(&format!("{folder}/{name}.tla"), &probes.put_into(name, &modules[name], &to_probe))?;
         }
         copy.write(&format!("{folder}/{}.tla", probes::MODULE), &probes.module())?;
 
         let mut taken = BTreeSet::new();
         for model in Reach::models(specs, folder) {
-            let read = specs.modules(model)?;
+            let used_modules = specs.modules(model)?;
             // Skip a model whose modules have no part left to cover.
-            if probes.missed(&taken).all(|probe| !read.contains_key(&probe.module)) {
+            if probes.missed(&taken).all(|probe| !used_modules.contains_key(&probe.module)) {
                 continue;
             }
             let cfg_file = format!("{}.cfg", model.cfg);
@@ -113,7 +116,7 @@ impl Reach {
     }
 }
 
-fn excused(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> {
+fn read_excused_parts(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> {
     let file = format!("{folder}/unreached.toml");
     let rows = specs.read_toml::<Table>(&file)?.unreached;
     if let Some(row) = rows.iter().find(|row| row.why.trim().is_empty()) {
@@ -125,23 +128,27 @@ fn excused(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> 
 
 /// Returns the definitions that get probes, by module, each with whether it is an action. `cfgs` has the module and the cfg of each model.
 ///
-/// The specs are the modules that a model extends, except the `MC…` modules. One that is only refined takes no steps of its own.
+/// The specs are the modules that a model extends, except the `MC…` wrappers that set up model checking. A spec that is only the target of
+/// a refinement gets no probes, because it takes no steps of its own.
 fn definitions_to_probe<'a>(
     modules: &'a BTreeMap<String, Module>,
     cfgs: &'a [(&str, String)],
 ) -> BTreeMap<&'a str, BTreeMap<&'a str, bool>> {
-    let mut chosen = BTreeMap::<_, BTreeMap<_, _>>::new();
-    for (top, cfg) in cfgs {
-        let specs = module::extended(modules, top).into_iter().filter(|name| !name.starts_with("MC"));
+    let mut to_probe = BTreeMap::<_, BTreeMap<_, _>>::new();
+    for (root_module, cfg) in cfgs {
+        let specs = module::extended(modules, root_module).into_iter().filter(|name| !name.starts_with("MC"));
         let definitions = specs.flat_map(|name| modules[name].definitions.iter().map(move |it| (name, it)));
         let scope: BTreeMap<&str, _> = definitions.map(|(name, it)| (&*it.name, (name, it))).collect();
-        let uses = |name: &str| scope[name].1.token_texts().filter(|word| scope.contains_key(word));
+        let definitions_used_by = |name: &str| {
+            let (_, definition) = scope[name];
+            definition.token_texts().filter(|word| scope.contains_key(word))
+        };
 
         // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or uses an action.
         let mut actions = BTreeSet::new();
         loop {
             let is_action = |name: &&str| {
-                let definition = scope[name].1;
+                let (_, definition) = scope[name];
                 !definition.is_temporal()
                     && (definition.has_primes()
                         || definition.token_texts_outside_enabled().any(|it| actions.contains(it)))
@@ -153,20 +160,21 @@ fn definitions_to_probe<'a>(
             actions = found;
         }
         // `Next`, `ElectionNext` and so on only list actions, and models have lists of their own.
-        let is_list = |name: &str| name.ends_with("Next") && actions.contains(name);
-        let replacing = cfg::replacements(cfg).filter(|name| scope.contains_key(name));
-        let mut to_visit: Vec<_> = actions.iter().copied().chain(replacing).collect();
+        let is_action_list = |name: &str| name.ends_with("Next") && actions.contains(name);
+        let cfg_overrides = cfg::replacements(cfg).filter(|name| scope.contains_key(name));
+        let mut to_visit: Vec<_> = actions.iter().copied().chain(cfg_overrides).collect();
         let mut seen = BTreeSet::new();
         while let Some(name) = to_visit.pop() {
             if seen.insert(name) {
-                to_visit.extend(uses(name));
-                if !is_list(name) {
-                    chosen.entry(scope[name].0).or_default().insert(name, actions.contains(name));
+                to_visit.extend(definitions_used_by(name));
+                if !is_action_list(name) {
+                    let (module_name, _) = scope[name];
+                    to_probe.entry(module_name).or_default().insert(name, actions.contains(name));
                 }
             }
         }
     }
-    chosen
+    to_probe
 }
 
 #[cfg(test)]

@@ -1,8 +1,9 @@
-//! Model-checks a small cluster within a fault budget, and turns a violation into a counterexample.
+//! Implements `synod check`: model-checks a small cluster within a fault budget, and turns a violation into a counterexample.
 //!
-//! A scope is a named configuration to check: the cluster, each client's script of requests, a budget of faults, and an opening, which is
-//! a fixed sequence of steps before the search starts. A `Watch` holds invariants (`always`) and coverage goals (`sometimes`).
-//! The promise is the consistency guarantee to clients, and liars are Byzantine nodes.
+//! 1. `select_scope` picks one of the algorithm's named configurations, and applies the user's options. This `Scope` has the cluster, each
+//!    client's requests, the fault budget, the Byzantine nodes (`liars`), and fixed steps that precede the search (the `opening`).
+//! 2. `cluster` builds the model, which checks the algorithm's `Watch` and its consistency guarantee to clients (`promise`).
+//! 3. `explore_scope` searches the model, and reports on the invariants (`always`) and the coverage goals (`sometimes`).
 #[cfg(feature = "stateright")]
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
@@ -37,7 +38,8 @@ pub(crate) use default_scope::default_model_checker;
 
 /// Gives an algorithm named scopes for `synod check`. A test needs only [`ModelCheck`](crate::ModelCheck).
 pub trait Explored: Simulated {
-    /// Invariants whose memory is part of the model's state. With `()`, `synod check` tests [`Simulated::invariants`] instead.
+    /// The monitor that checks the invariants after each step. Whatever it remembers, such as past leaders, is part of the model's state.
+    /// With `()`, `synod check` tests [`Simulated::invariants`] instead.
     type Memory: Watch<Self::Node>;
 
     /// Enables symmetry reduction, for an algorithm that treats all nodes alike.
@@ -61,6 +63,7 @@ pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
 /// A search can also return a path to a named coverage goal. The empty name asks for none.
 const NO_GOAL: &str = "";
 
+/// The type of `Explored::resized_opening`.
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
 
 /// A scope with the fault model under which it is searched.
@@ -109,13 +112,14 @@ fn select_scope<A: Simulated>(
     }
     // `--budget` mixes limits on faults with `liars.` settings, which are parsed separately.
     let (budget, liar_settings) = lies::split(options.budget.as_deref().unwrap_or_default());
-    let (budget, wipes) = split_wipes(&budget)?;
+    let (budget, max_lost_disks) = split_wipes(&budget)?;
     scope.budget = scope.budget.with(&budget)?;
-    let model = byzantine::ByzantineModel::of::<A>();
+    let byzantine_model = byzantine::ByzantineModel::of::<A>();
     let tolerance = A::tolerance(scope.nodes);
-    scope.liars = lies::plan(&model, scope.liars, &liar_settings, scope.nodes, &tolerance)
+    // The user's settings may change which nodes are Byzantine, and how they behave.
+    scope.liars = lies::plan(&byzantine_model, scope.liars, &liar_settings, scope.nodes, &tolerance)
         .map_err(OptionError::Liars)?;
-    let faults = faults::with_wipes::<A>(&mut scope, wipes).map_err(OptionError::invalid_wipes)?;
+    let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::invalid_wipes)?;
     Ok((scope, faults))
 }
 
@@ -217,8 +221,9 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
+    let symmetry = None;
     let mut report =
-        explore_scope::<A, M>(scope, faults, None, invariants::check::<A, M>, options, should_continue)?;
+        explore_scope::<A, M>(scope, faults, symmetry, invariants::check::<A, M>, options, should_continue)?;
     let verdicts = report.verdicts();
     let is_checked = |name: &&str| !matches!(verdicts.get(name), Some(Verdict::NotChecked(_)));
     report.always.splice(0..0, invariants.into_iter().filter(is_checked));
@@ -259,7 +264,8 @@ pub fn explore_with_invariants<A: Simulated>(
     let scope = Scope { liars: byzantine::with_mutator::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
     let faults = faults::without_wipes::<A>(&scope);
-    explore_scope::<A, ()>(scope, faults, None, invariants::check::<A, ()>, &options, &|_| true)
+    let symmetry = None;
+    explore_scope::<A, ()>(scope, faults, symmetry, invariants::check::<A, ()>, &options, &|_| true)
         .map(Exploration::from)
 }
 
@@ -321,8 +327,8 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let Options { engine, threads, limits, .. } = options;
     let (checked, goal_path): (Checked<A::Node>, _) =
         search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
-    let shown = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
-    let found = checked.counterexample.as_ref().map(|found| {
+    let run_to_goal = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
+    let found_violation = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }
     });
@@ -355,8 +361,8 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         always: checked.always,
         unchecked: Vec::new(),
         sometimes: checked.sometimes,
-        found,
-        shown,
+        found: found_violation,
+        shown: run_to_goal,
     };
     let promise = A::promise();
     report.always.retain(|name| !promise.is_nothing() || *name != promise.property());

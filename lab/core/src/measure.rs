@@ -1,6 +1,8 @@
 //! Measures an algorithm: a fixed list of seeds for each value of one setting, as `synod measure` does.
 //!
-//! Runs are folded in the order of their seeds, so the [`Table`] is the same for any number of threads.
+//! For example, a plan over `nodes` with the values 3, 5 and 7 gives three rows of throughput, latency and message counts.
+//!
+//! Runs are added up in the order of their seeds, so the [`Table`] is the same for any number of threads.
 use std::{ops::ControlFlow, sync::atomic::AtomicBool, thread};
 
 use serde_json::Value as Json;
@@ -46,7 +48,8 @@ pub struct Plan {
 /// Makes the configuration of the simulator and of the nodes for a value of the setting and a seed, or says why there is none.
 pub type Configure<'a> = dyn Fn(&str, u64) -> Result<(Config, Json), String> + Sync + 'a;
 
-/// Makes all runs of a plan. `progress` is called after each. After an interruption, the table has the rows that were complete.
+/// Makes all runs of a plan for the algorithm `subject`, and calls `progress` after each. After an interruption, the table has the rows
+/// that were complete.
 ///
 /// # Errors
 /// Fails if there are no seeds or too many, or if a value is invalid. The first seed of each value is checked before anything runs.
@@ -60,20 +63,20 @@ pub fn table(
     let Over { setting, values } = &plan.over;
     let seeds = plan.seeds;
     let count = seed_count(plan)?;
-    let configured = |value: &str, seed| {
-        let (config, node) = configure(value, seed)?;
-        config.check().map_err(|error| error.to_string()).map(|()| (config, node))
+    let checked_config = |value: &str, seed| {
+        let (config, node_config) = configure(value, seed)?;
+        config.check().map_err(|error| error.to_string()).map(|()| (config, node_config))
     };
-    let refused = |value: &str, why: String| format!("with {setting}={value}: {why}");
+    let error_for_value = |value: &str, why: String| format!("with {setting}={value}: {why}");
     for value in values {
-        configured(value, seeds.from).map_err(|why| refused(value, why))?;
+        checked_config(value, seeds.from).map_err(|why| error_for_value(value, why))?;
     }
     // Runs are numbered value by value. This maps a run's number to its value and its seed.
-    let run_of = |number: u64| (&values[(number / count) as usize], seeds.from + number % count);
+    let value_and_seed = |number: u64| (&values[(number / count) as usize], seeds.from + number % count);
     let run = |number| {
-        let (value, seed) = run_of(number);
-        let (config, node) = configured(value, seed)?;
-        subject.measure_run(&config, &node, plan.bytes).map_err(|error| error.to_string())
+        let (value, seed) = value_and_seed(number);
+        let (config, node_config) = checked_config(value, seed)?;
+        subject.measure_run(&config, &node_config, plan.bytes).map_err(|error| error.to_string())
     };
     let mut rows = Vec::new();
     let mut row = RowBuilder::default();
@@ -84,11 +87,11 @@ pub fn table(
         interrupted,
         &run,
         &mut |number, sample| {
-            let (value, seed) = run_of(number);
+            let (value, seed) = value_and_seed(number);
             match sample {
                 Ok(sample) => row.add(seed, sample, plan),
                 Err(why) => {
-                    error = Some(refused(value, why));
+                    error = Some(error_for_value(value, why));
                     return ControlFlow::Break(());
                 }
             }
@@ -119,7 +122,7 @@ struct RowBuilder {
     /// The samples of each column, from which the table takes its means.
     readings: Readings,
     /// The latencies of all answered calls, in nanoseconds.
-    waits: Vec<u64>,
+    latencies_ns: Vec<u64>,
     violated: Vec<(u64, Violation)>,
     /// The seeds whose checks reached no verdict.
     undecided: Vec<u64>,
@@ -127,29 +130,33 @@ struct RowBuilder {
 
 impl RowBuilder {
     fn add(&mut self, seed: u64, sample: Sample, plan: &Plan) {
-        let Sample { ended, waits, messages, bytes, readings } = sample;
-        if let Some(violation) = ended.violation {
+        let Sample { ended: result, waits: latencies_ns, messages, bytes, readings: algorithm_readings } =
+            sample;
+        if let Some(violation) = result.violation {
             self.violated.push((seed, violation));
             if !plan.keeps_violated {
                 return;
             }
-        } else if ended.is_undecided {
+        } else if result.is_undecided {
             self.undecided.push(seed);
         }
-        self.readings.sample("calls", waits.len() as f64);
-        self.readings.ratio("calls_per_s", waits.len() as f64, ended.end.0 as f64 / 1e9);
+        let answered_calls = latencies_ns.len();
+        let virtual_seconds = result.end.0 as f64 / 1e9;
+        self.readings.sample("calls", answered_calls as f64);
+        self.readings.ratio("calls_per_s", answered_calls as f64, virtual_seconds);
         self.readings.sample("messages", messages as f64);
         if plan.bytes {
             self.readings.sample("bytes", bytes as f64);
         }
-        ended.anomalies.report(waits.len(), &mut self.readings);
-        self.readings.add(&readings);
-        self.waits.extend(waits);
+        // This adds a column for each kind of consistency anomaly, per 1,000 answered calls.
+        result.anomalies.report(answered_calls, &mut self.readings);
+        self.readings.add(&algorithm_readings);
+        self.latencies_ns.extend(latencies_ns);
     }
 
     fn into_row(self, value: &str) -> Row {
-        let RowBuilder { mut readings, waits, violated, undecided } = self;
-        if let Some(Waits { half_ns: p50_ns, most_ns: p99_ns, .. }) = Waits::of(waits) {
+        let RowBuilder { mut readings, latencies_ns, violated, undecided } = self;
+        if let Some(Waits { half_ns: p50_ns, most_ns: p99_ns, .. }) = Waits::of(latencies_ns) {
             readings.sample("p50_ms", p50_ns as f64 / 1e6);
             readings.sample("p99_ms", p99_ns as f64 / 1e6);
         }

@@ -1,4 +1,5 @@
-//! Counts for each second of a run: offered calls, attempts, answers, and the algorithm's own.
+//! Collects the time series of a run, for charts. A `Series` is a table with a row for each second, and a column for each counter: the
+//! clients' new calls, attempts and answers, and any counters that the algorithm adds.
 //!
 //! The counts cover the whole seconds of the main phase, in which faults are injected. They are taken from every step, so they are complete
 //! also where the files of a long run are not.
@@ -17,7 +18,7 @@ const ANSWERS: &str = COUNTS[2];
 
 /// A run of more seconds than this has rows of several seconds.
 const MAX_ROWS: u64 = 3_600;
-const SECOND: u64 = 1_000_000_000;
+const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
 /// Named counts over time, of one run or summed over several.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,11 +27,13 @@ pub struct Series {
     width: u64,
     /// The row to which [`Series::add`] adds.
     row: usize,
+    /// Each counter's name, and its sum in each row.
     columns: Vec<(&'static str, Vec<u64>)>,
     /// The nanoseconds of each row during which a fault was in effect.
     faulty: Vec<u64>,
     /// How many runs lasted to the end of each row.
     runs: Vec<u64>,
+    /// Whether the run is a load experiment, so that reports lead with its chart.
     is_of_load: bool,
 }
 
@@ -41,6 +44,7 @@ impl Series {
         add_at(self.column(name), row, amount);
     }
 
+    /// Returns a counter's column, which is added at its first use.
     fn column(&mut self, name: &'static str) -> &mut Vec<u64> {
         let index = self.columns.iter().position(|(known, _)| *known == name).unwrap_or(self.columns.len());
         if index == self.columns.len() {
@@ -61,7 +65,7 @@ impl Series {
 
     /// Returns the length of a row in seconds. It is 1 unless the run is longer than an hour.
     pub fn seconds_per_row(&self) -> u64 {
-        self.width / SECOND
+        self.width / NANOS_PER_SECOND
     }
 
     /// Returns a count per second for each row, averaged over the runs that lasted so long. A name that was never counted has zeros.
@@ -75,9 +79,10 @@ impl Series {
         self.means(&self.faulty, self.width)
     }
 
-    fn means(&self, sums: &[u64], unit: u64) -> Vec<f64> {
+    /// Divides each row's sum by the number of runs in that row, and by `divisor`.
+    fn means(&self, sums: &[u64], divisor: u64) -> Vec<f64> {
         let sum = |row| sums.get(row).copied().unwrap_or(0) as f64;
-        self.runs.iter().enumerate().map(|(row, runs)| sum(row) / (*runs as f64 * unit as f64)).collect()
+        self.runs.iter().enumerate().map(|(row, runs)| sum(row) / (*runs as f64 * divisor as f64)).collect()
     }
 
     /// Says whether the run is long enough for a chart.
@@ -85,7 +90,7 @@ impl Series {
         self.rows() >= 5
     }
 
-    /// Says whether the run is about its load: it has an open loop, or the algorithm has counts of its own. Reports then lead with the chart.
+    /// Says whether the run is a load experiment: its workload is open-loop, or the algorithm has counters of its own.
     pub fn is_of_load(&self) -> bool {
         self.is_of_load
     }
@@ -125,8 +130,8 @@ pub(crate) struct SeriesRecorder<N: Node> {
 
 /// The counts so far.
 pub(crate) struct SeriesBuilder {
-    of_clients: Series,
-    of_algorithm: Series,
+    client_counts: Series,
+    algorithm_counts: Series,
     /// The number of each client's newest call.
     newest_call: Vec<u64>,
     /// The nodes that are down and the faults that are in effect now.
@@ -157,7 +162,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
             (StepKind::Called { caller, .. }, _) => builder.called(*caller),
             (StepKind::Returned { answer, .. }, _) => {
                 if matches!(&**answer, Answer::Done(response) if (self.takes_effect)(response)) {
-                    builder.of_clients.add(ANSWERS, 1);
+                    builder.client_counts.add(ANSWERS, 1);
                 }
             }
             _ if let Some(event) = step.fault_event(nodes) => builder.on_fault(step.at, &event),
@@ -169,7 +174,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
         }
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
-                (self.count)(event, &mut builder.of_algorithm);
+                (self.count)(event, &mut builder.algorithm_counts);
             }
         }
         Ok(())
@@ -178,17 +183,18 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
 
 impl SeriesBuilder {
     fn new(config: &Config) -> SeriesBuilder {
-        let of_clients = Series {
-            width: config.safety.as_secs().div_ceil(MAX_ROWS).max(1).saturating_mul(SECOND),
+        let main_phase_length = config.safety;
+        let client_counts = Series {
+            width: main_phase_length.as_secs().div_ceil(MAX_ROWS).max(1).saturating_mul(NANOS_PER_SECOND),
             columns: COUNTS.map(|name| (name, Vec::new())).into(),
             is_of_load: config.is_open_loop(),
             ..Series::default()
         };
-        let end = Time::ZERO.after(config.safety).0;
+        let end = Time::ZERO.after(main_phase_length).0;
         let outages = Outages::default();
         SeriesBuilder {
-            of_clients,
-            of_algorithm: Series::default(),
+            client_counts,
+            algorithm_counts: Series::default(),
             newest_call: Vec::new(),
             outages,
             counted_until: 0,
@@ -199,7 +205,7 @@ impl SeriesBuilder {
     /// Advances to this time, and returns whether it is in the main phase.
     fn advance(&mut self, to: Time) -> bool {
         let now = to.0.min(self.end);
-        let series = &mut self.of_clients;
+        let series = &mut self.client_counts;
         while self.counted_until < now {
             let row_ends = (series.row as u64 + 1) * series.width;
             let next = now.min(row_ends);
@@ -209,7 +215,7 @@ impl SeriesBuilder {
             if next == row_ends {
                 series.runs.push(1);
                 series.row += 1;
-                self.of_algorithm.row += 1;
+                self.algorithm_counts.row += 1;
             }
             self.counted_until = next;
         }
@@ -221,9 +227,9 @@ impl SeriesBuilder {
         let client = client.0 as usize;
         self.newest_call.resize(self.newest_call.len().max(client + 1), 0);
         if std::mem::replace(&mut self.newest_call[client], number) != number {
-            self.of_clients.add(OFFERED, 1);
+            self.client_counts.add(OFFERED, 1);
         }
-        self.of_clients.add(ATTEMPTS, 1);
+        self.client_counts.add(ATTEMPTS, 1);
     }
 
     fn on_fault(&mut self, at: Time, event: &FaultEvent) {
@@ -237,8 +243,8 @@ impl SeriesBuilder {
     /// Returns the counts of a run that ended at this time.
     pub(crate) fn finish(mut self, end: Time) -> Series {
         self.advance(end);
-        let mut series = self.of_clients;
-        for (name, sums) in self.of_algorithm.columns {
+        let mut series = self.client_counts;
+        for (name, sums) in self.algorithm_counts.columns {
             *series.column(name) = sums;
             series.is_of_load = true;
         }

@@ -1,4 +1,4 @@
-//! A message that is too long for one parcel travels in fragments, whatever its algorithm.
+//! Splits a real node's message into fragments if it is too long to send in one piece, and reassembles it at the receiver.
 //!
 //! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other messages pass in between. One
 //! long message at a time is in flight to a peer, and further ones are lost meanwhile, which algorithms tolerate: they are mostly the same
@@ -28,7 +28,10 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The driver asks at this interval whether a message is encoded.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A fragment begins with a frame of this: the message's sequence, kind, `traceparent` and length, and the fragment's offset.
+/// A fragment's header is framed like a record of the write-ahead log, and such a frame needs a record number.
+const HEADER_FRAME_NUMBER: u64 = 0;
+
+/// The message's sequence number, kind, `traceparent` and length, and the fragment's offset in it.
 type FragmentHeader = (u64, String, String, u64, usize);
 
 /// The sender's incarnation, the message's sequence, and the number of bytes received.
@@ -40,7 +43,7 @@ pub(crate) struct Fragments {
     outgoing: BTreeMap<NodeId, (Time, Outgoing)>,
     incoming: BTreeMap<NodeId, (Time, Parcel)>,
     /// The receiver, kind and payload of each parcel that is ready to leave.
-    due: Vec<(NodeId, &'static str, Vec<u8>)>,
+    outbox: Vec<(NodeId, &'static str, Vec<u8>)>,
 }
 
 enum Outgoing {
@@ -53,6 +56,8 @@ enum Outgoing {
 }
 
 impl Fragments {
+    /// Starts a transfer by running `encode` on a new thread. A later call of `due` returns the first fragment.
+    ///
     /// # Errors
     /// Another long message is in flight to this peer, or no thread can be started.
     pub(crate) fn send(
@@ -81,7 +86,7 @@ impl Fragments {
             Outgoing::Encoding(encoded) => match encoded.try_recv() {
                 Ok(parcel) => {
                     let (fragment, sent) = fragment(&parcel, 0);
-                    self.due.push((*to, FRAGMENT, fragment));
+                    self.outbox.push((*to, FRAGMENT, fragment));
                     *last_progress = now;
                     *outgoing = Outgoing::Sending { parcel, sent };
                     true
@@ -90,7 +95,7 @@ impl Fragments {
             },
             Outgoing::Sending { .. } => now < last_progress.after(TIMEOUT),
         });
-        std::mem::take(&mut self.due)
+        std::mem::take(&mut self.outbox)
     }
 
     /// Says when [`due`](Fragments::due) should be called again at the latest.
@@ -113,8 +118,10 @@ impl Fragments {
                 .map(|receipt| self.on_receipt(now, from, receipt))
                 .map(|()| None);
         }
-        // The header is a log frame at offset 0 with the number 0, and its checksum is verified.
-        let header = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
+        let header_offset = 0;
+        let verify_checksum = true;
+        let header = frame::read(&parcel.payload, header_offset, HEADER_FRAME_NUMBER, verify_checksum)
+            .ok_or("the fragment has no label")?;
         let (sequence, kind, traceparent, length, offset): FragmentHeader =
             codec::read_compact(header.payload)?;
         let data = &parcel.payload[header.end..];
@@ -122,19 +129,23 @@ impl Fragments {
         if length > MAX_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
             return Err("the fragment is not part of a message".to_owned());
         }
-        let life = parcel.life;
+        let incarnation = parcel.life;
         let context = Context::parse(&traceparent);
         let mut whole = match self.incoming.remove(&from) {
-            _ if offset == 0 => Parcel { life, sequence, kind: kind.into(), context, payload: Vec::new() },
-            Some((_, it)) if (it.life, it.sequence, it.payload.len()) == (life, sequence, offset) => it,
+            _ if offset == 0 => {
+                Parcel { life: incarnation, sequence, kind: kind.into(), context, payload: Vec::new() }
+            }
+            Some((_, it)) if (it.life, it.sequence, it.payload.len()) == (incarnation, sequence, offset) => {
+                it
+            }
             // This node has restarted since the first fragment. A receipt for zero bytes ends the transfer.
             _ => {
-                self.acknowledge(from, (life, sequence, 0));
+                self.acknowledge(from, (incarnation, sequence, 0));
                 return Ok(None);
             }
         };
         whole.payload.extend_from_slice(data);
-        self.acknowledge(from, (life, sequence, whole.payload.len()));
+        self.acknowledge(from, (incarnation, sequence, whole.payload.len()));
         if end == length {
             return Ok(Some(whole));
         }
@@ -145,7 +156,7 @@ impl Fragments {
     fn acknowledge(&mut self, to: NodeId, receipt: Receipt) {
         let mut payload = Vec::new();
         codec::write_compact(&mut payload, &receipt);
-        self.due.push((to, RECEIPT, payload));
+        self.outbox.push((to, RECEIPT, payload));
     }
 
     fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): Receipt) {
@@ -162,7 +173,7 @@ impl Fragments {
         let (next, end) = fragment(parcel, received);
         *last_progress = now;
         *sent = end;
-        self.due.push((from, FRAGMENT, next));
+        self.outbox.push((from, FRAGMENT, next));
     }
 }
 
@@ -173,7 +184,7 @@ fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
     let header: FragmentHeader = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
     let mut bytes = Vec::new();
     let end = payload.len().min(offset + FRAGMENT_BYTES);
-    frame::append(&mut bytes, 0, |bytes| codec::write_compact(bytes, &header));
+    frame::append(&mut bytes, HEADER_FRAME_NUMBER, |bytes| codec::write_compact(bytes, &header));
     bytes.extend_from_slice(&payload[offset..end]);
     (bytes, end)
 }

@@ -1,7 +1,8 @@
-//! The clients of a torture test. Each has one call open at a time, and records when it began and ended.
+//! The clients of a torture test, which is a Jepsen-style test of real processes under fault injection. There are three kinds:
 //!
-//! Extra clients make one call each while the regular ones hang. The *witness* puts each of its keys once, and they
-//! are read back at the end to find lost writes.
+//! - Regular clients make one call at a time, and record when each began and ended, for the history checker.
+//! - Extra clients make one call each while the regular ones hang.
+//! - One client, the *witness*, puts each of its keys once. The keys are read back at the end to find lost writes.
 use std::{
     sync::{
         Arc, OnceLock,
@@ -23,13 +24,14 @@ use crate::{CallError, Operation, Outcome, client::Connections, proto::Session};
 /// A client gives a call up after this time, and a new client takes its place.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The witness's keys begin here, far above those of any workload.
-const FIRST_KEY: u64 = 1 << 30;
+const FIRST_WITNESS_KEY: u64 = 1 << 30;
 /// This many clients read the witness's keys back in parallel.
 const READERS: usize = 16;
 /// While calls hang, a new client starts at this interval, up to this many.
 const EXTRA_CLIENT_INTERVAL: Duration = Duration::from_millis(25);
 const MAX_EXTRA_CLIENTS: usize = 12;
 
+/// The clock and the counters that all clients share.
 struct Shared {
     began: Instant,
     next_client: AtomicU32,
@@ -50,6 +52,7 @@ impl Shared {
 
 pub(super) struct Clients {
     shared: Arc<Shared>,
+    /// Each task returns its calls, and whether one that it began after the faults was answered.
     regular_clients: Vec<JoinHandle<(Vec<Call>, bool)>>,
     extra_clients: JoinHandle<Vec<Call>>,
     witness: JoinHandle<Option<Puts>>,
@@ -106,8 +109,8 @@ impl Clients {
         let mut calls = Vec::new();
         let mut is_serving = true;
         for client in self.regular_clients {
-            let (own, was_served) = client.await.expect("a client does not panic");
-            calls.extend(own);
+            let (client_calls, was_served) = client.await.expect("a client does not panic");
+            calls.extend(client_calls);
             is_serving &= was_served;
         }
         calls.extend(self.extra_clients.await.expect("a client does not panic"));
@@ -120,8 +123,10 @@ impl Clients {
 #[derive(Clone, Copy)]
 struct Workload {
     seed: u64,
-    request: fn(u64, ClientId, u64) -> String,
-    ends_session: fn(&str) -> bool,
+    /// Returns a request in JSON.
+    request: fn(seed: u64, client: ClientId, call_number: u64) -> String,
+    /// Says whether the client needs a new session after this response.
+    ends_session: fn(response: &str) -> bool,
 }
 
 fn ticker(call_interval: Duration) -> tokio::time::Interval {
@@ -150,10 +155,10 @@ async fn run_client(
         }
         session.number += 1;
         let call = one_call(&shared, &mut connections, session, workload, &mut rng).await;
-        let should_continue = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
+        let is_answered = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
         calls.push(call);
-        shared.answered.fetch_add(should_continue.into(), Relaxed);
-        match should_continue {
+        shared.answered.fetch_add(is_answered.into(), Relaxed);
+        match is_answered {
             true if deadline.is_some() => return (calls, true),
             true => {}
             false => session = shared.new_session(),
@@ -204,8 +209,8 @@ async fn run_extra_clients(
     while shared.deadline.get().is_none() {
         sleep(EXTRA_CLIENT_INTERVAL.max(call_interval)).await;
         calls.extend(std::iter::from_fn(|| waiting.try_join_next()).flatten());
-        let before = std::mem::replace(&mut answered, shared.answered.load(Relaxed));
-        if before == answered && waiting.len() < MAX_EXTRA_CLIENTS {
+        let answered_before = std::mem::replace(&mut answered, shared.answered.load(Relaxed));
+        if answered_before == answered && waiting.len() < MAX_EXTRA_CLIENTS {
             let shared = shared.clone();
             let mut connections = connections.clone();
             let session = Session { number: 1, ..shared.new_session() };
@@ -227,7 +232,7 @@ async fn run_witness(
     let mut keys = Vec::new();
     let mut session = shared.new_session();
     let mut ticks = ticker(call_interval);
-    for key in (FIRST_KEY..).take_while(|_| shared.deadline.get().is_none()) {
+    for key in (FIRST_WITNESS_KEY..).take_while(|_| shared.deadline.get().is_none()) {
         ticks.tick().await;
         session.number += 1;
         let put = Operation::Put { key: key.to_string(), value: key.to_string() };

@@ -1,9 +1,8 @@
-//! Links with bandwidth, clogs, filters by kind, and flapping partitions.
+//! Tests the simulator's network faults: limited bandwidth, clogs that hold a node's messages back, filters that drop one kind of message,
+//! and flapping partitions.
 //!
-//! A clog holds a node's messages until it ends, and a filter drops one kind of them. The nodes run `Ledger`, a toy set that stores each
-//! value on a majority. `trace_of` returns a run's trace, and `fault_spans` the `(start, end, text)` of each fault whose announcement has
-//! the given prefix. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. For bandwidth, a message
-//! counts as its JSON plus 64 bytes.
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. The simulator announces each fault in the trace, by a text such
+//! as `clogged n3`. `fault_spans` returns the start, end and text of each fault with a given prefix, and `last_node` the node in that text.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, Input, Loss, Message, NodeId, Place, Step, StepKind, Time};
@@ -11,14 +10,19 @@ use synod_simulator::{Config, Fault, Strikes};
 
 use crate::toys::{Ledger, LedgerMessage, MS, fault_spans, fault_text, last_node, trace_of};
 
+/// The simulator counts a message as its JSON plus this overhead.
+const OVERHEAD_BYTES: usize = 64;
+
 /// Twenty seconds with much traffic, without a liveness phase.
 fn busy_config(seed: u64) -> Config {
-    let mut config = crate::toys::busy_config(seed, 100);
+    let max_think_ms = 100;
+    let mut config = crate::toys::busy_config(seed, max_think_ms);
     config.liveness.operations = 0;
     config
 }
 
-fn with_frequent(seed: u64, fault: Fault) -> Config {
+/// Returns a configuration that injects this fault again and again, with a `pause` in between.
+fn config_with_frequent(seed: u64, fault: Fault) -> Config {
     let mut config = busy_config(seed);
     config.nemesis.strikes.insert(fault, Strikes { pause: MS(500)..MS(1_500), lasts: MS(300)..MS(1_200) });
     config
@@ -72,7 +76,7 @@ fn a_link_carries_no_more_than_its_bandwidth() {
     for ((from, to), deliveries) in links {
         let bytes: usize = deliveries
             .iter()
-            .map(|delivery| 64 + serde_json::to_string(&delivery.message).expect("JSON").len())
+            .map(|delivery| OVERHEAD_BYTES + serde_json::to_string(&delivery.message).expect("JSON").len())
             .sum();
         assert!(bytes <= 4_000 * 21, "{from} to {to}: {bytes} in 20 s");
         // About 80 bytes take 20 ms, and the delay is at most 5.
@@ -90,16 +94,16 @@ fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
     let mut clogs = 0;
     let mut released = 0;
     for seed in 0..4 {
-        let steps = trace_of(with_frequent(seed, Fault::Clog));
+        let steps = trace_of(config_with_frequent(seed, Fault::Clog));
         let deliveries = deliveries_in(&steps);
-        for (from, until, announcement) in fault_spans(&steps, "clogged ") {
+        for (since, until, announcement) in fault_spans(&steps, "clogged ") {
             let victim = last_node(&announcement);
             let of_victim =
                 deliveries.iter().filter(|delivery| delivery.from == victim || delivery.to == victim);
-            for delivery in of_victim.filter(|delivery| from < delivery.sent && delivery.sent < until) {
+            for delivery in of_victim.filter(|delivery| since < delivery.sent && delivery.sent < until) {
                 assert!(
                     delivery.arrived >= until,
-                    "seed {seed}: {delivery:?} in {announcement} from {from} to {until}"
+                    "seed {seed}: {delivery:?} in {announcement} from {since} to {until}"
                 );
                 released += 1;
             }
@@ -114,22 +118,22 @@ fn a_filter_loses_one_kind_and_no_other() {
     let mut filtered = 0;
     let mut others = 0;
     for seed in 0..4 {
-        let steps = trace_of(with_frequent(seed, Fault::Filter));
+        let steps = trace_of(config_with_frequent(seed, Fault::Filter));
         let deliveries = deliveries_in(&steps);
-        for (from, until, announcement) in fault_spans(&steps, "no ") {
+        for (since, until, announcement) in fault_spans(&steps, "no ") {
             let kind = announcement.split(' ').nth(1).expect("a kind");
             let victim = last_node(&announcement);
             let during = deliveries.iter().filter(|delivery| {
                 (delivery.from == victim || delivery.to == victim)
-                    && from < delivery.sent
+                    && since < delivery.sent
                     && delivery.sent < until
             });
             for delivery in during {
                 assert_ne!(delivery.message.kind(), kind, "seed {seed}: {delivery:?} in {announcement}");
                 others += 1;
             }
-            let asked = steps.iter().filter(|step| from < step.at && step.at < until);
-            filtered += asked
+            let steps_during_fault = steps.iter().filter(|step| since < step.at && step.at < until);
+            filtered += steps_during_fault
                 .flat_map(|step| step.what.effects())
                 .filter(|effect| matches!(effect, Effect::Send(_, message) if message.kind() == kind))
                 .count();
@@ -140,23 +144,27 @@ fn a_filter_loses_one_kind_and_no_other() {
 
 #[test]
 fn a_flapping_partition_opens_and_closes_many_times() {
-    let mut max = 0;
+    let mut max_heals = 0;
     for seed in 0..4 {
-        let mut config = with_frequent(seed, Fault::Flapping);
+        let mut config = config_with_frequent(seed, Fault::Flapping);
         config.network.flap = MS(20)..MS(80);
         let steps = trace_of(config);
         let is_cut =
             |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. });
         let spans = fault_spans(&steps, "flapping: ");
-        for &(from, until, _) in &spans {
+        for &(since, until, _) in &spans {
             // Traffic is dense, so more than 20 ms without a drop counts as a time in which the partition was healed.
             let dropped = steps.iter().filter(is_cut).map(|step| step.at);
-            let dropped: Vec<Time> = dropped.filter(|at| (from..until).contains(at)).collect();
-            max = max.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());
+            let dropped: Vec<Time> = dropped.filter(|at| (since..until).contains(at)).collect();
+            max_heals = max_heals.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());
         }
-        let (_, last, _) = spans.last().expect("it flapped");
-        let next = steps.iter().filter(|s| s.at > *last).take_while(|s| fault_text(s).is_none());
-        assert!(next.filter(is_cut).all(|step| step.at <= last.after(MS(10))), "seed {seed}: still cut");
+        let (_, last_end, _) = spans.last().expect("it flapped");
+        let steps_before_next_fault =
+            steps.iter().filter(|s| s.at > *last_end).take_while(|s| fault_text(s).is_none());
+        assert!(
+            steps_before_next_fault.filter(is_cut).all(|step| step.at <= last_end.after(MS(10))),
+            "seed {seed}: still cut"
+        );
     }
-    assert!(max >= 4, "{max} times at most");
+    assert!(max_heals >= 4, "{max_heals} times at most");
 }

@@ -3,7 +3,8 @@
 //! Skipped steps create no spans, so a long run needs memory only for the ranges that are kept. Packets that are in flight when a range
 //! begins go into one trace, `under way before step N`.
 //!
-//! The summary traces get the changes of leader and the faults even from skipped steps.
+//! At the end, the builder makes overview traces, such as one for each change of leader, from the facts in `summary_input`. Skipped steps
+//! still add their role changes and faults to those facts.
 use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 
 use super::{SpanBuilder, SpanIndex, nodes::Output, packets::Packet};
@@ -50,6 +51,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             StepKind::Fault { what } => return self.summary_input.record_fault(self.now, what),
             _ => return,
         };
+        // If the packet's send has a span, that span lasts until now, and says whether the packet arrived.
         if let Some(packet) = self.packets.remove(packet_id) {
             let send_span = packet.producer;
             self.traces.extend(send_span, self.now);
@@ -69,15 +71,16 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                 LeadershipChange::GoesDown { how: "crashed" },
             );
         }
-        let (incarnation, trace) = self.incarnations.entry(node).or_default();
-        *incarnation += u32::from(matches!(step.what, StepKind::Booted { .. }));
-        if let Some(trace) = trace.take() {
+        let (boot_count, incarnation_trace) = self.incarnations.entry(node).or_default();
+        *boot_count += u32::from(matches!(step.what, StepKind::Booted { .. }));
+        if let Some(trace) = incarnation_trace.take() {
             self.traces.extend(SpanIndex::root_of(trace), self.now);
         }
+        // The unsent messages and responses of the old incarnation will never leave.
         self.outputs.remove(&node);
     }
 
-    /// Returns the trace of everything that began before this range, or `None` if no step was skipped.
+    /// Returns the root span for everything that began before this range, or `None` if no step was skipped.
     fn skipped_steps_root(&mut self) -> Option<SpanIndex> {
         let trace_key =
             TraceKey::plain(RootOwner::Network, format!("under way before step {}", self.resumed_at_step?));

@@ -1,4 +1,7 @@
-//! Caches the value of an expression by the values of the names that it reads.
+//! Memoization for the TLA+ evaluator: caches the value of an expression by the values of the names that it reads.
+//!
+//! An expression is compiled to `Code`, which runs on a `Machine`. The machine keeps each variable and bound name in a numbered slot, and
+//! its `meter` counts the work done. A cache for `\A m \in msgs : m.term > 0` thus has one key, the value in the slot of `msgs`.
 //!
 //! A model has far more states than any few of its variables have values, and most conjuncts of an invariant or a guard read only a few.
 //! A cache never changes a result, since it compares its keys in full. One that costs more work than it saves is bypassed.
@@ -14,8 +17,8 @@ use crate::{
 };
 
 const MAX_ROWS: usize = 1 << 14;
-/// The body of a quantifier gets a cache from this number of expressions on.
-const LARGE_BODY: usize = 20;
+/// The body of a quantifier is cached only if it has at least this many subexpressions.
+const MIN_CACHED_BODY_SIZE: usize = 20;
 
 /// The cost of a lookup and of storing a row, which a cache has to earn back. Work is counted in the units of the machine's meter.
 const HIT_WORK: i64 = 1;
@@ -59,14 +62,14 @@ impl Compiler {
     /// Wraps compiled code in a cache if the expression is constant, or costly enough. `inputs` has the slots that it reads.
     pub(super) fn cached(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         if inputs.is_empty() && !depends_on_assignments(expr) {
-            let known = OnceCell::<Value>::new();
-            return Code::new(move |machine| match known.get() {
+            let constant_value = OnceCell::<Value>::new();
+            return Code::new(move |machine| match constant_value.get() {
                 Some(value) => Ok(value.clone()),
-                None => code.run(machine).map(|value| known.get_or_init(|| value).clone()),
+                None => code.run(machine).map(|value| constant_value.get_or_init(|| value).clone()),
             });
         }
         if is_loop(expr) || self.is_model_check && is_constructor(expr) {
-            self.memo(expr, code, inputs)
+            self.memoize(expr, code, inputs)
         } else {
             code
         }
@@ -75,36 +78,38 @@ impl Compiler {
     /// Compiles a formula that is evaluated again only when a variable that it reads has changed.
     pub(crate) fn cached_predicate(&mut self, formula: &Expr) -> Predicate {
         let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
-        self.memo_of_predicate(formula, predicate, &inputs)
+        self.memoize_predicate(formula, predicate, &inputs)
     }
 
     /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
     /// element, since sets that differ still share most of their elements.
     pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Predicate {
-        let before = self.size;
+        // The compiler's `size` counts the subexpressions that it has compiled so far.
+        let size_before = self.size;
         let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
         self.inputs.extend(&inputs);
-        let size = self.size - before;
+        let size = self.size - size_before;
         // The first slots hold the variables and their next values. Bound names follow.
         let reads_variable = inputs.iter().any(|it| *it < Input::Slot(2 * self.variables.len()));
-        if !self.is_model_check || reads_variable || size < LARGE_BODY || is_loop(formula) {
+        if !self.is_model_check || reads_variable || size < MIN_CACHED_BODY_SIZE || is_loop(formula) {
             return predicate;
         }
         // The body is charged work in proportion to its size, so that the cache is credited for each hit.
-        self.memo_of_predicate(
+        self.memoize_predicate(
             formula,
             Box::new(move |machine| machine.meter.spend(size / 4).and_then(|()| predicate(machine))),
             &inputs,
         )
     }
 
-    fn memo_of_predicate(&self, formula: &Expr, predicate: Predicate, inputs: &[Input]) -> Predicate {
-        let code = self.memo(formula, Code::new(move |machine| predicate(machine).map(Value::bool)), inputs);
+    fn memoize_predicate(&self, formula: &Expr, predicate: Predicate, inputs: &[Input]) -> Predicate {
+        let code =
+            self.memoize(formula, Code::new(move |machine| predicate(machine).map(Value::bool)), inputs);
         Box::new(move |machine| Ok(code.run(machine)? == Value::bool(true)))
     }
 
     /// Wraps code in a cache that is keyed by the slots that it reads. Code with any other input, such as a side effect, stays uncached.
-    fn memo(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
+    fn memoize(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
         let slot = |input: &Input| if let Input::Slot(slot) = input { Some(*slot) } else { None };
         let Some(slots) = inputs.iter().map(slot).collect::<Option<Vec<_>>>() else {
             return code;
@@ -129,12 +134,13 @@ fn depends_on_assignments(expr: &Expr) -> bool {
     matches!(expr, Expr::StrictQuantifier(..) | Expr::StrictOr(_))
 }
 
+/// The compiled code of one expression, with its cache.
 struct Memo {
     code: Code,
     /// The evaluator's slots that the code reads. Their values are the key of a row.
     slots: Vec<usize>,
     max_rows: usize,
-    /// Whether the hash of a row also covers `has_assigned_all`.
+    /// Whether the hash of a row also says if all variables have their next values.
     depends_on_assignments: bool,
     table: RefCell<Table>,
     /// The work that the cache may still lose before it is bypassed.
@@ -191,13 +197,14 @@ impl Memo {
         Some(row.value.clone())
     }
 
+    /// Handles a miss: runs the code, and stores its value. The table grows after many misses, and is emptied if the credit runs out.
     #[inline(never)]
     fn compute(&self, hash: u64, machine: &mut Machine) -> EvalResult<Value> {
-        let before = machine.meter.work;
+        let work_before = machine.meter.work;
         let value = self.code.run(machine)?;
         // A value that was built has cost an allocation, and a step for each few items.
         let build_work = if value.items().is_empty() { 1 } else { 5 + value.items().len() / 4 };
-        let work = u32::try_from(machine.meter.work - before + build_work as u64).unwrap_or(u32::MAX);
+        let work = u32::try_from(machine.meter.work - work_before + build_work as u64).unwrap_or(u32::MAX);
         let mut table = self.table.borrow_mut();
         self.credit.set(self.credit.get() - MISS_WORK);
         if self.credit.get() < 0 && self.max_rows > 1 {

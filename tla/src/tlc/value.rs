@@ -3,33 +3,41 @@ use crate::{TraceState, eval::State, expr::Name, value::Value};
 
 /// These limits keep the stack and the memory small, whatever the text.
 const MAX_DEPTH: usize = 200;
-const MAX_INTERVAL: u64 = 1 << 20;
+const MAX_RANGE_LENGTH: u64 = 1 << 20;
 
 /// Returns `None` for text that does not list a value, such as the `SUBSET Nat` that TLC may print.
 pub(crate) fn parse_value(text: &str) -> Option<Value> {
-    let mut parser = Parser(text);
-    parser.value(MAX_DEPTH).filter(|_| parser.0.trim().is_empty())
+    let mut parser = Parser { unread: text };
+    parser.value(MAX_DEPTH).filter(|_| parser.unread.trim().is_empty())
 }
 
 /// Returns the values of these variables, which TLC prints in an order of its own.
 pub(crate) fn parse_state(vars: &[Name], trace_state: &TraceState) -> Option<State> {
-    vars.iter().map(|name| parse_value(&trace_state.state.iter().find(|it| *it.0 == **name)?.1)).collect()
+    vars.iter()
+        .map(|name| {
+            let (_, printed_value) = trace_state.state.iter().find(|(variable, _)| **variable == **name)?;
+            parse_value(printed_value)
+        })
+        .collect()
 }
 
-/// The text that is still to be read.
-struct Parser<'a>(&'a str);
+struct Parser<'a> {
+    unread: &'a str,
+}
 
 impl<'a> Parser<'a> {
-    fn value(&mut self, depth: usize) -> Option<Value> {
-        let depth = depth.checked_sub(1)?;
+    fn value(&mut self, depth_left: usize) -> Option<Value> {
+        let depth_left = depth_left.checked_sub(1)?;
         if self.eat("{") {
-            self.list(",", "}", |it| it.value(depth)).map(Value::set)
+            self.list(",", "}", |it| it.value(depth_left)).map(Value::set)
         } else if self.eat("<<") {
-            self.list(",", ">>", |it| it.value(depth)).map(Value::tuple)
+            self.list(",", ">>", |it| it.value(depth_left)).map(Value::tuple)
         } else if self.eat("[") {
-            self.list(",", "]", |it| Some((it.field()?, it.value(depth)?))).map(Value::from_pairs)
+            self.list(",", "]", |it| Some((it.field()?, it.value(depth_left)?))).map(Value::from_pairs)
         } else if self.eat("(") {
-            let pair = |it: &mut Self| Some((it.value(depth).filter(|_| it.eat(":>"))?, it.value(depth)?));
+            // A function is printed as `(key :> value @@ key :> value)`.
+            let pair =
+                |it: &mut Self| Some((it.value(depth_left).filter(|_| it.eat(":>"))?, it.value(depth_left)?));
             self.list("@@", ")", pair).map(Value::from_pairs)
         } else if self.eat("\"") {
             self.string()
@@ -38,11 +46,12 @@ impl<'a> Parser<'a> {
         }
     }
 
+    /// Parses a number, a range such as `1..3`, a Boolean, `BOOLEAN`, or a model value such as `n1`.
     fn atom(&mut self) -> Option<Value> {
         let word = self.word();
         match (word, word.parse::<i64>()) {
             (_, Ok(first)) if self.eat("..") => {
-                let last = self.word().parse().ok().filter(|it| first.abs_diff(*it) < MAX_INTERVAL)?;
+                let last = self.word().parse().ok().filter(|it| first.abs_diff(*it) < MAX_RANGE_LENGTH)?;
                 (first..=last).map(Value::checked_int).collect::<Option<_>>().map(Value::sorted_set)
             }
             (_, Ok(number)) => Value::checked_int(number),
@@ -55,14 +64,16 @@ impl<'a> Parser<'a> {
 
     /// TLC prints any string as the name of a field, without quotes.
     fn field(&mut self) -> Option<Value> {
-        let (name, rest) =
-            self.0.split_once("|->").filter(|(name, _)| !name.contains("->") && !name.contains(" \\in "))?;
-        self.0 = rest;
+        let (name, rest) = self
+            .unread
+            .split_once("|->")
+            .filter(|(name, _)| !name.contains("->") && !name.contains(" \\in "))?;
+        self.unread = rest;
         Some(Value::string(name.trim()))
     }
 
     fn string(&mut self) -> Option<Value> {
-        let (mut letters, mut text) = (self.0.chars(), String::new());
+        let (mut letters, mut text) = (self.unread.chars(), String::new());
         loop {
             text.push(match letters.next()? {
                 '"' => break,
@@ -76,14 +87,19 @@ impl<'a> Parser<'a> {
                 other => other,
             });
         }
-        self.0 = letters.as_str();
+        self.unread = letters.as_str();
         Some(Value::string(&text))
     }
 
-    fn list<T>(&mut self, between: &str, end: &str, item: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+    fn list<T>(
+        &mut self,
+        separator: &str,
+        end: &str,
+        item: impl Fn(&mut Self) -> Option<T>,
+    ) -> Option<Vec<T>> {
         let mut all = Vec::new();
         while !self.eat(end) {
-            if !all.is_empty() && !self.eat(between) {
+            if !all.is_empty() && !self.eat(separator) {
                 return None;
             }
             all.push(item(self)?);
@@ -92,13 +108,13 @@ impl<'a> Parser<'a> {
     }
 
     fn word(&mut self) -> &'a str {
-        let text = self.0.trim_start();
-        self.0 = text.trim_start_matches(|it: char| it.is_alphanumeric() || "_-".contains(it));
-        &text[..text.len() - self.0.len()]
+        let text = self.unread.trim_start();
+        self.unread = text.trim_start_matches(|it: char| it.is_alphanumeric() || "_-".contains(it));
+        &text[..text.len() - self.unread.len()]
     }
 
-    fn eat(&mut self, sign: &str) -> bool {
-        self.0.trim_start().strip_prefix(sign).map(|rest| self.0 = rest).is_some()
+    fn eat(&mut self, token: &str) -> bool {
+        self.unread.trim_start().strip_prefix(token).map(|rest| self.unread = rest).is_some()
     }
 }
 

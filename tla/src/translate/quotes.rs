@@ -1,6 +1,7 @@
-//! Attaches its source text, a `Quote`, to each condition, so that a rejected trace is explained in the words of its spec.
+//! Keeps the TLA+ source text of each condition, so that a rejected trace is explained in the words of its spec.
 //!
-//! The translation inlines definitions and renames bound variables, so its own expressions mean little to the spec's author.
+//! `Lowering` translates syntax nodes into the evaluator's expressions. It inlines definitions and renames bound variables, so the result
+//! means little to the spec's author. A condition is therefore wrapped in a `Quote`, with a text like `x < 3` and a place like `M.tla:12`.
 use std::path::Path;
 
 use super::{
@@ -16,32 +17,40 @@ use crate::expr::{Expr, Quote};
 const MAX_TOKENS: usize = 80;
 
 impl Lowering<'_> {
-    /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
-    pub(super) fn quoted(&self, node: &Node, expr: Expr, ty: Type, cx: Context) -> Expr {
+    /// Wraps `expr`, the translation of `node`, in a quote if it is a condition. Only the validation of traces and logs asks for quotes.
+    pub(super) fn quoted(&self, node: &Node, expr: Expr, ty: Type, context: Context) -> Expr {
         if !self.purpose.keeps_source_text() {
             return expr;
         }
-        // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.
+        // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so quotes must not hide those.
         let is_atom = matches!(expr, Expr::Var(_) | Expr::Prime(_) | Expr::Lit(_));
-        let is_condition = cx.role == Role::Next || self.types.is(ty, Type::BOOLEAN) && !is_atom;
-        if !is_condition || self.level == Level::Temporal || cx.enabled_scope.is_some() || cx.is_primed {
+        let generates_next_states = context.role == Role::Next;
+        let is_condition = generates_next_states || self.types.is(ty, Type::BOOLEAN) && !is_atom;
+        if !is_condition
+            || self.level == Level::Temporal
+            || context.enabled_scope.is_some()
+            || context.is_primed
+        {
             return expr;
         }
-        match self.quote(node, cx) {
+        match self.quote(node, context) {
             Some(quote) => Expr::Quoted(quote.into(), expr.into()),
             None => expr,
         }
     }
 
-    pub(super) fn quote(&self, node: &Node, cx: Context) -> Option<Quote> {
+    /// Returns the node's source text and place, and the name of the definition that it calls, if any.
+    pub(super) fn quote(&self, node: &Node, context: Context) -> Option<Quote> {
         let module = self.names.modules.values().find(|module| module.at.file == node.at.file);
         let Some(tokens @ [first, ..]) = module.and_then(|it| it.tokens.get(node.span.clone())) else {
             return None;
         };
-        let is_defined =
+        let is_definition =
             |symbol: usize| matches!(self.names.symbols[symbol].meaning, Meaning::Defined { .. });
         let definition = match &node.form {
-            Form::Call(path, _) if self.names.resolve(&node.at, cx.scope, path).is_ok_and(is_defined) => {
+            Form::Call(path, _)
+                if self.names.resolve(&node.at, context.scope, path).is_ok_and(is_definition) =>
+            {
                 Some(path.join("!"))
             }
             _ => None,
@@ -51,6 +60,7 @@ impl Lowering<'_> {
     }
 }
 
+/// Joins the tokens, with one space wherever the source has a gap.
 fn on_one_line(tokens: &[Token]) -> String {
     let mut text = String::new();
     for (index, token) in tokens.iter().enumerate().take(MAX_TOKENS) {

@@ -1,7 +1,7 @@
-//! Reads a trace file into the input of the TLA+ engine.
+//! Converts the trace file of a run into actions of the algorithm's TLA+ spec, so that `synod conform` can validate the run.
 //!
-//! The trace spec is the TLA+ module that checks a run's actions against the algorithm's spec. `A::unknown` and `A::unknown_request`
-//! name anything in the run that it does not model.
+//! The actions are the input of the trace spec, a TLA+ module that checks them against the algorithm's spec. A run is refused if it uses a
+//! configuration or a request that the trace spec does not model.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -63,19 +63,22 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     }
     let nodes = header.members();
     let config = node_config::<A>(header)?;
-    let liars = header.liars.clone();
-    let is_mixed = from_json::<Config>(&header.config).is_ok_and(|run| run.is_mixed());
-    if let Some(why) = A::unknown(&config, nodes)
-        .or(is_mixed.then_some("its nodes differ in their settings"))
-        .or((A::LIARS.is_none() && !liars.is_empty()).then_some("some of its nodes lie"))
+    let byzantine_nodes = header.liars.clone();
+    let has_mixed_settings = from_json::<Config>(&header.config).is_ok_and(|run| run.is_mixed());
+    // This is the name of the spec's constant for the set of Byzantine nodes, if it has one.
+    let byzantine_constant = A::LIARS;
+    let why_config_is_not_modelled = A::unknown(&config, nodes);
+    if let Some(why) = why_config_is_not_modelled
+        .or(has_mixed_settings.then_some("its nodes differ in their settings"))
+        .or((byzantine_constant.is_none() && !byzantine_nodes.is_empty()).then_some("some of its nodes lie"))
     {
         return Err(RecordedError::Unknown { why, algorithm: A::NAME });
     }
-    let mut actions = Actions::<A>::of(&config).with_liars(&liars);
+    let mut actions = Actions::<A>::of(&config).with_liars(&byzantine_nodes);
     let mut left_out_from = None;
-    let mut values = reader.values();
-    while let Some(value) = values.next() {
-        let line = values.line();
+    let mut json_lines = reader.values();
+    while let Some(value) = json_lines.next() {
+        let line = json_lines.line();
         let parse_step = |value| from_json(&value).map_err(|why| TraceFileError::BadStep { line, why });
         let step: Step<'static, A::Node> = match value.and_then(parse_step) {
             // The steps before the gap can still be validated.
@@ -89,14 +92,15 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
             break;
         }
         if let StepKind::Called { request, .. } = &step.what
-            && let Some(why) = A::unknown_request(request)
+            && let Some(why_not_modelled) = A::unknown_request(request)
         {
-            return Err(RecordedError::Unknown { why, algorithm: A::NAME });
+            return Err(RecordedError::Unknown { why: why_not_modelled, algorithm: A::NAME });
         }
         actions.add(&step);
     }
     let actions = actions.finish();
-    let constants = with_liars(A::constants_of_run(&config, nodes, &actions), A::LIARS, &liars);
+    let constants =
+        with_liars(A::constants_of_run(&config, nodes, &actions), byzantine_constant, &byzantine_nodes);
     Ok(Recorded { nodes, constants, actions, left_out_from })
 }
 

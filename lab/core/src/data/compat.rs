@@ -1,4 +1,7 @@
-//! Maps results to the released types that have no field for them.
+//! Backward compatibility for the results of replays and model checks.
+//!
+//! These public types cannot gain a field or a variant without breaking their users. Newer values are therefore stored in existing fields,
+//! and the functions here write and read them. `Exploration` is the older form of a model check's `CheckReport`.
 //!
 //! | value | where the released type keeps it |
 //! |---|---|
@@ -15,23 +18,28 @@ use super::{
 };
 
 /// The placeholder property in the replay file of a run without a violation.
-const NOTHING: &str = "Nothing";
+const NO_PROPERTY: &str = "Nothing";
 
 /// Returns the entry that replay files have instead of a violation if the run violated nothing. `origin` says how the run was made, such as
 /// `directed by hand`.
 pub fn no_violation(origin: impl Into<String>) -> Violation {
-    Violation::new(NOTHING, origin)
+    Violation::new(NO_PROPERTY, origin)
 }
 
 impl Counterexample {
     /// Creates a replayable run that violates nothing. `origin` says how it was made.
     #[doc(hidden)]
-    pub fn without_violation(origin: &str, nodes: u32, node: Json, schedule: Schedule) -> Counterexample {
+    pub fn without_violation(
+        origin: &str,
+        nodes: u32,
+        node_config: Json,
+        schedule: Schedule,
+    ) -> Counterexample {
         let seed = match &schedule {
             Schedule::Timed(config) => Some(config.seed),
             Schedule::Actions(_) => None,
         };
-        Counterexample { seed, nodes, node, violation: no_violation(origin), course: schedule }
+        Counterexample { seed, nodes, node: node_config, violation: no_violation(origin), course: schedule }
     }
 
     /// Returns this run as a session of the debugger, which may have ended in a violation.
@@ -47,12 +55,13 @@ impl Counterexample {
 
     /// Returns whether the run ended in a violation when it was recorded.
     pub fn is_violated(&self) -> bool {
-        self.violation.property != NOTHING
+        self.violation.property != NO_PROPERTY
     }
 
     /// Says how the run was made, if it violates nothing.
     pub(crate) fn origin(&self) -> Option<&str> {
-        (!self.is_violated()).then_some(&self.violation.story)
+        let message = &self.violation.story;
+        (!self.is_violated()).then_some(message)
     }
 }
 
@@ -71,6 +80,7 @@ impl Replayed {
 impl OptionError {
     /// Creates the error for a budget whose lost disks the algorithm does not tolerate.
     pub(crate) fn invalid_wipes(message: String) -> OptionError {
+        // This variant is meant for errors about Byzantine nodes, and is reused because it takes any message.
         OptionError::Liars(message)
     }
 }
@@ -101,21 +111,21 @@ impl From<CheckReport> for Exploration {
 }
 
 impl From<Exploration> for CheckReport {
-    fn from(view: Exploration) -> CheckReport {
-        let (bounds, unchecked) = compat::parse_bounds(&view.bounds);
+    fn from(exploration: Exploration) -> CheckReport {
+        let (bounds, unchecked) = compat::parse_bounds(&exploration.bounds);
         CheckReport {
             bounds: bounds.to_owned(),
             unchecked,
-            scope: view.scope,
-            about: view.about,
-            nodes: view.nodes,
-            budget: view.budget,
-            counts: view.counts,
-            is_exhausted: view.is_exhausted,
-            always: view.always,
-            sometimes: view.sometimes,
-            found: view.found,
-            shown: view.shown,
+            scope: exploration.scope,
+            about: exploration.about,
+            nodes: exploration.nodes,
+            budget: exploration.budget,
+            counts: exploration.counts,
+            is_exhausted: exploration.is_exhausted,
+            always: exploration.always,
+            sometimes: exploration.sometimes,
+            found: exploration.found,
+            shown: exploration.shown,
         }
     }
 }

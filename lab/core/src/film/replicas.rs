@@ -1,10 +1,9 @@
-//! Reconstructs the state of the nodes in a recorded run. A trace has only their views, so this module runs the nodes again.
+//! Reconstructs each node's full state in a recorded run, so that the HTML timeline can show its contents, such as its log.
 //!
-//! Normally each node handles its recorded inputs again, which works for a run of any harness. Where the trace has a gap, the inputs are
-//! missing, and the run is simulated again from the configuration in its header.
+//! A trace has only a summary of the state after each step, the node's `view`. So `Replicas` feeds the recorded inputs to fresh nodes,
+//! and the algorithm's `StateRenderer` draws those as rows. This works for a run of any harness.
 //!
-//! A view is a summary of a node's state, and a record is a write to its disk. `StateRenderer` renders a node's contents, such as its log,
-//! as rows for the HTML timeline. A `Moment` names a step and a node whose rows are wanted.
+//! Where the trace has a gap, the inputs are missing, and `rows_by_resimulation` simulates the run again from its configuration.
 use std::{
     cell::RefCell,
     collections::VecDeque,
@@ -29,6 +28,7 @@ pub(super) struct Replicas<N: Node> {
     /// In a run in which some nodes boot with new settings: those settings, and the run's configuration, which says which boots use them.
     changed_settings: Option<(N::Config, Config)>,
     renderer: Box<dyn StateRenderer<N>>,
+    /// The nodes, indexed by id. Index 0 is unused.
     replicas: Vec<Replica<N>>,
     /// Calls the nodes' handlers. Their outputs are ignored, because the trace has the original ones.
     effects: Effects<N>,
@@ -49,7 +49,7 @@ struct Replica<N: Node> {
     /// How often the node's disk was replaced.
     wipes: u64,
     boots: u64,
-    /// The recorded choices of the node's next step.
+    /// The recorded random choices of the node's next step.
     next_choices: Vec<u32>,
 }
 
@@ -90,11 +90,13 @@ impl<N: Node> Replicas<N> {
         header: &Header,
     ) -> Self {
         let mut effects = Effects::default();
+        // The handlers must see the same Byzantine nodes and tunable thresholds as in the recorded run.
         effects.set_liars(&header.liars);
         effects.set_thresholds(
             from_json::<Config>(&header.config).map(|it| it.thresholds()).unwrap_or_default(),
         );
-        if header.config["real"] == true {
+        let is_from_real_nodes = header.config["real"] == true;
+        if is_from_real_nodes {
             effects.set_keys(Arc::new(AcceptAllKeys));
         }
         Replicas {
@@ -117,16 +119,19 @@ impl<N: Node> Replicas<N> {
             && self.replicas.len() == id.0 as usize
             && let Some((node, replica)) = self.replaced.take()
         {
-            self.effects.set_liars(&Liars::with_twins(id.0 - 1, &[node]));
+            let cluster_size = id.0 - 1;
+            self.effects.set_liars(&Liars::with_twins(cluster_size, &[node]));
             self.replicas.push(replica);
         }
         while self.replicas.len() <= id.0 as usize {
-            self.replicas.push(Replica::new(0));
+            let wipes = 0;
+            self.replicas.push(Replica::new(wipes));
         }
         if let StepKind::Chose { choices } = &step.what {
             self.replicas[id.0 as usize].next_choices = choices.iter().map(|choice| choice.value).collect();
             return Vec::new();
         }
+        // The renderer observes the steps, because it may show something that the node does not keep.
         self.renderer.note(id, step);
         let Replicas { config, changed_settings, renderer, replicas, effects, replaced, .. } = self;
         let replica = &mut replicas[id.0 as usize];
@@ -176,21 +181,23 @@ impl<N: Node> Replicas<N> {
 /// Simulates a run again, and passes the nodes' rows at these moments to `on_rows`. It stops if the run diverges from the trace.
 pub(super) fn rows_by_resimulation<A: Simulated>(
     config: &Config,
-    node: <A::Node as Node>::Config,
+    node_config: <A::Node as Node>::Config,
     moments: &[Moment],
     on_rows: &mut dyn FnMut(usize, Vec<Row>),
 ) {
-    let Some(renderer) = A::holds() else { return };
-    let observer = RefCell::new(RowCollector { renderer, moments, next: 0, on_rows });
-    if let Ok(run) = simulation::<A>(config, node, &observer) {
+    let renderer: Option<Box<dyn StateRenderer<A::Node>>> = A::holds();
+    let Some(renderer) = renderer else { return };
+    let observer = RefCell::new(RowCollector { renderer, moments, next_moment: 0, on_rows });
+    if let Ok(run) = simulation::<A>(config, node_config, &observer) {
         run.run();
     }
 }
 
+/// Renders a node at each of `moments`, which name a step and a node, and passes the moment's index and the rows to `on_rows`.
 struct RowCollector<'a, N: Node> {
     renderer: Box<dyn StateRenderer<N>>,
     moments: &'a [Moment],
-    next: usize,
+    next_moment: usize,
     on_rows: &'a mut dyn FnMut(usize, Vec<Row>),
 }
 
@@ -199,15 +206,15 @@ impl<N: Node> Observer<N> for RowCollector<'_, N> {
         if let Place::Node(id) = step.place {
             self.renderer.note(id, step);
         }
-        while let Some(moment) = self.moments.get(self.next) {
+        while let Some(moment) = self.moments.get(self.next_moment) {
             if moment.step > step.number {
                 return Ok(());
             }
             let id = NodeId(moment.node);
             let has_recorded_time = moment.at.is_none_or(|at| at == step.at.0);
             let Some(node) = nodes.get(id).filter(|_| has_recorded_time) else { break };
-            (self.on_rows)(self.next, self.renderer.rows(id, node));
-            self.next += 1;
+            (self.on_rows)(self.next_moment, self.renderer.rows(id, node));
+            self.next_moment += 1;
         }
         // An observer can end a run by a violation only.
         Err(Violation::new("Recording", "no further step is needed"))

@@ -52,14 +52,9 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     })));
     let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
+    let cluster: UntimedCluster<_, _> = checker.world(run.nodes, recorder, random_choices);
     let consistency = HistoryVerdict::Consistent;
-    Box::new(TypedCluster::<A> {
-        cluster: checker.world(run.nodes, recorder, random_choices),
-        recorder,
-        properties,
-        consistency,
-        answered_calls: 0,
-    })
+    Box::new(TypedCluster::<A> { cluster, recorder, properties, consistency, answered_calls: 0 })
 }
 
 /// Implements the type-erased [`Cluster`] with the nodes of one algorithm.
@@ -140,6 +135,7 @@ impl<A: Simulated> TypedCluster<A> {
 }
 
 impl<A: Simulated> Cluster for TypedCluster<A> {
+    /// Executes an action that is given in JSON. Returns its line for the replay file, or `None` if it is invalid or not enabled.
     fn act(&mut self, action: &str, at_us: Option<u64>) -> Option<Line> {
         let scheduled =
             Scheduled { at_us, ..actions::parse_lines::<A::Node>([action].iter().copied()).ok()?.pop()? };
@@ -159,6 +155,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         self.cluster.now().0 / 1_000
     }
 
+    /// Moves the buffered trace lines into the timeline, and returns the number of all steps so far.
     fn record(&mut self, film_builder: &mut FilmBuilder) -> u64 {
         let _ = film_builder.write_all(&std::mem::take(&mut self.recorder.borrow_mut().trace));
         self.cluster.steps()
@@ -168,6 +165,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         self.cluster.in_flight()
     }
 
+    /// Describes a packet in flight for the debugger's page.
     fn content(&self, packet: &Address) -> Option<Content> {
         let captions = A::captions();
         if let (Some((caller, answer)), Place::Client(client)) =
@@ -180,13 +178,14 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
                 .calls()
                 .iter()
                 .any(|it| (it.client, it.number, &it.returned) == (id, number, &None));
-            let is_current = is_open && self.cluster.node_of_open_call(client) == Some(caller.via);
+            let is_current_attempt = is_open && self.cluster.node_of_open_call(client) == Some(caller.via);
             let (text, redirect) = match answer {
                 Answer::Done(response) => {
                     let text = captions.and_then(|captions| captions.response(response));
                     (text.unwrap_or_else(|| A::format_response(response)), None)
                 }
-                Answer::Elsewhere(hint) => ("not here".to_owned(), is_current.then_some(*hint)),
+                // A redirect suggests the next node to try, which matters only if the client still waits for this attempt.
+                Answer::Elsewhere(hint) => ("not here".to_owned(), is_current_attempt.then_some(*hint)),
             };
             return Some(Content { text, redirect, ..Content::default() });
         }
@@ -194,6 +193,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             Input::Message(_, message) => Some(Content {
                 text: A::label(message),
                 value: to_json(message).unwrap_or_default(),
+                // The algorithm may define the label and the style of the message's arrow.
                 look: captions.and_then(|captions| captions.message(message)),
                 redirect: None,
             }),
@@ -216,6 +216,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         self.cluster.node_of_open_call(client)
     }
 
+    /// Draws the client's next request from the algorithm's workload.
     fn request(&self, client: ClientId, seed: u64) -> Json {
         let (client, nth) = self.cluster.next_call(client);
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
@@ -237,6 +238,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         }
     }
 
+    /// Returns the same as `violation`, but under a more precise name if only the real-time order of transactions is wrong.
     fn shown_violation(&self) -> Option<Violation> {
         let violation = self.violation()?;
         let violates_only_real_time_order =

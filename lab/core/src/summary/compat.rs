@@ -1,9 +1,12 @@
-//! Supplies what the released types `Run` and `Note` have no field for.
+//! Backward compatibility for the summary that `synod run` prints.
+//!
+//! The public struct `Run` cannot gain fields, so its newer results are kept in `RunFindings`. A `Note` is an algorithm's description of an
+//! event, and may have its reason inside the text, as in "steps down: saw a higher term". The functions here recover such a reason.
 use synod_protocol::{Note, verdicts::Verdicts};
 
 use super::LongestOutage;
 
-/// The further results of a `Run`. They are declared here because only its `story` can hold private data.
+/// The newer results of a `Run`. They are stored in its summary of events (`Run::story`), because that type has private fields.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RunFindings {
     pub(crate) verdicts: Verdicts,
@@ -17,6 +20,6 @@ pub(super) fn has_reason(note: &Note) -> bool {
 }
 
 /// Splits the result of `Note::text_with_reason` into the event and its reason, whichever field the reason came from.
-pub(super) fn split_reason(explained: &str) -> Option<(&str, &str)> {
-    explained.split_once(": ")
+pub(super) fn split_reason(text_with_reason: &str) -> Option<(&str, &str)> {
+    text_with_reason.split_once(": ")
 }

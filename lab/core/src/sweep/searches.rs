@@ -30,6 +30,7 @@ const STEPS: &str = "search_steps";
 const STATES: &str = "search_states";
 const LATE_STATES: &str = "search_late_states";
 const AT_MEMORY_LIMIT: &str = "searches_at_memory_limit";
+/// This key counts the failures that a search saw in a clone of the cluster, and could not reproduce from the first boot.
 const UNREPEATED: &str = "search_unrepeated_failures";
 
 /// Returns a monitor that also ends each search once the flag is set.
@@ -41,20 +42,23 @@ pub(super) fn cancellable(has_ended: Arc<AtomicBool>, monitor: SearchMonitor) ->
 pub(super) struct Interrupted;
 
 /// Makes the untimed runs of a seed, and adds the counts of its search, if it has one.
+///
+/// `untimed_runs` receives a callback, to which a search periodically passes its counts. The callback returns whether to continue.
 pub(super) fn run_and_count(
     seed: u64,
     monitor: &SearchMonitor,
     counts: &mut Map<String, Value>,
     untimed_runs: impl FnOnce(OwnedProgress) -> Option<Violation>,
 ) -> Result<Option<Violation>, Interrupted> {
-    let latest = Rc::new(Cell::new(None));
-    let (written, monitor) = (latest.clone(), monitor.clone());
+    let latest_progress = Rc::new(Cell::new(None));
+    let progress_writer = latest_progress.clone();
+    let monitor = monitor.clone();
     let violation = untimed_runs(Box::new(move |searched: SearchCounts| {
         let may_continue = monitor(seed, searched.steps);
-        written.set(Some((searched, may_continue)));
+        progress_writer.set(Some((searched, may_continue)));
         may_continue
     }));
-    let Some((searched, may_continue)) = latest.get() else { return Ok(violation) };
+    let Some((searched, may_continue)) = latest_progress.get() else { return Ok(violation) };
     let values = [
         (SEARCHES, 1),
         (STEPS, searched.steps),
@@ -71,7 +75,7 @@ impl Tally {
     /// Describes the guided searches, if any seed made one, and says whether a larger budget would reach more states.
     pub fn searches(&self) -> Option<String> {
         let get = |name| self.counts.get(name).and_then(Value::as_u64).unwrap_or(0);
-        let [seeds, steps, states, late, full] =
+        let [seeds, steps, states, late_states, seeds_at_memory_limit] =
             [SEARCHES, STEPS, STATES, LATE_STATES, AT_MEMORY_LIMIT].map(get);
         let totals = format!(
             "{} searched {} steps and kept {} states",
@@ -79,23 +83,28 @@ impl Tally {
             grouped(steps),
             grouped(states)
         );
-        let outlook = if full > 0 {
-            format!("; {} reached the memory limit, which search.memory raises", count(full, "seed"))
+        // A larger budget is worthwhile if the late states are more than 2% of the kept ones.
+        let is_still_finding_states = 50 * late_states > states;
+        let advice = if seeds_at_memory_limit > 0 {
+            format!(
+                "; {} reached the memory limit, which search.memory raises",
+                count(seeds_at_memory_limit, "seed")
+            )
         } else if !self.violated.is_empty() {
             // A search that ends at a violation may never reach the last quarter of its budget.
             String::new()
-        } else if 50 * late > states {
+        } else if is_still_finding_states {
             format!(
                 "; the last quarter of the budget still found {}, so a larger search.steps reaches more",
-                grouped(late)
+                grouped(late_states)
             )
         } else {
             format!(
                 "; the last quarter of the budget found {}, so more steps will hardly help",
-                grouped(late)
+                grouped(late_states)
             )
         };
-        (seeds > 0).then(|| totals + &outlook)
+        (seeds > 0).then(|| totals + &advice)
     }
 
     /// Returns a warning if a search dropped failures that it could not repeat.

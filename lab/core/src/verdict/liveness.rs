@@ -1,4 +1,7 @@
 //! Describes the result of the liveness phase, which begins when the faults end and enough nodes are healed.
+//!
+//! A cluster violates liveness if it then fails to answer calls (`Stuck`), and termination if it answers them but a node does not finish
+//! its earlier work (`Unsettled`).
 use synod_film::text::truncated;
 use synod_protocol::{Node, failure::Failure};
 use synod_simulator::{ClientCall, Config, Liveness, Outcome};
@@ -18,21 +21,23 @@ pub(super) fn failure<A: Simulated>(
 fn stall_failure(liveness: &Liveness, details: &str) -> Option<Failure> {
     let (property, healed, explanation) = match liveness {
         Liveness::NotJudged | Liveness::Live { .. } | Liveness::TooFewLeft { .. } => return None,
-        Liveness::Stuck { core, succeeded, wanted, within } if succeeded >= wanted => (
+        Liveness::Stuck { core: healed, succeeded, wanted, within } if succeeded >= wanted => (
             LIVENESS,
-            core,
+            healed,
             format!(
                 "up and serving other calls, but a retried call stayed unanswered for {within:?} after the heal"
             ),
         ),
-        Liveness::Stuck { core, succeeded, wanted, within } => (
+        Liveness::Stuck { core: healed, succeeded, wanted, within } => (
             LIVENESS,
-            core,
+            healed,
             format!("up and connected, but only {succeeded} of {wanted} operations succeeded in {within:?}"),
         ),
-        Liveness::Unsettled { core, who, owes, within } => {
-            (TERMINATION, core, format!("up and serving requests, but {within:?} later {who} {owes}"))
-        }
+        Liveness::Unsettled { core: healed, who: node, owes: unfinished_work, within } => (
+            TERMINATION,
+            healed,
+            format!("up and serving requests, but {within:?} later {node} {unfinished_work}"),
+        ),
     };
     Some(Failure::stalled(property, healed, &(explanation + details)))
 }
@@ -65,20 +70,22 @@ pub(crate) fn describe<A: Simulated>(config: &Config, outcome: &Outcome<A::Node>
 fn describe_unanswered<A: Simulated>(unanswered: &[&ClientCall<A::Node>]) -> String {
     let Some(ClientCall { client, request, reached, .. }) = unanswered.first() else { return String::new() };
     let request = truncated(&A::format_request(request), 80);
-    let unheard = if *reached { "" } else { ", which reached no node" };
+    let undelivered_note = if *reached { "" } else { ", which reached no node" };
     let others = match unanswered.len() - 1 {
         0 => String::new(),
         1 => "; 1 other call is also unanswered".to_owned(),
         more => format!("; {more} other calls are also unanswered"),
     };
-    format!(": {client} got no response to {request}{unheard}{others}")
+    format!(": {client} got no response to {request}{undelivered_note}{others}")
 }
 
 /// Describes the result of the liveness phase in one sentence.
 pub fn describe_liveness(liveness: &Liveness) -> String {
     match liveness {
         Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
-        Liveness::TooFewLeft { ended } => format!("not checked: {}", too_few_left(*ended)),
+        Liveness::TooFewLeft { ended: failed_nodes } => {
+            format!("not checked: {}", too_few_left(*failed_nodes))
+        }
         Liveness::Live { first_commit_after, all_after, .. } => format!(
             "the first new operation took effect {:.3} s after the heal, all after {:.3} s",
             first_commit_after.as_secs_f64(),

@@ -1,7 +1,7 @@
-//! Gives each property of a run a verdict of its own.
+//! Decides for each property of a finished run whether it holds, is violated, or was not checked.
 //!
-//! The promise is the algorithm's consistency guarantee, which a history has `Kept` or `Broken`.
-//! `Unsettled` means that nodes serve requests but never finish earlier work.
+//! The properties are the algorithm's invariants, its consistency guarantee, a scenario's requirements, liveness and convergence. A run
+//! stops at its first violation, and the invariants that it thereby cuts short are reported as not checked.
 use synod_protocol::{
     ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
     verdicts::{Verdict, Verdicts},
@@ -20,8 +20,9 @@ pub(crate) type WhyNotChecked<'a> = &'a dyn Fn(&str) -> Option<String>;
 /// The properties of an algorithm with given settings. Every timed run checks liveness, too.
 pub(crate) struct Properties {
     invariants: Vec<&'static str>,
-    promise: Option<&'static str>,
-    converges: bool,
+    /// The name of the guarantee to clients, such as `Linearizability`, if the algorithm promises one.
+    consistency: Option<&'static str>,
+    has_convergence_check: bool,
 }
 
 /// The facts about the end of a run, without the types of the algorithm.
@@ -32,6 +33,7 @@ pub(crate) struct RunEnd<'a> {
     pub(crate) stopped: Option<String>,
     /// `None`: the run has no clock, and so no liveness phase.
     pub(crate) liveness: Option<&'a Liveness>,
+    /// Whether any client's call was answered.
     pub(crate) has_answers: bool,
     /// The simulator's verdicts on what a scenario requires.
     pub(crate) requirements: Option<&'a Verdicts>,
@@ -56,11 +58,11 @@ impl<'a> RunEnd<'a> {
     /// Says why the run did not go on to its end. Convergence is checked last, so its violation cuts nothing short.
     fn why_ended_early(&self) -> Option<String> {
         let violation = self.violation.filter(|violation| violation.property != CONVERGENCE);
-        violation.map(|violation| ended_at(&violation.property)).or_else(|| self.stopped.clone())
+        violation.map(|violation| ended_by_violation_of(&violation.property)).or_else(|| self.stopped.clone())
     }
 }
 
-fn ended_at(property: &str) -> String {
+fn ended_by_violation_of(property: &str) -> String {
     format!("the run ended when {property} was violated")
 }
 
@@ -69,8 +71,8 @@ impl Properties {
         let promise = A::promise();
         Properties {
             invariants: invariant_names::<A>(config),
-            promise: (!promise.is_nothing()).then(|| promise.property()),
-            converges: A::disagreement().is_some(),
+            consistency: (!promise.is_nothing()).then(|| promise.property()),
+            has_convergence_check: A::disagreement().is_some(),
         }
     }
 
@@ -89,9 +91,11 @@ impl Properties {
                 Verdict::holds_unless_unchecked(why_not_checked(name).or_else(|| why_ended_early.clone())),
             );
         }
-        if let Some(name) = self.promise {
+        if let Some(name) = self.consistency {
             let verdict = match history {
-                None => Verdict::NotChecked(ended_at(end.violation.map_or("a property", |it| &it.property))),
+                None => Verdict::NotChecked(ended_by_violation_of(
+                    end.violation.map_or("a property", |it| &it.property),
+                )),
                 Some(Judged::Broken(message)) => {
                     Verdict::Violated(message.lines().next().unwrap_or_default().into())
                 }
@@ -115,6 +119,7 @@ impl Properties {
         verdicts
     }
 
+    /// Adds the verdicts on the phase after the faults: liveness, termination if it is violated, and convergence.
     fn add_liveness(
         &self,
         verdicts: &mut Verdicts,
@@ -122,7 +127,7 @@ impl Properties {
         why_ended_early: Option<String>,
         why_not_checked: WhyNotChecked<'_>,
     ) {
-        let (unchecked, violated) = match liveness {
+        let (why_unchecked, violated_property) = match liveness {
             Liveness::NotJudged => {
                 (why_ended_early.or_else(|| Some("liveness.operations is 0".to_owned())), None)
             }
@@ -130,20 +135,23 @@ impl Properties {
             // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
             Liveness::Live { .. } => (why_ended_early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
+            // The nodes serve new calls, but one of them has not finished its earlier work.
             Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
         };
         verdicts.set(
             LIVENESS,
-            Verdict::holds_unless_unchecked(unchecked.clone().or_else(|| why_not_checked(LIVENESS))),
+            Verdict::holds_unless_unchecked(why_unchecked.clone().or_else(|| why_not_checked(LIVENESS))),
         );
-        if let Some(property) = violated {
+        if let Some(property) = violated_property {
             verdicts.set(property, Verdict::Violated(describe_liveness(liveness)));
         }
-        if self.converges {
+        if self.has_convergence_check {
             verdicts.set(
                 CONVERGENCE,
                 Verdict::holds_unless_unchecked(
-                    why_not_checked(CONVERGENCE).or(unchecked).or(violated.map(ended_at)),
+                    why_not_checked(CONVERGENCE)
+                        .or(why_unchecked)
+                        .or(violated_property.map(ended_by_violation_of)),
                 ),
             );
         }

@@ -1,12 +1,9 @@
-//! Drives one traced program for a test.
-//!
-//! A traced program runs under ptrace in virtual time. A role is one of the small programs that are built into this test executable. A
-//! step runs the program until it is idle, and `wake` is the time of its next timer.
+//! Test helpers that launch a program under ptrace, advance its virtual time, and collect what it prints.
 use std::{env, fs, path::PathBuf, time::Duration};
 
 use synod_lab_programs::{Launch, Program, Stopped, traced};
 
-/// The script finds this executable in `$ME`, and plays a role by `"$ME" --play ROLE`.
+/// Returns the settings that launch a shell script. `"$ME" --play NAME` in the script runs the same program as `role(NAME)`.
 pub(crate) fn script(text: &str) -> Launch {
     Launch {
         command: ["sh", "-c", text].map(Into::into).into(),
@@ -18,11 +15,12 @@ pub(crate) fn script(text: &str) -> Launch {
     }
 }
 
+/// Returns the settings that launch one of the small test programs that are built into this executable.
 pub(crate) fn role(name: &str) -> Launch {
     Launch { command: vec![env::current_exe().unwrap().into(), "--play".into(), name.into()], ..script("") }
 }
 
-/// Returns a path at which no file is.
+/// Returns a path at which no file exists.
 pub(crate) fn unused_path(name: &str) -> PathBuf {
     let path =
         PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("traced-{}-{name}", std::process::id()));
@@ -33,7 +31,7 @@ pub(crate) fn unused_path(name: &str) -> PathBuf {
 pub(crate) struct TracedRun {
     program: Box<dyn Program>,
     now: Duration,
-    wake: Option<Duration>,
+    next_timer_at: Option<Duration>,
     /// The lines so far, each with the time of its step.
     pub(crate) printed: Vec<(Duration, String)>,
 }
@@ -41,13 +39,14 @@ pub(crate) struct TracedRun {
 impl TracedRun {
     pub(crate) fn new(launch: &Launch) -> TracedRun {
         let program = traced::start(launch).unwrap();
-        TracedRun { program, now: Duration::ZERO, wake: Some(Duration::ZERO), printed: Vec::new() }
+        TracedRun { program, now: Duration::ZERO, next_timer_at: Some(Duration::ZERO), printed: Vec::new() }
     }
 
+    /// Writes the line, if any, to the program's stdin, and runs the program until it is idle.
     pub(crate) fn step(&mut self, line: Option<&str>) -> Result<(), Stopped> {
         let output = self.program.step(self.now, line)?;
         self.printed.extend(output.lines.into_iter().map(|line| (self.now, line)));
-        self.wake = output.wake;
+        self.next_timer_at = output.wake;
         Ok(())
     }
 
@@ -55,7 +54,7 @@ impl TracedRun {
     pub(crate) fn advance_to(&mut self, millis: u64) -> Result<(), Stopped> {
         let end = Duration::from_millis(millis);
         for _ in 0..10_000 {
-            let Some(wake) = self.wake.filter(|&wake| wake <= end) else {
+            let Some(wake) = self.next_timer_at.filter(|&wake| wake <= end) else {
                 self.now = end;
                 return Ok(());
             };

@@ -22,9 +22,14 @@ use crate::{
     proto::Hello,
 };
 
-/// The checks of an incoming handshake.
+/// The number of a disk that has replaced no other.
+const ORIGINAL_DISK: u64 = 0;
+
+/// The checks of an incoming handshake. They compare it with `self.folders`, which has each peer's data folder as this node last saw it.
 impl TableState {
     /// Refuses the peer, or returns what has to be persisted about it.
+    ///
+    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs the first release.
     pub(super) fn check(
         &self,
         handshake: &PeerHandshake,
@@ -38,7 +43,7 @@ impl TableState {
         // With replicated membership, as in Raft, a replacement disk is empty until the cluster admits it. The operator may have started
         // it by mistake, and persisting its number would then lock out the node's real disk.
         let awaits_admission =
-            self.first_members.changes_are_in_log() && disk > 0 && !handshake.has_records();
+            self.first_members.changes_are_in_log() && disk > ORIGINAL_DISK && !handshake.has_records();
         // A probe only asks whether the peer would be admitted.
         if handshake.is_probe() || awaits_admission {
             return Ok(Changes::default());
@@ -60,7 +65,7 @@ impl TableState {
         let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
         // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a peer is no second cluster.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
-        let has_cluster = has_met_peers && (*has_records || *disk > 0);
+        let has_cluster = has_met_peers && (*has_records || *disk > ORIGINAL_DISK);
         if has_cluster && lineage.is_foreign_to(&self.lineage()) {
             return Err(Status::failed_precondition(format!(
                 "n{to} and n{from} belong to two clusters that are both named {cluster}, and began with different data folders. \
@@ -70,7 +75,7 @@ impl TableState {
         Ok(())
     }
 
-    /// Refuses a disk that an admitted one has replaced.
+    /// Refuses a disk that an admitted one has replaced. `has_records` says whether the peer's log is non-empty, and selects the advice.
     fn check_disk(
         &self,
         &Hello { from, to, disk, folder, .. }: &Hello,
@@ -94,7 +99,7 @@ impl TableState {
     fn check_folder(&self, handshake: &PeerHandshake, takes_replaced_disks: bool) -> Result<(), Status> {
         let Hello { from, to, disk, folder, .. } = handshake.hello;
         let known = self.folders.get(&from);
-        let is_newer_disk = disk > known.map_or(0, |known| known.disk);
+        let is_newer_disk = disk > known.map_or(ORIGINAL_DISK, |known| known.disk);
         let is_wrong_folder = match known {
             Some(known) => {
                 !is_newer_disk && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
@@ -136,7 +141,7 @@ impl TableState {
     }
 }
 
-/// Says that `peer` knows another folder of `node`, and how the node can rejoin.
+/// Returns the message that `peer` knows another folder of `node`, and how the node can rejoin.
 pub(in crate::node) fn lost_folder_message(peer: u32, node: u32, last_disk: u64) -> String {
     wrong_folder_message(
         peer,
@@ -152,16 +157,18 @@ fn wrong_folder_message(peer: u32, node: u32, remedy: &str) -> String {
     )
 }
 
-/// Queries about the disks and members that this node knows.
+/// Queries about the disks and members that this node knows. `self.report` is the algorithm's latest status, or `None` before its boot.
 impl TableState {
     /// Returns the earliest known folder of each node. An earlier release stored no lineage, so the peers that were met count too.
     fn lineage(&self) -> Lineage {
         let mut lineage = Lineage::default();
-        if self.hello.disk == 0 {
-            lineage.add(self.hello.from, 0, self.hello.folder);
+        let Hello { from: own_id, disk: own_disk, folder: own_folder, .. } = self.hello;
+        if own_disk == ORIGINAL_DISK {
+            lineage.add(own_id, ORIGINAL_DISK, own_folder);
         }
         self.folders.iter().for_each(|(peer, known)| lineage.add(*peer, known.disk, known.folder));
         lineage.merge(&self.stored_lineage);
+        // This part comes from the peers that answered while this node's own folder was empty.
         lineage.merge(&self.heard_lineage);
         lineage
     }
@@ -200,7 +207,7 @@ impl PeerTable {
             disk,
             folder,
             has_records: table.has_records,
-            is_member: table.is_member(from) && (disk == 0 || table.has_records),
+            is_member: table.is_member(from) && (disk == ORIGINAL_DISK || table.has_records),
             lineage: table.lineage(),
             you_are_member: table.is_member(peer),
             your_disk: table.admitted_disk(peer),
@@ -238,7 +245,10 @@ impl PeerTable {
             return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
         }
         // A node that waits to join belongs to the cluster that has answered it, and another of that name cannot take it.
-        if !table.has_records && table.hello.disk > 0 && !profile.lineage.is_foreign_to(&table.lineage()) {
+        if !table.has_records
+            && table.hello.disk > ORIGINAL_DISK
+            && !profile.lineage.is_foreign_to(&table.lineage())
+        {
             table.heard_lineage.merge(&profile.lineage);
         }
         Ok(Some(profile))

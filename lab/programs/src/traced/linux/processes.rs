@@ -1,9 +1,9 @@
-//! Follows the threads and processes of a program from their creation to their end.
+//! Tracks the threads and processes of a program that runs under ptrace, through `clone`, `exec`, `wait` and exit.
 //!
-//! The kernel ends threads in an order of its own. The driver therefore waits until a death is complete before it runs another thread.
+//! The driver (`TracedProgram`) makes the program deterministic by running one thread at a time. When a system call would block, the driver
+//! parks the thread until the awaited event: `Wait::Files` is any change of a pipe, socket or timer, and `Wait::Child` any process's end.
 //!
-//! The driver traces them with ptrace, and runs one at a time. A parked thread waits for the event in its `Wait`. `unclaimed_threads`
-//! holds threads that stopped before their parent reported their creation.
+//! The kernel ends threads in an order of its own. The driver therefore waits until an exit is complete before it runs another thread.
 use std::rc::Rc;
 
 use nix::{
@@ -33,11 +33,11 @@ pub(super) struct Process {
 
 pub(super) struct Thread {
     pub(super) process: Pid,
-    /// Whether the thread is stopped at a call about which the driver has yet to decide.
+    /// Whether the thread is stopped at a system call about which the driver has yet to decide.
     pub(super) is_at_call: bool,
-    /// The calls that the thread is about to make again.
+    /// The system calls that the thread is about to make again.
     pub(super) calls_to_retry: Vec<Progress>,
-    /// The number of polls since the thread last waited or printed.
+    /// The number of non-blocking polls since the thread last waited or printed.
     pub(super) polls: u64,
     /// The CPU core to which the driver last pinned the thread, if any.
     pub(super) core: Option<usize>,
@@ -84,6 +84,7 @@ impl TracedProgram {
                 // A thread that calls `exec` takes the id of its process.
                 stop @ Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => return Ok(stop),
                 Some(stop) if stop.pid() == Some(thread) => return Ok(Some(stop)),
+                // A new thread may stop before its parent reports the `clone`. `after_clone` claims it then.
                 Some(stop) => self.unclaimed_threads.extend(stop.pid()),
                 None => {}
             }
@@ -93,7 +94,7 @@ impl TracedProgram {
 
     /// Waits until any thread stops or ends. It returns a stop, and records an end.
     fn next_event(&mut self) -> TraceResult<Option<WaitStatus>> {
-        let (thread, how) = match self.group.wait() {
+        let (thread, exit_reason) = match self.group.wait() {
             Ok(WaitStatus::Exited(thread, code)) => (thread, format!("{} {code}", crate::EXITED_WITH_CODE)),
             Ok(WaitStatus::Signaled(thread, signal, _)) => (thread, format!("was killed by {signal}")),
             // `nix` has no names for these signals, and so cannot pass them on.
@@ -108,7 +109,7 @@ impl TracedProgram {
             self.signals_sent = true;
         }
         if thread == self.group.leader {
-            self.exit_reason = Some(how);
+            self.exit_reason = Some(exit_reason);
         }
         Ok(None)
     }
@@ -124,9 +125,10 @@ impl TracedProgram {
         let call = self.call(parent)?;
         // The parent has advanced its own copy of the virtual clock, and the child must not start at an earlier time.
         self.read_clock(&call.memory);
+        let offset_of_flags = 0;
         let flags = match call.number {
             libc::SYS_clone => call.arguments[0],
-            libc::SYS_clone3 => call.memory.u64(call.arguments[0], 0)?,
+            libc::SYS_clone3 => call.memory.u64(call.arguments[0], offset_of_flags)?,
             _ => 0,
         };
         if flags & libc::CLONE_THREAD as u64 != 0 {
@@ -213,15 +215,17 @@ impl TracedProgram {
         const NO_HANG: u64 = libc::WNOHANG as u64;
         const OFFSET_OF_PID_IN_SIGINFO: u64 = 16;
         let is_wait4 = call.number == libc::SYS_wait4;
-        // This is the position of the `options` argument.
-        let index = if is_wait4 { 2 } else { 3 };
-        let info = call.arguments[2];
-        let options = call.arguments[index];
+        let options_index = if is_wait4 { 2 } else { 3 };
+        let siginfo_address = call.arguments[2];
+        let options = call.arguments[options_index];
         if options & NO_HANG != 0 {
+            // The call cannot block, so the kernel executes it unchanged.
             return Ok(Decision::Poll);
         }
-        let result = self.execute(call, call.number, call.arguments_with(index, options | NO_HANG))?;
-        let waits = result == 0 && (is_wait4 || call.memory.u32(info, OFFSET_OF_PID_IN_SIGINFO)? == 0);
-        Ok(if waits { Decision::Park(Wait::Child) } else { Decision::Answer(result) })
+        let result =
+            self.execute(call, call.number, call.arguments_with(options_index, options | NO_HANG))?;
+        let would_block =
+            result == 0 && (is_wait4 || call.memory.u32(siginfo_address, OFFSET_OF_PID_IN_SIGINFO)? == 0);
+        Ok(if would_block { Decision::Park(Wait::Child) } else { Decision::Answer(result) })
     }
 }
