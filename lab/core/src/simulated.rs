@@ -244,6 +244,7 @@ pub trait Simulated: Algorithm {
     const HAS_LEADER: bool = false;
 
     /// Says whether fault injection should prefer this node, usually because it leads.
+    #[doc(alias = "is_fault_target")]
     fn is_favourite(node: &Self::Node) -> bool {
         let _ = node;
         false
