@@ -38,7 +38,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 
     /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is impossible in this state.
-    /// If `lose` is `WHOLE_DISK`, the node restarts with an empty disk.
+    /// If `lose` is `WHOLE_DISK`, the node loses its disk, and its next boot finds an empty one.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         if lose == WHOLE_DISK {
             // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.

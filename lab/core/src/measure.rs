@@ -148,7 +148,7 @@ impl RowBuilder {
         if plan.bytes {
             self.readings.sample("bytes", bytes as f64);
         }
-        // This adds a column for each kind of consistency anomaly, per 1,000 answered calls.
+        // This adds a column for each kind of anomaly that the algorithm permits, per 1,000 answered calls.
         result.anomalies.report(answered_calls, &mut self.readings);
         self.readings.add(&algorithm_readings);
         self.latencies_ns.extend(latencies_ns);

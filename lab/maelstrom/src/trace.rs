@@ -25,8 +25,8 @@ use crate::{
     message::{ReservedFields, truncate_for_report},
 };
 
-/// A trace keeps this many steps, and this many bytes of messages, in memory. Only an excerpt, such as the steps before a violation, is
-/// written to a file.
+/// A trace keeps this many steps, and this many bytes of messages, from the start of the run. Only an excerpt, such as the steps
+/// before a violation, is written to a file.
 const MAX_STEPS: usize = 1_000_000;
 const MAX_BYTES: usize = 256 << 20;
 /// An excerpt has at most about this many bytes of messages on each side of its focus.
@@ -140,8 +140,8 @@ impl Trace {
         after.checked_sub(1).filter(|_| after < self.steps.len() || after as u64 == self.length)
     }
 
-    /// Chooses up to `max` steps to write. The range starts at 0 if it then includes the step `focus`, and otherwise up to `max_before`
-    /// steps before that one.
+    /// Chooses up to `max` steps to write. The range starts at 0 if it then includes the step `focus`, or if that step was not kept.
+    /// Otherwise it starts up to `max_before` steps before `focus`.
     pub(crate) fn excerpt(&self, max: usize, focus: usize, max_before: usize) -> Range<usize> {
         let first = count_steps_that_fit(&mut self.steps.iter().take(max));
         if focus < first || focus >= self.steps.len() {

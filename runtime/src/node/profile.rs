@@ -57,7 +57,7 @@ pub(super) struct Refusal {
     pub(super) peer: NodeId,
     /// The peer's own disk number and folder id at that time, if it sent a profile.
     pub(super) peer_folder: Option<(u64, u64)>,
-    /// The number of the disk that has replaced the refused one. This is `None` if the refused disk has no records.
+    /// The number of the disk that has replaced the refused one, if any. This is also `None` if the refused disk has no records.
     pub(super) replaced_by: Option<u64>,
     /// How many records this node had at its boot.
     pub(super) records: u64,

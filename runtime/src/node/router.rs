@@ -141,7 +141,7 @@ impl Router {
             if route == Route::Other {
                 return response;
             }
-            // The response counts against a limit of unread bytes until it is written to the socket, and fails if that is exceeded.
+            // A long response counts against a limit of unread bytes until it is written to the socket, and fails if that is exceeded.
             client_limits::count_until_read(response, &remote.slot).await.unwrap_or_else(Status::into_http)
         };
         // `with_standard_code` replaces the status that tonic gives to a request that is too long.

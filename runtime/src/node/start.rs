@@ -164,7 +164,7 @@ impl Startup<'_> {
         let id = self.options.id;
         let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
-        // A node that is not among the first members must be added by the operator, unless it was started with `--replaced-disk`.
+        // The operator must add a node that is not among the first members. One with `--replaced-disk` may be a member already.
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty

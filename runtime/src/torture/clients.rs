@@ -155,10 +155,10 @@ async fn run_client(
         }
         session.number += 1;
         let call = one_call(&shared, &mut connections, session, workload, &mut rng).await;
-        let is_answered = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
+        let is_served = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
         calls.push(call);
-        shared.answered.fetch_add(is_answered.into(), Relaxed);
-        match is_answered {
+        shared.answered.fetch_add(is_served.into(), Relaxed);
+        match is_served {
             true if deadline.is_some() => return (calls, true),
             true => {}
             false => session = shared.new_session(),

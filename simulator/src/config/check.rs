@@ -1,6 +1,6 @@
 //! Validates the `Config` of a simulated run before the run begins: its sizes, times, probabilities and faults.
 //!
-//! An error names the invalid setting in its field `knob`. The newer settings are stored in `Config` as text, so the checks take their
+//! Some errors name the invalid setting in a field `knob`. The newer settings are stored in `Config` as text, so the checks take their
 //! decoded form, `ExtraSettings`, beside it.
 use std::ops::Range;
 use std::time::Duration;

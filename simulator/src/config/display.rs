@@ -127,8 +127,8 @@ impl fmt::Display for Config {
             if let Some(moment) = heal_at {
                 match moment {
                     Moment::After(time) => writeln!(f, "scenario.heal_at = {time:?}")?,
-                    Moment::Share(fraction_of_run) => {
-                        writeln!(f, "scenario.heal_at = {:.0}% of the time", fraction_of_run * 100.0)?
+                    Moment::Share(share_of_phase) => {
+                        writeln!(f, "scenario.heal_at = {:.0}% of the time", share_of_phase * 100.0)?
                     }
                 }
             }

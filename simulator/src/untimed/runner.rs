@@ -29,7 +29,7 @@ pub(super) trait Runner {
         needs_final_checks: bool,
     ) -> Run;
 
-    /// Rewrites each delivery and drop so that it identifies its packet by its age among those in flight.
+    /// Rewrites each delivery and drop so that it identifies its packet by its age among those of the same kind on its link.
     fn address_by_age(&self, nodes: u32, actions: &mut [InternedAction]);
 
     /// Returns, for each delivery, the index of the action that sent its packet.

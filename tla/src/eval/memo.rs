@@ -17,7 +17,7 @@ use crate::{
 };
 
 const MAX_ROWS: usize = 1 << 14;
-/// The body of a quantifier is cached only if it has at least this many subexpressions.
+/// The body of a quantifier is cached only if at least this many of its subexpressions are compiled as values.
 const MIN_CACHED_BODY_SIZE: usize = 20;
 
 /// The cost of a lookup and of storing a row, which a cache has to earn back. Work is counted in the units of the machine's meter.
@@ -84,7 +84,7 @@ impl Compiler {
     /// Compiles the body of a quantifier. A large one that reads no variable, such as the type check of one message, is cached for each
     /// element, since sets that differ still share most of their elements.
     pub(super) fn quantifier_body(&mut self, formula: &Expr) -> Predicate {
-        // The compiler's `size` counts the subexpressions that it has compiled so far.
+        // The compiler's `size` counts the subexpressions that it has compiled as values so far.
         let size_before = self.size;
         let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
         self.inputs.extend(&inputs);

@@ -115,6 +115,7 @@ impl Fold<'_> {
     }
 
     /// Returns whether an expression uses neither the remaining set, nor the accumulator, nor the recursive call.
+    /// The fold's own `CHOOSE` does not count as a use of the set.
     fn is_order_independent(&self, expr: &Expr) -> bool {
         descendants(expr, Some(self.choice)).into_iter().all(|it| match it {
             Expr::Var(name) => name != self.set && Some(name) != self.accumulator,

@@ -18,7 +18,7 @@ use crate::translate::STACK_BYTES;
 const CHUNKS: usize = 128;
 const MIN_CHUNK: usize = 4;
 
-/// Each further thread compiles the spec again, which pays only after this many evaluation steps.
+/// Each further thread compiles the spec again, which pays only after this many units of work on the evaluator's meter.
 const WORK_BEFORE_THREADS: u64 = 50_000;
 
 type Job<'a> = Box<dyn FnOnce(&mut Worker<'a>) + Send + 'a>;

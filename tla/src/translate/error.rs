@@ -1,6 +1,6 @@
 //! The errors of translating a TLA+ module for the built-in model checker.
 //!
-//! A module is either invalid, so that TLC would reject it too, or it uses a construct that only TLC supports. `SpecError` covers both
+//! A module is either invalid, so that TLC would reject it too, or it uses a construct that this engine lacks. `SpecError` covers both
 //! cases within this crate, and users see the second one as a `Refusal`.
 use std::{fmt, sync::Arc};
 

@@ -363,8 +363,8 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value. Any other equation is marked as
-    /// `non_assigning`, so that it only compares.
+    /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value. For anything but a variable,
+    /// the equation is marked as `non_assigning`, so that it only compares.
     pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: &Expr, before: &Expr) -> Expr {
             match (after.unshared(), before.unshared()) {

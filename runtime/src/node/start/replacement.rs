@@ -56,7 +56,7 @@ impl Startup<'_> {
     /// that those are out of use. Peers that know an earlier disk then refuse the node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
-        // Raft replicates its members in its log. Other algorithms take them from the config file.
+        // An algorithm either replicates its members in its log, as Raft does, or takes them from the config file.
         let has_fixed_members = !self.members.changes_are_in_log();
         if let Some(disk) = given_disk.filter(|_| has_fixed_members) {
             return Ok(Some(disk));

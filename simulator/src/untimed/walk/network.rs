@@ -226,7 +226,7 @@ impl Walk<'_> {
 /// These methods deliver and hold messages.
 impl Walk<'_> {
     /// Delivers the new messages within the group, and those that they cause, until the group is silent. The group is one side
-    /// of the partition, or all nodes. Messages from or to other nodes are held.
+    /// of the partition, or all nodes. A message between two nodes is held if either is outside the group.
     pub(super) fn deliver_within(&mut self, group: &[NodeId]) {
         let is_inside = |place| node_at(place).is_none_or(|id| group.contains(&id));
         let mut deliveries = 0;
