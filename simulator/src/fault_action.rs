@@ -243,11 +243,13 @@ impl Engine<'_> {
             self.links.cuts.cut(&cut.links);
             self.announce(FaultEvent::Began(action.to_injected_fault(&[])));
         }
-        // A filter that names no kind of message draws one of those that were sent so far.
+        // A filter that names no kind of message draws one of those that were sent so far. `traffic` is the optional part of the
+        // network model that tracks these kinds, and applies filters and clogs.
         if let (FaultAction::Filter(kind @ None), Some(traffic)) = (&mut action, &self.traffic) {
             *kind = draws.pick(&traffic.kinds).map(|&kind| kind.to_owned());
         }
         for &victim in &victims {
+            // Marking the fault as active is enough to pause or slow the node, or to make its disk slow or full.
             self.add_fault(victim, action.kind(), until);
             // No message was sent yet, so there is no kind to filter.
             if matches!(action, FaultAction::Filter(None)) {
@@ -284,6 +286,7 @@ impl Engine<'_> {
             }
             if action == FaultAction::CrashLoop {
                 self.servers[node_index(victim)].crash_loop = Some(draws.clone());
+                // This is the loop's first crash.
                 self.crash_again(victim);
             }
         }

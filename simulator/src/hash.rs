@@ -107,6 +107,7 @@ impl TraceHash {
         }
     }
 
+    /// Hashes a step that holds no message, record or other type of the algorithm.
     #[inline]
     pub(crate) fn untyped(&mut self, at: Time, place: Place, what: UntypedStep<'_>) {
         let hash = &mut self.0;
@@ -116,10 +117,10 @@ impl TraceHash {
             hash.word(at.0);
         }
         match what {
-            UntypedStep::Sent { packet, to, cause, effect } => {
-                hash.word(step_tag::SENT | u64::from(effect) << 34 | place_bits(to));
+            UntypedStep::Sent { packet, to, cause: sending_step, effect: effect_index } => {
+                hash.word(step_tag::SENT | u64::from(effect_index) << 34 | place_bits(to));
                 hash.word(packet.0);
-                hash.word(cause);
+                hash.word(sending_step);
             }
             UntypedStep::Synced { records } => {
                 hash.word(step_tag::SYNCED | place);
@@ -134,18 +135,18 @@ impl TraceHash {
                 });
                 hash.word(packet.0);
             }
-            UntypedStep::Duplicated { packet, twin } => {
+            UntypedStep::Duplicated { packet, twin: copy } => {
                 hash.word(step_tag::DUPLICATED | place);
                 hash.word(packet.0);
-                hash.word(twin.0);
+                hash.word(copy.0);
             }
             UntypedStep::Crashed { records } => {
                 hash.word(step_tag::CRASHED | place);
                 hash.word(records);
             }
-            UntypedStep::Ended { why } => {
+            UntypedStep::Ended { why: disk_failure } => {
                 hash.word(step_tag::ENDED | place);
-                why.hash(hash);
+                disk_failure.hash(hash);
             }
             UntypedStep::Wiped => hash.word(step_tag::WIPED | place),
             UntypedStep::GaveUp { caller } => {

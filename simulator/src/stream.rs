@@ -26,16 +26,46 @@ const STEPS_PER_WORD: u64 = 4;
 /// The variants of [`StepKind`] that contain no type of an algorithm.
 #[derive(Clone, Copy)]
 pub(crate) enum UntypedStep<'a> {
-    Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
-    Dropped { packet: PacketId, why: Loss },
-    Duplicated { packet: PacketId, twin: PacketId },
-    Synced { records: u64 },
-    Crashed { records: u64 },
-    Ended { why: &'a str },
+    /// A node sent the output with index `effect` of the step with number `cause`.
+    Sent {
+        packet: PacketId,
+        to: Place,
+        cause: u64,
+        effect: u32,
+    },
+    Dropped {
+        packet: PacketId,
+        why: Loss,
+    },
+    /// The network made a copy, `twin`, of a packet.
+    Duplicated {
+        packet: PacketId,
+        twin: PacketId,
+    },
+    /// This many records of the node are durable in total.
+    Synced {
+        records: u64,
+    },
+    /// A node went down, and this many of its records survived.
+    Crashed {
+        records: u64,
+    },
+    /// A node's disk failed, so the node never restarts.
+    Ended {
+        why: &'a str,
+    },
     Wiped,
-    GaveUp { caller: Caller },
-    Fault { event: &'a FaultEvent, text: &'a str },
-    Chose { choices: &'a [Choice] },
+    GaveUp {
+        caller: Caller,
+    },
+    Fault {
+        event: &'a FaultEvent,
+        text: &'a str,
+    },
+    /// A node makes these random choices in its next step.
+    Chose {
+        choices: &'a [Choice],
+    },
 }
 
 impl<'a> UntypedStep<'a> {

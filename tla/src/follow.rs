@@ -114,6 +114,8 @@ fn on_evaluator_thread<T: Send>(
     with_a_deep_stack(&spec.tla, || Ok(work())).map_err(to_tla_error)?
 }
 
+/// Returns the verdict, and the detail lines of a rejection. The `Stepper` advances the set of possible states by one event at a time,
+/// and may drop from them the messages that no later event handles.
 fn validate(
     spec: &TraceSpec<'_>,
     events: &[Json],
@@ -145,6 +147,9 @@ fn validate(
         }
     })
 }
+
+/// A `Codec`, which encodes states for a `Store`, sizes its cache by this limit in bytes.
+const NO_MEMORY_LIMIT: usize = usize::MAX;
 
 const PROGRESS_EVERY: usize = 250;
 
@@ -178,7 +183,7 @@ impl<'a> Original<'a> {
         let store = Store::new();
         let accepted = on_evaluator_thread(&spec, || {
             let mut stepper = Stepper::new(&spec, &model, events)?;
-            let mut codec = Codec::new(&store, &stepper.evaluator.compiler.literals, usize::MAX);
+            let mut codec = Codec::new(&store, &stepper.evaluator.compiler.literals, NO_MEMORY_LIMIT);
             let first = stepper.initial_states()?;
             let mut states: Vec<EvalResult<Vec<Vec<u32>>>> = Vec::new();
             let end = stepper.run(first, 0, &mut |_, fitting| {
@@ -205,7 +210,7 @@ impl<'a> Original<'a> {
             self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
         on_evaluator_thread(&self.spec, || {
             let mut stepper = Stepper::new(&self.spec, &self.model, copy)?;
-            let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, usize::MAX);
+            let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, NO_MEMORY_LIMIT);
             // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message
             // later, it must resume from before that last use.
             let needed = stepper.last_handled.iter().filter(|(_, last)| **last >= common_prefix);
@@ -251,8 +256,9 @@ fn diagnose(
             fields.remove("post");
         }
         let receive = json!({"action": "Receive", "node": event["node"], "m": event["m"]});
-        let next = stepper.try_instead(before, matched, &without_post)?;
-        let why = if next.is_some() {
+        let step_without_post: Option<(&State, State)> =
+            stepper.try_instead(before, matched, &without_post)?;
+        let why = if step_without_post.is_some() {
             let post = shortened(event["post"].to_string(), MAX_EVENT_CHARS);
             format!("{action} is enabled, but does not lead to the node's recorded state: {post}")
         } else if !event["m"].is_null() && stepper.try_instead(before, matched, &receive)?.is_none() {
@@ -260,8 +266,10 @@ fn diagnose(
         } else {
             format!("{action} is not enabled")
         };
-        let (state, next) = next.map_or((before.first(), None), |(state, next)| (Some(state), Some(next)));
-        (why, state.and_then(|state| stepper.failing_in_step(state, next.as_ref())))
+        let (state, next) =
+            step_without_post.map_or((before.first(), None), |(state, next)| (Some(state), Some(next)));
+        let false_conjunct = state.and_then(|state| stepper.failing_in_step(state, next.as_ref()));
+        (why, false_conjunct)
     };
     let values = before.first().into_iter().flatten();
     let state =

@@ -149,6 +149,7 @@ impl Counterexample {
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let byzantine_faults =
             self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
+        // Settings are mixed if nodes boot with different values.
         // An old disk is one that was replaced, and then boots again beside its replacement.
         let causes = self
             .open_loop_cause()
@@ -247,7 +248,7 @@ impl Counterexample {
         Some(format!("    · calls arrive at client.rate = {} for {safety_phase_limit:?}", config.rate()?))
     }
 
-    /// Returns the last `max` rows of the diagram, and its total number of steps.
+    /// Replays the run with the algorithm `subject`. Returns the last `max` rows of the diagram, and its total number of steps.
     pub fn diagram(&self, subject: &Subject, max: usize) -> (Vec<String>, usize) {
         let (lines, steps, _) = self.diagram_with_last_node(subject, max);
         (lines, steps)

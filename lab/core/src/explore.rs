@@ -119,6 +119,7 @@ fn select_scope<A: Simulated>(
     // The user's settings may change which nodes are Byzantine, and how they behave.
     scope.liars = lies::plan(&byzantine_model, scope.liars, &liar_settings, scope.nodes, &tolerance)
         .map_err(OptionError::Liars)?;
+    // The algorithm's fault model is extended by this many crashes that erase a disk. The scope is adjusted to allow them.
     let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::invalid_wipes)?;
     Ok((scope, faults))
 }
@@ -261,6 +262,7 @@ pub fn explore_with_invariants<A: Simulated>(
         limits,
         show: None,
     };
+    // Byzantine nodes need the function that mutates this algorithm's messages.
     let scope = Scope { liars: byzantine::with_mutator::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
     let faults = faults::without_wipes::<A>(&scope);
@@ -365,6 +367,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         shown: run_to_goal,
     };
     let promise = A::promise();
+    // An algorithm that guarantees its clients nothing has no consistency property to report.
     report.always.retain(|name| !promise.is_nothing() || *name != promise.property());
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);

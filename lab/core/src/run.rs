@@ -93,7 +93,9 @@ pub enum RunError {
 
 /// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the run.
 pub fn spread_calls(config: &mut Config) {
-    let per_call = config.safety.mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
+    let fault_phase_length = config.safety;
+    let per_call =
+        fault_phase_length.mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
     // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     // After the heal, some calls have to take effect within a given time, which must not pass while clients think.
@@ -178,6 +180,7 @@ pub fn run<A: Simulated>(
     // Check the history against the consistency guarantee that the algorithm promises, such as linearizability.
     let promise = A::promise();
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
+    // The checker gives up after `CHECKER_STEPS`. Each anomaly that it finds, such as G1a, counts as a reached coverage goal.
     let (history_verdict, anomalies) =
         anomalies::judge(&history, promise.property(), promise.expected_anomalies, CHECKER_STEPS);
     anomalies.tally(&mut coverage.tally);

@@ -138,6 +138,7 @@ pub(crate) fn write(
     let max_steps = if *verdict == Verdict::Valid { MAX_STEPS_IF_VALID } else { MAX_STEPS };
     let violation_step = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
+    // A run is `broken` if it ended early because a node could not be tested any further.
     let early_end_step = || run.broken.as_ref().and_then(|_| trace.step_at(run.length));
     // The window has the first steps of the run. If those miss the step of interest, it ends just after the failure, or else begins just
     // before the first fault.
@@ -154,9 +155,11 @@ pub(crate) fn write(
     let trace_to_violation =
         violation_step.map(|step| trace_file_bytes(&header, trace, window.start..step + 1, 0));
     let lines = trace_to_violation.transpose().map_err(io::Error::other)?.unwrap_or(window_trace);
+    // `Film` is the HTML timeline, and `CallLabels` summarises the JSON bodies of its calls.
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(CallLabels)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     if let Some(finding) = findings.violations.first() {
+        // A violation without a known step is attributed to the whole run.
         let violated = if violation_step.is_some() { Film::violated } else { Film::violated_somewhere };
         film =
             violated(film, Violation { property: finding.kind.clone().into(), story: finding.text.clone() });
@@ -165,7 +168,8 @@ pub(crate) fn write(
     let film = film.with_chart(String::from_utf8_lossy(&svg).into(), is_above_timeline);
     create(folder, film_file, &|mut out| film.write(&mut out).map(drop))?;
     let mut builder = SpanBuilder::new(&header, SpanNames(&trace.names));
-    let first_steps = trace.excerpt(STEPS_IN_SPANS, 0, 0);
+    let (focus_step, max_steps_before) = (0, 0);
+    let first_steps = trace.excerpt(STEPS_IN_SPANS, focus_step, max_steps_before);
     for step in &trace.steps[first_steps] {
         builder.step_with_fault(step, trace.fault_events.get(&step.number)).map_err(io::Error::other)?;
     }

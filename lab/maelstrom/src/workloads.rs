@@ -128,7 +128,7 @@ pub struct Options {
     pub max_writes_per_key: u64,
     /// The maximum number of operations in a transaction.
     pub max_txn_length: usize,
-    /// The models that transactions must satisfy.
+    /// The consistency models, such as serializability, that transactions must satisfy.
     pub models: Vec<Model>,
 }
 
@@ -146,6 +146,7 @@ impl Name {
         self.with_models(options, models)
     }
 
+    /// Also accepts consistency models that Synod does not implement. `ModelBounds` brackets each by a weaker and a stronger one.
     pub(crate) fn with_models(self, options: Options, models: Vec<models::ModelBounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),

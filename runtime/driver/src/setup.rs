@@ -103,6 +103,7 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
     }
 
     /// Returns the state as a snapshot in the `Named` encoding, if the node uses that encoding and its log still has `Compact` data.
+    /// The snapshot comes in encoded `Parts`: a first state, and any records that rebuild the rest.
     fn converted(&self) -> Option<Parts> {
         (E::HAS_NAMES && self.has_read_compact).then(|| parts::<_, E>(&self.durable))
     }
@@ -133,9 +134,10 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         N::reconnected(&self.setup.config).is_some()
     }
 
+    /// Starts the node from the replayed state, and returns the running node. `wire` is the transport for its messages and responses.
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
         let clock_at_boot = self.clock_at_boot;
-        // The callback is an `FnMut`, so it needs an `Option` to move the state out.
+        // The untyped `Driver` calls back to build the typed node. That `FnMut` needs an `Option` to move the state out.
         let mut replaying = Some(*self);
         Driver::boot(boot, clock_at_boot, wire, &mut |booting, steps| {
             Box::new(TypedNode::boot(replaying.take().expect("a node boots once"), booting, steps))

@@ -43,6 +43,7 @@ pub(super) struct QueuedCall {
     pub(super) request: String,
     /// The client decodes the answer to the algorithm's own type.
     pub(super) is_typed: bool,
+    /// The trace context of the call's parent span.
     pub(super) parent: Option<Context>,
     pub(super) deadline: Option<Instant>,
     pub(super) reply: Reply,
@@ -130,7 +131,7 @@ impl Calls {
     }
 
     /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
-    /// small, and is above [`ClientId::of_node`], so that it never expires.
+    /// small, and is above the ids that nodes use as clients ([`ClientId::of_node`]), so that it never expires.
     ///
     /// Each disk has a set of its own, so a replaced disk need not know the numbers of the lost one. The first release gave out clients
     /// without bit 29.

@@ -60,6 +60,7 @@ impl Node for TextSender {
 /// A node, and the parcels that it has sent.
 struct TestNode {
     id: NodeId,
+    /// The running node inside its driver.
     machine: Box<dyn Machine>,
     outbox: Outbox,
 }
@@ -67,17 +68,19 @@ struct TestNode {
 impl TestNode {
     fn new(id: u32, incarnation: u64) -> TestNode {
         let setup = Setup::<TextSender> { config: (), leads: |_| false, tracer: None };
+        let recorder = None;
         let mut outbox = Outbox::default();
         TestNode {
             id: NodeId(id),
-            machine: setup.unbooted().boot(boot(id, incarnation, None), &mut outbox),
+            machine: setup.unbooted().boot(boot(id, incarnation, recorder), &mut outbox),
             outbox,
         }
     }
 
     fn send_text(&mut self, length: usize) {
+        let parent_span = None;
         self.machine
-            .request(Time::ZERO, CALLER, &length.to_string(), None, &mut self.outbox)
+            .request(Time::ZERO, CALLER, &length.to_string(), parent_span, &mut self.outbox)
             .expect("it is a request");
     }
 

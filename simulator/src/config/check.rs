@@ -26,9 +26,9 @@ impl Config {
         if let Some((knob, _)) = self.longest_times(extra).into_iter().find(|(_, time)| *time > A_YEAR) {
             return Err(ConfigError::TooLong { knob });
         }
-        if let Some(rate) = &extra.rate {
+        if let Some(call_rate) = &extra.rate {
             let fault_phase_limit = self.safety;
-            rate.check(fault_phase_limit)?;
+            call_rate.check(fault_phase_limit)?;
         }
         self.check_extra_syntax()?;
         extra.scripted_calls.iter().try_for_each(|call| self.check_scripted_call(call))?;
@@ -56,10 +56,10 @@ impl Config {
         }
         check_range("clock.drift_ppm", self.clock.drift_ppm.max(1), 500_000)?;
         if let Some(priorities) = &self.network.priorities {
-            // All change points are drawn when the run begins.
+            // Delivery by priority (PCT) draws all its changes of priority when the run begins, so their number is limited.
             check_range("network.priorities (changes)", priorities.change_points.max(1), 1_000_000)?;
         }
-        // Rules and scripted faults are numbered in 16 bits.
+        // A scenario's rules are numbered in 16 bits, and so are the faults that a shrunk run lists among its `deviations`.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
         let deviations = self.deviations.iter().flatten();
         let listed_faults = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
@@ -202,7 +202,7 @@ impl Config {
 }
 
 impl ExtraSettings {
-    /// Refuses a threshold that the algorithm does not have.
+    /// Refuses a setting `threshold.NAME` unless the algorithm has a threshold of that name to override.
     pub(crate) fn check_thresholds(&self, known: &[(&str, usize)]) -> Result<(), ConfigError> {
         let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
         let Some((name, _)) = self.thresholds.iter().find(|(name, _)| !names.contains(&name.as_str())) else {

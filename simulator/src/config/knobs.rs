@@ -43,6 +43,7 @@ pub enum KnobError {
     },
 }
 
+/// Lists the names that an error may suggest: the settings of a run, and those that only a sweep has.
 fn known_names() -> Vec<String> {
     Config::knobs().into_iter().chain(names::OF_SWEEPS.map(str::to_owned)).collect()
 }
@@ -54,14 +55,14 @@ enum Slot<'a> {
     Share(&'a mut f64),
     Flag(&'a mut bool),
     Time(&'a mut Duration),
-    Span(&'a mut Range<Duration>),
+    DurationRange(&'a mut Range<Duration>),
     Delay(&'a mut Delay),
     Bandwidth(&'a mut Option<u64>),
     NodeCount(&'a mut Option<u32>),
     NodeList(&'a mut Option<Vec<u32>>),
     Priorities(&'a mut Option<Priorities>),
     /// The schedule of this class of faults, among those of all classes.
-    Strikes(Fault, &'a mut BTreeMap<Fault, Strikes>),
+    FaultSchedule(Fault, &'a mut BTreeMap<Fault, Strikes>),
     /// Any text. The code that builds the workload validates it.
     Load(&'a mut String),
     /// A newer setting, for which the released `Config` has no field.
@@ -84,9 +85,9 @@ const KNOBS: [(&str, Field); 37] = [
     (MAX_OUTAGE, |it| Slot::extra(it, MAX_OUTAGE)),
     (STABLE_LEADER, |it| Slot::extra(it, STABLE_LEADER)),
     (RATE, |it| Slot::extra(it, RATE)),
-    ("client.think", |it| Slot::Span(&mut it.client.think)),
+    ("client.think", |it| Slot::DurationRange(&mut it.client.think)),
     ("client.try_for", |it| Slot::Time(&mut it.client.try_for)),
-    ("client.back_off", |it| Slot::Span(&mut it.client.back_off)),
+    ("client.back_off", |it| Slot::DurationRange(&mut it.client.back_off)),
     ("client.give_up_after", |it| Slot::Time(&mut it.client.give_up_after)),
     (KEEPS_ID, |it| Slot::extra(it, KEEPS_ID)),
     ("network.delay", |it| Slot::Delay(&mut it.network.delay)),
@@ -94,28 +95,28 @@ const KNOBS: [(&str, Field); 37] = [
     ("network.loss", |it| Slot::Share(&mut it.network.loss)),
     ("network.duplication", |it| Slot::Share(&mut it.network.duplication)),
     ("network.bandwidth", |it| Slot::Bandwidth(&mut it.network.bandwidth)),
-    ("network.flap", |it| Slot::Span(&mut it.network.flap)),
+    ("network.flap", |it| Slot::DurationRange(&mut it.network.flap)),
     ("network.priorities", |it| Slot::Priorities(&mut it.network.priorities)),
-    ("disk.sync", |it| Slot::Span(&mut it.disk.sync)),
-    ("disk.slow_sync", |it| Slot::Span(&mut it.disk.slow_sync)),
+    ("disk.sync", |it| Slot::DurationRange(&mut it.disk.sync)),
+    ("disk.slow_sync", |it| Slot::DurationRange(&mut it.disk.slow_sync)),
     ("disk.torn", |it| Slot::Share(&mut it.disk.torn)),
     ("disk.checksums", |it| Slot::Flag(&mut it.disk.checksums)),
     ("disk.damaged_at_most", |it| Slot::NodeCount(&mut it.disk.damaged_at_most)),
     ("clock.drift_ppm", |it| Slot::U32(&mut it.clock.drift_ppm)),
     ("clock.offset", |it| Slot::Time(&mut it.clock.offset)),
     ("clock.jump", |it| Slot::Time(&mut it.clock.jump)),
-    ("clock.strobe", |it| Slot::Span(&mut it.clock.strobe)),
-    ("process.slow_step", |it| Slot::Span(&mut it.process.slow_step)),
-    ("process.loop_up", |it| Slot::Span(&mut it.process.loop_up)),
-    ("process.loop_down", |it| Slot::Span(&mut it.process.loop_down)),
+    ("clock.strobe", |it| Slot::DurationRange(&mut it.clock.strobe)),
+    ("process.slow_step", |it| Slot::DurationRange(&mut it.process.slow_step)),
+    ("process.loop_up", |it| Slot::DurationRange(&mut it.process.loop_up)),
+    ("process.loop_down", |it| Slot::DurationRange(&mut it.process.loop_down)),
     ("nemesis.at_favourite", |it| Slot::Share(&mut it.nemesis.at_favourite)),
 ];
 
 impl Config {
     /// Returns the names of all settings that can be set one by one. A configuration prints with the same names.
     pub fn knobs() -> Vec<String> {
-        let strikes = FaultKind::scheduled().map(names::schedule);
-        KNOBS.iter().map(|(name, _)| (*name).to_owned()).chain(strikes).collect()
+        let schedules = FaultKind::scheduled().map(names::schedule);
+        KNOBS.iter().map(|(name, _)| (*name).to_owned()).chain(schedules).collect()
     }
 
     /// Sets a setting: `("network.loss", "0.1")`, `("client.think", "0ms..50ms")`, `("disk.checksums", "false")`.
@@ -140,19 +141,20 @@ impl Config {
             return Some(field(self));
         }
         Some(match name {
+            // The `liars` settings configure the Byzantine nodes.
             "liars.twins" => Slot::NodeCount(&mut self.liars.twins),
             "liars.mutations" => Slot::NodeCount(&mut self.liars.mutations),
             "liars.first" => Slot::NodeCount(&mut self.liars.first),
             "liars.side" => Slot::NodeList(&mut self.liars.side),
             other if let Some(fault) = scheduled_class(other) => {
-                Slot::Strikes(fault, &mut self.nemesis.strikes)
+                Slot::FaultSchedule(fault, &mut self.nemesis.strikes)
             }
             other => Slot::Extra(self.extra_slot(other)?),
         })
     }
 }
 
-/// Returns the class that a name such as `nemesis.crash` schedules.
+/// Returns the class that a name such as `nemesis.crash` schedules, among those that are injected at intervals (`striking`).
 fn scheduled_class(name: &str) -> Option<Fault> {
     let class = name.strip_prefix(NEMESIS)?;
     Fault::striking().find(|fault| fault.name() == class)
@@ -179,7 +181,7 @@ impl<'a> Slot<'a> {
             Slot::Share(_) => "a share: 0.1, or 10%",
             Slot::Flag(_) => "true or false",
             Slot::Time(_) => "a time: 500ms, 2s",
-            Slot::Span(_) => "a range of times: 2s..10s",
+            Slot::DurationRange(_) => "a range of times: 2s..10s",
             Slot::Delay(_) => {
                 "1ms..5ms, or \"exponential 1ms..2s mean 20ms\", or \"1ms..5ms but 10ms..300ms at 5%\""
             }
@@ -189,7 +191,7 @@ impl<'a> Slot<'a> {
             Slot::NodeList(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
             Slot::Extra(slot) => slot.syntax(),
-            Slot::Strikes(..) => Strikes::SYNTAX,
+            Slot::FaultSchedule(..) => Strikes::SYNTAX,
         }
     }
 
@@ -200,7 +202,7 @@ impl<'a> Slot<'a> {
             Slot::Share(slot) => *slot = parse_share(text)?,
             Slot::Flag(slot) => *slot = text.parse().ok()?,
             Slot::Time(slot) => *slot = parse_duration(text)?,
-            Slot::Span(slot) => *slot = parse_duration_range(text)?,
+            Slot::DurationRange(slot) => *slot = parse_duration_range(text)?,
             Slot::Delay(slot) => *slot = parse_delay(text)?,
             Slot::Bandwidth(slot) => {
                 *slot = if text == "unlimited" { None } else { Some(text.replace('_', "").parse().ok()?) }
@@ -212,11 +214,11 @@ impl<'a> Slot<'a> {
             Slot::NodeList(slot) => *slot = Some(super::lying::node_numbers(text)?),
             Slot::Load(slot) => text.clone_into(slot),
             Slot::Extra(slot) => slot.set(text)?,
-            Slot::Strikes(fault, strikes) => {
+            Slot::FaultSchedule(fault, schedules) => {
                 if text == "none" {
-                    strikes.remove(&fault);
+                    schedules.remove(&fault);
                 } else {
-                    strikes.insert(fault, Strikes::parse(text)?);
+                    schedules.insert(fault, Strikes::parse(text)?);
                 }
             }
         }

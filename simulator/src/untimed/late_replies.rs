@@ -132,7 +132,8 @@ impl RunGenerator<'_> {
         }
         let chance_of_preferred = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
         let asker = self.pick_node(&all_nodes, chance_of_preferred);
-        let call_draws = Draws::new(self.draws.bits(), Site::Workload, 0, 0);
+        let call_seed = self.draws.bits();
+        let call_draws = Draws::new(call_seed, Site::Workload, 0, 0);
         let loses_disk = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
         let episode = Episode { asker, stimulus, call_draws, loses_disk };
 
@@ -150,6 +151,7 @@ impl RunGenerator<'_> {
         // Phase 2: nodes forget, and the cluster moves on. A node with a new disk has to join, so it is rarely cut off.
         let is_cut_off = self.draws.chance(if loses_disk { 0.2 } else { 0.7 });
         let others = without(&all_nodes, &[asker]);
+        // If links are like TCP, one of the asker's connections may break.
         self.cluster.perhaps_disconnect(asker, &mut self.draws);
         if stimulus != Stimulus::Restart && self.draws.chance(0.9) {
             self.allow_redelivery();
@@ -274,7 +276,8 @@ impl RunGenerator<'_> {
 
     /// Returns whether the node got a new disk.
     fn restart(&mut self, node: NodeId, loses_disk: bool) -> bool {
-        if self.cluster.is_spared(node) {
+        let must_never_crash = self.cluster.is_spared(node);
+        if must_never_crash {
             return false;
         }
         let is_wiped = loses_disk && self.cluster.may_wipe(node);

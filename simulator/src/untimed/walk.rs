@@ -150,6 +150,7 @@ struct Walk<'a> {
 
 impl Walk<'_> {
     fn make_move(&mut self) {
+        // Each move gets a fresh budget of the crashes and stale replies that steps may trigger.
         self.pending = network::PendingFaults::of_a_move();
         // A burst repeats the last stimulus at the same node. Bursts build what single stimuli rarely do: a long tail of uncommitted
         // entries, or a jump over several terms.
@@ -271,6 +272,7 @@ impl Walk<'_> {
                 self.cluster.fire(other, &|timer| timer.kind == expired.kind);
                 self.after_step(other, &expired.kind);
             }
+            // The messages that these timers sent to other nodes are held back.
             self.hold_deliverable();
         }
         for _ in 0..=self.draws.below(2) {
@@ -302,7 +304,8 @@ impl Walk<'_> {
 
     /// Crashes and boots a node, if the fault model allows that now, and lets it recover.
     fn restart(&mut self, node: NodeId, may_wipe: bool) {
-        if self.cluster.is_spared(node) {
+        let must_never_crash = self.cluster.is_spared(node);
+        if must_never_crash {
             return;
         }
         let wipes = may_wipe && self.style.wipes && self.cluster.may_wipe(node);
@@ -320,6 +323,7 @@ impl Walk<'_> {
 
         // A node that is stuck in its recovery would block all further faults, so most styles leave the recovery alone.
         let is_network_healthy = self.style.healthy_recovery;
+        // The recovery has a budget of its own, which allows no further crash.
         let faults_of_move =
             mem::replace(&mut self.pending, network::PendingFaults::of_a_recovery(is_network_healthy));
         self.after_step(node, &("boot", wipes));

@@ -15,11 +15,23 @@ use crate::toys::{
     consecutive_values, run_with, short_config,
 };
 
+/// The size of the cluster in `short_config`.
+const NODES: u32 = 5;
+
 /// How many actions the shrinker may execute in all its trials.
 const SHRINK_BUDGET: u64 = 2_000_000;
 
-/// The classes that lists of actions can express: they have no clocks, and no disks that fail permanently.
-const UNTIMED_FAULTS: &[Fault] = Fault::DEFAULT.split_at(8).0;
+/// A run with these faults can be repeated as a list of actions. `Disk` (slow fsyncs) and `Clock` (skew) change only its timing.
+const UNTIMED_FAULTS: &[Fault] = &[
+    Fault::Loss,
+    Fault::Duplication,
+    Fault::Delay,
+    Fault::Partition,
+    Fault::OneWay,
+    Fault::Crash,
+    Fault::Disk,
+    Fault::Clock,
+];
 
 /// Returns the `Judge` with which `play` and `minimise` build a cluster of ledgers with this bug, and check its invariant.
 fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
@@ -46,7 +58,7 @@ fn extract_actions(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Op
 fn first_counterexample(bug: Bug, seeds: u64) -> Counterexample<Ledger> {
     let found = (0..seeds).find_map(|seed| {
         let (actions, violation) = extract_actions(short_config(seed).with_faults(UNTIMED_FAULTS), Some(bug));
-        violation.map(|violation| Counterexample { nodes: 5, actions, violation })
+        violation.map(|violation| Counterexample { nodes: NODES, actions, violation })
     });
     found.expect("a seed that fails")
 }
@@ -63,7 +75,7 @@ fn an_untimed_cluster_keeps_the_contract_whatever_the_list_says() {
         let kept = actions.iter().enumerate().filter(|(at, _)| at % 3 != 1);
         let with_gaps: Vec<_> = kept.map(|(_, action)| action.clone()).collect();
         for list in [&actions, &with_gaps] {
-            let mut cluster = checked_cluster(5, MajorityHoldsAcked::default());
+            let mut cluster = checked_cluster(NODES, MajorityHoldsAcked::default());
             for action in list {
                 executed += u64::from(cluster.act(action));
                 lossy_crashes += u64::from(matches!(action, Action::Crash { lose, .. } if *lose > 0));
@@ -87,7 +99,8 @@ fn a_list_repeats_its_run() {
         let outcome =
             run_with(config.clone(), ledger_config(config.nodes, None), (&mut timed, &mut extractor));
         assert_eq!(outcome.violation, None);
-        let (violation, untimed) = play(&ledger_judge(None), 5, extractor.actions(), Recording::default());
+        let (violation, untimed) =
+            play(&ledger_judge(None), NODES, extractor.actions(), Recording::default());
         assert_eq!(violation, None);
         let at_nodes = |recording: &Recording<Ledger>| -> Vec<_> {
             let steps = recording.steps().iter();
@@ -124,8 +137,9 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
         "it does not fail without the bug"
     );
     let minimised = minimise(&judge, found.clone(), SHRINK_BUDGET).expect("it fails without its times");
-    let shrunk = &minimised.tale;
-    assert!(is_same(&shrunk.violation, &violation));
+    let shrunk: &Counterexample<Ledger> = &minimised.tale;
+    let violates_same_property = is_same(&shrunk.violation, &violation);
+    assert!(violates_same_property);
     assert!(!minimised.is_cut_short);
     // A call, an acknowledgement, the answer, a crash that loses the record, and a boot to see it.
     let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
@@ -147,13 +161,13 @@ fn an_assertion_shrinks_to_one_call() {
     let mut extractor = ActionExtractor::default();
     let config = short_config(1).with_faults(UNTIMED_FAULTS);
     let simulation =
-        Simulation::new(config, ledger_config(5, Some(bug)), consecutive_values(), &mut extractor)
+        Simulation::new(config, ledger_config(NODES, Some(bug)), consecutive_values(), &mut extractor)
             .expect("valid config");
     let violation = simulation.run().violation.expect("the 13th call");
-    let found = Counterexample { nodes: 5, actions: extractor.into_actions(), violation };
+    let found = Counterexample { nodes: NODES, actions: extractor.into_actions(), violation };
     let minimised =
         minimise(&ledger_judge(Some(bug)), found, SHRINK_BUDGET).expect("it fails without its times");
-    let shrunk = &minimised.tale;
+    let shrunk: &Counterexample<Ledger> = &minimised.tale;
     let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
     assert_eq!((shrunk.nodes, lines), (1, vec!["c1 asks n1: 13".to_owned()]));
 }
@@ -164,13 +178,14 @@ fn a_spent_budget_ends_shrinking_with_the_best_list_so_far() {
     let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let length = found.actions.len();
     let minimised = minimise(&judge, found, length as u64).expect("it fails without its times");
-    let shrunk = &minimised.tale;
+    let shrunk: &Counterexample<Ledger> = &minimised.tale;
     assert!(minimised.is_cut_short);
     assert!((9..=length).contains(&shrunk.actions.len()), "{}", shrunk.actions.len());
     let (replayed_violation, ()) = play(&judge, shrunk.nodes, &shrunk.actions, ());
     assert_eq!(replayed_violation, Some(shrunk.violation.clone()));
 }
 
+/// Returns a call whose request reaches the node `via` at once.
 fn request(client: u32, via: u32, value: u64) -> Action<Ledger> {
     let client = ClientId(client);
     let via = NodeId(via);
@@ -350,7 +365,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let found =
             Counterexample { nodes: 5, actions, violation: violation.expect("the counts are balanced") };
         let minimised = minimise(&judge, found, SHRINK_BUDGET).expect("it fails");
-        let shrunk = &minimised.tale;
+        let shrunk: &Counterexample<Ledger> = &minimised.tale;
         let lines: Vec<String> = shrunk.actions.iter().map(ToString::to_string).collect();
         // The first call remains, with its two stores and two answers, and so does the call for 100.
         assert_eq!(lines.len(), 6, "{lines:#?}");

@@ -285,6 +285,7 @@ fn disks_are_taken_only_where_nodes_may_join() {
         [Action::new(Fault::Wipe, Duration::from_secs(1)..Duration::from_secs(2)).who(Who::Any)],
     );
     assert!(Config::new(1).with_scenario(scenario.clone()).check().is_err());
+    // `swarm` enables a random subset of the given faults, and `WITH_WIPE` is `DEFAULT` plus `Wipe`.
     for seed in 0..20 {
         let with = Config::new(seed).swarm(&Fault::WITH_WIPE).without_faults(&[Fault::Wipe]);
         assert_eq!(with, Config::new(seed).swarm(&Fault::DEFAULT));
@@ -316,11 +317,12 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
         request: &unique_values,
         is_favourite: &|_| false,
     };
+    let reuse_response = None;
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
     let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
         let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
-        let actions = with_late_replies(&mut cluster, seed, &options, None, Some(&lost_disks));
+        let actions = with_late_replies(&mut cluster, seed, &options, reuse_response, Some(&lost_disks));
         assert_eq!(cluster.violation(), None, "seed {seed}");
         runs_with_several_wipes += u32::from(wipes(&actions) > 1);
     }
@@ -337,13 +339,15 @@ fn walks_keep_the_contract_and_lose_several_disks() {
         request: &unique_values,
         is_favourite: &|_| false,
     };
+    let reuse_response = None;
     let lost_disks = LostDisks { may_wipe: &|_, _| true, has_joined: Mirror::has_joined };
     let mut runs_with_several_wipes = 0;
     for seed in 0..80 {
+        // The segments are drawn without coverage guidance. The arguments after the seed only select a stream of random numbers.
         let segments = WalkSegment::blind_walk(&mut Draws::new(seed, Site::Swarm, 0, 0));
         let walk = |mut walker: Walker| {
             let mut cluster = UntimedCluster::new(5, node_config, Checker::new(node_config));
-            let actions = walker.walk(&mut cluster, &segments, &options, None, Some(&lost_disks));
+            let actions = walker.walk(&mut cluster, &segments, &options, reuse_response, Some(&lost_disks));
             assert_eq!(cluster.violation(), None, "seed {seed}");
             actions
         };

@@ -2,7 +2,7 @@
 //!
 //! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. Each span of a
 //! summary is one row in a viewer. A row's first link leads to the detailed message trace, which has a span for each packet and step. The
-//! attribute `key::STORY` holds a trace's title.
+//! attribute `key::STORY` holds a trace's title. A packet's span is a `Kind::Producer`, and its receiving step a `Kind::Consumer`.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};
@@ -106,6 +106,7 @@ fn an_election_shows_its_result_and_each_vote() {
     for seed in 1..=5 {
         let spans = spans_of(seed, &simulate(seed));
         let messages = Messages::of(&spans);
+        // Only the summary of a completed leader change has the time at which the new leader took over, `leads_at`.
         for summary in summaries(&spans, "toy").filter(|summary| summary.leads_at().is_some()) {
             let elections: Vec<&Span> = children_of(summary, root_of(summary)).collect();
             let won: Vec<&&Span> = elections.iter().filter(|row| row.name.contains(": won, ")).collect();

@@ -73,9 +73,10 @@ impl<'a> Lowering<'a> {
         subscript: &'a Node,
         cx: Context,
     ) -> Result<Box<[Expr; 3]>, SpecError> {
+        // The action must be Boolean, whereas the subscript may have any type.
         let action = self.formula(action, cx)?;
-        let (before, _) = self.lower_any(subscript, cx)?;
-        let (after, _) = self.primed(subscript, cx)?;
+        let (before, _type) = self.lower_any(subscript, cx)?;
+        let (after, _type) = self.primed(subscript, cx)?;
         Ok([action, before, after].into())
     }
 
@@ -90,7 +91,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates a use of the variable `x` of a module that is instantiated `WITH x <- e`. The result is the expansion of `e`, unless an
-    /// enclosing `ENABLED` binds `x'`.
+    /// enclosing `ENABLED` binds `x'`. `Lowered` holds the expression and its type.
     pub(super) fn substituted(&mut self, symbol: usize, variable: Substitution<'a>, cx: Context) -> Lowered {
         let Substitution { name, instance, value: substitute } = variable;
         // `call` expands a symbol, here `e`, which takes no arguments.

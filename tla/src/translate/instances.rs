@@ -36,12 +36,12 @@ pub(super) struct ModuleGroup<'a> {
     /// The names of the constants and variables.
     declared: Vec<&'a str>,
     has_variables: bool,
-    /// The levels of the substitutions for constants.
+    /// The TLA+ levels (constant, state, action or temporal) of the substitutions for constants.
     constant_levels: Vec<LevelInfo>,
 }
 
 impl<'a> SymbolTable<'a> {
-    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides.
+    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides, as pairs of a name and a symbol.
     pub(super) fn instance(
         &mut self,
         at: &Location,
@@ -63,6 +63,7 @@ impl<'a> SymbolTable<'a> {
         }
         self.instances[number].has_parameters = !module_group.declared.is_empty();
         if module_group.has_variables {
+            // A module with variables accepts only constant expressions for its constants, so a higher level is an error.
             self.require_level(at, &module_group.constant_levels, Level::Constant)?;
         }
         exports.retain(|(name, _)| !module_group.declared.contains(name));
@@ -92,6 +93,7 @@ impl<'a> SymbolTable<'a> {
             return Ok(vec![(name, symbol)]);
         };
         let substitute = match substitutions.iter().find(|(replaced, _)| replaced == name) {
+            // The expression after `<-` is treated like an operator's argument, which keeps the scope that it was written in.
             Some((_, node)) => {
                 let level_info = self.check_argument(node, arity, outer_scope)?;
                 let symbol = self.add_symbol(Meaning::Argument(node, outer_scope), vec![0; arity]);

@@ -53,6 +53,7 @@ fn translate_once(
 ) -> Result<TranslatedModel, SpecError> {
     let (symbol_table, scope) = SymbolTable::of(modules, &root.name)?;
     let replacements = replacements(&symbol_table, scope, config, purpose)?;
+    // The symbol table becomes `lowering.names`. Each field `at` is a source location, from which errors are built.
     let mut lowering = Lowering::new(symbol_table, scope, replacements, purpose, &root.at);
     lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
     // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
@@ -136,7 +137,7 @@ fn translate_once(
         }
         add_property(&mut model.spec, name_of(node).into(), formula);
     }
-    // Trace validation asks for further definitions by name.
+    // Trace validation asks for further definitions by name. Each is expanded like a call without arguments.
     if let Purpose::Trace { extra_definitions, .. } = purpose {
         for name in extra_definitions {
             let Some(symbol) = lowering.names.lookup(scope, name) else { continue };
@@ -144,6 +145,7 @@ fn translate_once(
             model.extra_definitions.insert((*name).into(), body);
         }
     }
+    // The parser marks a body that it had to skip as `Unreadable`, which is an error only if the definition is used.
     let unparsed_definitions =
         modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
             UnitKind::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
@@ -186,6 +188,7 @@ const UNSUPPORTED_SPECIFICATION: &str =
 impl<'a> Lowering<'a> {
     /// Translates a formula whose TLA+ level (constant, state, action or temporal) may be at most `level`.
     fn formula_up_to(&mut self, level: Level, node: &'a Node, context: Context) -> Result<Expr, SpecError> {
+        // The translation raises `self.level` to the level of the formula.
         self.level = Level::Constant;
         self.at = &node.at;
         let formula = self.formula(node, context)?;

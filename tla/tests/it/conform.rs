@@ -207,15 +207,17 @@ pub(crate) fn record_trace<A: Conforms>(
     let nodes = runs.cluster_sizes[seed as usize % runs.cluster_sizes.len()];
     let sim_time = setup.time.max(Duration::from_secs(3));
     let size = RunDefaults { nodes, clients: 3, operations: runs.operations, sim_time, scenario: None };
-    let mut harness = synod_lab_checks::config::<A>(seed, &size, runs.faults);
+    let mut sim_config = synod_lab_checks::config::<A>(seed, &size, runs.faults);
     for (name, value) in setup.overrides {
-        harness.set_knob(name, value).expect("there is such a knob");
+        sim_config.set_knob(name, value).expect("there is such a knob");
     }
-    harness.tolerance = A::tolerance_under(&harness.load, nodes);
+    // The node failures that the algorithm tolerates may depend on the workload's parameters.
+    sim_config.tolerance = A::tolerance_under(&sim_config.load, nodes);
     let config = (setup.config)(nodes);
     let constants = A::constants(&config, nodes);
+    // The observer `Actions` converts the run's steps to the events of the spec.
     let observers = RefCell::new((Actions::<A>::of(&config), A::invariants()));
-    let outcome = simulation::<A>(&harness, config, &observers).expect("the knobs make sense").run();
+    let outcome = simulation::<A>(&sim_config, config, &observers).expect("the knobs make sense").run();
     assert_eq!(outcome.violation, None, "{} seed {seed}", A::NAME);
     let (actions, _invariants) = observers.into_inner();
     let events = actions.finish().into_iter().map(|(_, event)| event).take(runs.max_events);

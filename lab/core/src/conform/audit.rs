@@ -45,7 +45,7 @@ pub struct Context<'a, N: Node> {
     pub node: NodeId,
     /// The input of the step, or `None` for a boot.
     pub input: Option<&'a Input<N>>,
-    /// The last event of this step that began an action, up to and including the effect.
+    /// The last event of this step that began an action of the spec, up to and including the effect.
     pub action: Option<&'a N::Event>,
     /// The fold of the node's records before the effect, synced or not.
     pub disk: &'a N::Durable,
@@ -271,7 +271,8 @@ impl<A: Conforms> Audit<A> {
             judge.stepped(&Context { node, input, action, disk, records, view, requests });
         }
         let view_as_json = || A::post(view);
-        check_disk_matches_view(&A::on_disk(&disk.written), view_as_json)
+        let view_fields_from_records = A::on_disk(&disk.written);
+        check_disk_matches_view(&view_fields_from_records, view_as_json)
     }
 }
 

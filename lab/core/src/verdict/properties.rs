@@ -92,6 +92,7 @@ impl Properties {
             );
         }
         if let Some(name) = self.consistency {
+            // The history has `Kept` or `Broken` the guarantee, or the checker could not decide.
             let verdict = match history {
                 None => Verdict::NotChecked(ended_by_violation_of(
                     end.violation.map_or("a property", |it| &it.property),
@@ -99,7 +100,10 @@ impl Properties {
                 Some(Judged::Broken(message)) => {
                     Verdict::Violated(message.lines().next().unwrap_or_default().into())
                 }
-                Some(Judged::Undecided(why)) => Verdict::NotChecked(compat::parse_undecided(why).into()),
+                Some(Judged::Undecided(message)) => {
+                    let bare_reason = compat::parse_undecided(message);
+                    Verdict::NotChecked(bare_reason.into())
+                }
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())
                 }
@@ -131,7 +135,9 @@ impl Properties {
             Liveness::NotJudged => {
                 (why_ended_early.or_else(|| Some("liveness.operations is 0".to_owned())), None)
             }
-            Liveness::TooFewLeft { ended } => (Some(too_few_left(*ended)), None),
+            Liveness::TooFewLeft { ended: permanently_failed_nodes } => {
+                (Some(too_few_left(*permanently_failed_nodes)), None)
+            }
             // The cluster has served, but a run that ends early does not show that it finishes what it had begun.
             Liveness::Live { .. } => (why_ended_early, None),
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
