@@ -229,6 +229,7 @@ fn run(
     let may_leave_loopback = config.certs.is_some() || file.as_ref().is_none_or(|file| file.plaintext);
     let live_config =
         LiveConfig::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
+    // Fail early if the process may open too few files for its connections.
     slots::check_descriptors(config.nodes.len() - 1)?;
     // A program that embeds the node brings the control channel, and is told when the node has started. Otherwise signals stop the node.
     let (channel, mut started_sender) = embedding.map(|it| (it.control, it.listens)).unzip();
@@ -281,7 +282,8 @@ fn run(
     };
     let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
-    if begins_with_all && data_folder.meta.first_members.is_none() {
+    let has_compared_members_with_peers = data_folder.meta.first_members.is_some();
+    if begins_with_all && !has_compared_members_with_peers {
         // The program that embeds this node may start its peers next.
         announce_start();
     }
@@ -312,6 +314,7 @@ fn run(
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }
     unbooted.set_wall_clock(clock.at_boot);
+    // The nonce comes from the folder's random id, and tells apart two replacement disks with the same number.
     unbooted.set_disk_nonce(profile::disk_id(disk_number, identity.folder).nonce.map_or(0, u32::from));
     let recorder = options.record.as_ref().map(|folder| {
         let cluster = cluster.clone();

@@ -3,6 +3,9 @@
 //! The phase is over when the configured number of new calls have succeeded and no call is open. If that takes longer than the deadline,
 //! the cluster may only be overloaded, so the run goes into overtime: the load stops, and clients retry rarely. A cluster is stuck only if
 //! it makes no progress even then.
+//!
+//! The phase follows `Phase::Safety`, in which faults are injected. After a success, clients stop, and the healed nodes must finish their
+//! pending work (`Settling`). A run may then heal all nodes, and require that they reach agreement (`Converging`).
 use std::time::Duration;
 
 use synod_protocol::{NodeId, Time};
@@ -56,6 +59,7 @@ pub(crate) fn default_overtime(deadline: Duration) -> Duration {
 /// The state of the liveness phase.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Progress {
+    /// The healthy nodes that must serve the clients. The result of the phase calls them its `core`.
     pub(crate) healed: Vec<NodeId>,
     healed_at: Time,
     /// Whether clients retry their calls for ever instead of giving up.
@@ -78,6 +82,7 @@ const TICKS: u32 = 200;
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 
 impl Engine<'_> {
+    /// Starts the phase, and schedules its deadline. The run's optional settings (`extra`) may override the promise and the overtime.
     pub(crate) fn begin_liveness(&mut self, healed: Vec<NodeId>) {
         self.promise = self.extra.liveness_promise.unwrap_or(self.promise);
         self.phase = Phase::Liveness(Progress {
@@ -128,8 +133,10 @@ impl Engine<'_> {
         {
             *stuck_at = self.now.after(progress.overtime);
         }
-        if progress.succeeded < self.config.liveness.operations
-            || (progress.awaits_every_call && self.clients.any_waits(self.config.clients))
+        let required_successes = self.config.liveness.operations;
+        let client_count = self.config.clients;
+        if progress.succeeded < required_successes
+            || (progress.awaits_every_call && self.clients.any_waits(client_count))
         {
             return;
         }

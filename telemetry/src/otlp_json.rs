@@ -2,6 +2,7 @@
 //! the collector's `otlpjsonfile` receiver reads it.
 //!
 //! The JSON is written directly from the spans, because a run has many, and OTLP's own structs would spell out every default.
+//! Virtual times count from a fixed date (`Epoch::FILE`), so a file does not depend on when it was written.
 use std::io::{self, Write};
 
 use serde::{Serialize, Serializer, ser::SerializeMap};
@@ -25,21 +26,21 @@ pub fn write(mut out: impl Write, spans: &Spans) -> io::Result<()> {
     for (service, its_spans) in spans.services.iter().zip(resource::by_service(spans)) {
         for (trace, span) in its_spans {
             if line.is_empty() {
-                begin(&mut line, spans, service)?;
+                begin_line(&mut line, spans, service)?;
             } else {
                 line.push(b',');
             }
             serde_json::to_writer(&mut line, &OtlpSpan::new(trace, span))?;
             if line.len() > LINE_BYTES {
-                end(&mut line, &mut out)?;
+                end_line(&mut line, &mut out)?;
             }
         }
-        end(&mut line, &mut out)?;
+        end_line(&mut line, &mut out)?;
     }
     out.flush()
 }
 
-fn begin(line: &mut Vec<u8>, spans: &Spans, service: &str) -> io::Result<()> {
+fn begin_line(line: &mut Vec<u8>, spans: &Spans, service: &str) -> io::Result<()> {
     line.write_all(b"{\"resourceSpans\":[{\"resource\":{\"attributes\":")?;
     serde_json::to_writer(&mut *line, &KeyValues(&resource::resource(spans, service)))?;
     line.write_all(b"},\"scopeSpans\":[{\"scope\":")?;
@@ -47,7 +48,7 @@ fn begin(line: &mut Vec<u8>, spans: &Spans, service: &str) -> io::Result<()> {
     line.write_all(b",\"spans\":[")
 }
 
-fn end(line: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
+fn end_line(line: &mut Vec<u8>, out: &mut impl Write) -> io::Result<()> {
     if !line.is_empty() {
         line.write_all(b"]}]}]}\n")?;
         out.write_all(line)?;

@@ -3,7 +3,8 @@
 //! A packet is one span, from when it is sent until it is delivered or dropped. The receiving step is its child, and lasts until its own
 //! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (outputs wait for earlier writes).
 //!
-//! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an election.
+//! The algorithm's [`Narrator`] assigns each step to the trace of one activity, such as a call or an election. Each span belongs to
+//! the OpenTelemetry service of its `RootOwner`: a node, the clients or the network.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_protocol::{
@@ -162,7 +163,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
             StepKind::Handled { packet, input, effects, view, .. } => {
                 let node = node_of(step)?;
-                let handler = match (&**input, packet) {
+                let step_span = match (&**input, packet) {
                     (Input::Timer(timer), _) => self.on_timer(node, *timer, effects, view),
                     (input, Some(packet)) => {
                         self.on_arrived(*packet, RootOwner::Node(node), kind_of(input))?
@@ -171,10 +172,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                     (Input::Message(peer, notice), None) => self.on_reconnected(node, *peer, notice),
                     (_, None) => return Err(BuildSpansError::NoPacket { step: step.number }),
                 };
-                self.record_effects(node, handler, effects);
+                self.record_effects(node, step_span, effects);
                 // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
                 for round in self.narrator.rounds() {
-                    self.summary_input.record_round(self.now, node, (handler.trace, handler.span), round);
+                    self.summary_input.record_round(self.now, node, (step_span.trace, step_span.span), round);
                 }
             }
             StepKind::Sent { packet, cause, effect, .. } => {
@@ -211,12 +212,13 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Ends the run, and with it every span that has not ended. Returns all spans.
     pub fn finish(mut self) -> Spans {
         let end = self.now;
-        for Packet { producer, .. } in self.packets.into_values() {
-            self.traces.extend(producer, end);
-            self.traces.span_mut(producer).attributes.push(Attribute::new(key::FATE, "in_flight"));
+        for Packet { producer: packet_span, .. } in self.packets.into_values() {
+            self.traces.extend(packet_span, end);
+            self.traces.span_mut(packet_span).attributes.push(Attribute::new(key::FATE, "in_flight"));
         }
         for output in self.outputs.into_values().flat_map(BTreeMap::into_values) {
-            self.traces.extend(output.cause, end);
+            let waiting_step_span = output.cause;
+            self.traces.extend(waiting_step_span, end);
         }
         for trace in self.incarnations.into_values().filter_map(|(_, trace)| trace) {
             self.traces.extend(SpanIndex::root_of(trace), end);

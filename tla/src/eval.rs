@@ -116,6 +116,7 @@ impl<'a> Evaluator<'a> {
 
     /// Returns the index of the action in which the last evaluation stopped.
     pub(crate) fn failed_action(&self) -> Option<usize> {
+        // `sites` lists all uses of actions in the spec, and `entered` has the indices of those that the evaluation went through.
         actions::innermost(&self.machine.entered, &self.compiler.sites)
     }
 }
@@ -135,6 +136,7 @@ impl Stop {
             Stop::Undefined(why) | Stop::Assertion(why) => {
                 at.unsupported(format!("a formula that it cannot evaluate: {within}{why}"))
             }
+            // This stop is no error: it ends the enumeration as soon as the action of an `ENABLED` has one step.
             Stop::Enabled => unreachable!("`ENABLED` catches it"),
         })
     }

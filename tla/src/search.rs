@@ -127,6 +127,7 @@ pub(crate) fn search(
             printed: Vec::new(),
         };
         let report = search.run()?;
+        // The evaluator's meter counts units of work, against which a search can be limited.
         let work = search.pool.local_worker.evaluator.machine.meter.work;
         Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
     })
@@ -159,6 +160,7 @@ impl Search<'_, '_> {
     }
 
     /// Visits every reachable state. A `Failure` is a violation, or a `Stop` of the evaluator: an error in the spec, or a reached limit.
+    /// The cause of a stop is `InCheck` within a named invariant, property or constraint, and `Stopped` elsewhere, such as in an action.
     fn explore(&mut self) -> Result<(), Failure> {
         let SharedSearch { model, budget, .. } = self.shared;
         // The successors of `None` are the initial states.
@@ -181,6 +183,7 @@ impl Search<'_, '_> {
             let batch = first_unexpanded
                 ..states.min(first_unexpanded + (first_unexpanded / 4).clamp(MIN_BATCH, MAX_BATCH));
             first_unexpanded = batch.end;
+            // The threads split the batch into chunks, whose results come in order and end with the first that has failed.
             let chunks = self.pool.map(batch, |worker, chunk| worker.expand(chunk.map(Some)), has_failed);
             self.merge_and_check_batch(chunks)?;
         }
@@ -305,7 +308,8 @@ impl Search<'_, '_> {
                 return Ok(self.report_violation(&property, &path, failure.successor));
             }
             Cause::InCheck(name, stop) => {
-                (stop, Some(name.to_string()), model.places.get(&name).unwrap_or(at))
+                let defined_at = model.places.get(&name).unwrap_or(at);
+                (stop, Some(name.to_string()), defined_at)
             }
             Cause::Stopped(Some(action), stop) => {
                 (stop, model.actions[action].qualified_name(), &model.actions[action].at)

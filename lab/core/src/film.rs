@@ -108,6 +108,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         let actions = self.actions(id, &step);
         let event_labels = A::renamed(&step.what);
         if let Some(captions) = &mut self.captions {
+            // The captions observe the step first, because their wording may depend on earlier steps.
             captions.note(id, &step);
             self.snapshots = captions.snapshots(&step);
             self.opens_lecture = captions.opens_lecture(&step);
@@ -117,16 +118,16 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         let mut sentence_parts = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
-                let note = A::describe(event);
-                let has_note = note != Note::default();
-                let caption_from_note = self.leaders.caption(step.at, id, note);
+                let description = A::describe(event);
+                let is_described = description != Note::default();
+                let caption_from_description = self.leaders.caption(step.at, id, description);
                 event_captions.extend(match &mut self.captions {
                     Some(captions) => {
                         let caption = captions.event(id, &step, event);
                         sentence_parts.extend(captions.phrase(&step, event, caption.as_deref()));
                         caption
                     }
-                    None if has_note => caption_from_note,
+                    None if is_described => caption_from_description,
                     None => A::caption(event),
                 });
             }
@@ -201,13 +202,13 @@ fn join_captions(mut captions: Vec<String>) -> Option<String> {
 
 impl<A: Simulated> TypedInterpreter<A> {
     fn new(header: &Header, spec: Option<SpecMapping<A::Node>>) -> Self {
-        let replicas = A::holds().and_then(|holds| {
+        let replicas = A::holds().and_then(|state_renderer| {
             let config = from_json(&header.node_config).ok()?;
             A::validate(&config, header.members()).ok()?;
             let run = from_json::<Config>(&header.config).ok();
             // In a mixed run, as in a rolling upgrade, some nodes boot with new settings.
             let mixed = run.and_then(|run| Some((new_config::<A>(&run, &config).ok()??, run)));
-            Some(Replicas::new(config, mixed, holds, header))
+            Some(Replicas::new(config, mixed, state_renderer, header))
         });
         let config = header.config.clone();
         TypedInterpreter {
@@ -241,8 +242,9 @@ impl<A: Simulated> TypedInterpreter<A> {
                 return Vec::new();
             }
         };
-        let before = self.views[index].as_ref().filter(|_| input.is_some());
-        let mapped = (spec.actions)(&Done { node, input, effects, before });
+        let view_before = self.views[index].as_ref().filter(|_| input.is_some());
+        let finished_step = Done { node, input, effects, before: view_before };
+        let mapped = (spec.actions)(&finished_step);
         let actions = qualified_names(spec.module_of, input.is_none(), &mapped);
         self.views[index] = Some(view.clone());
         actions
@@ -292,11 +294,14 @@ impl Counterexample {
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
     fn timeline(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
-        let scene = subject.write_trace(self, &mut trace);
+        let end_of_replay = subject.write_trace(self, &mut trace);
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
-        let film = film.with_verdicts(&self.lights(subject)).with_origin(self.recording(subject));
+        let verdicts = self.lights(subject);
+        let replay_file = self.recording(subject);
+        let film = film.with_verdicts(&verdicts).with_origin(replay_file);
         // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its original violation.
-        let violation = if self.needs_timing() { Some(self.violation.clone()) } else { scene.violation };
+        let violation =
+            if self.needs_timing() { Some(self.violation.clone()) } else { end_of_replay.violation };
         Some(match violation {
             Some(violation) => film.violated(violation),
             None => film,

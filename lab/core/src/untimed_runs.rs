@@ -47,6 +47,7 @@ fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) ->
     if needs_timed_runs {
         return None;
     }
+    // The sweep's options may ask for this one kind of run alone.
     if UntimedLimits::of(config).only_old_disk {
         return old_disk::<A>(config);
     }
@@ -66,6 +67,7 @@ const RACE_KEY: u64 = 1_021;
 
 /// Returns the random numbers that set up this seed's `nth` run of the kind `key`.
 fn setup_draws(config: &Config, key: u64, nth: u64) -> Draws {
+    // `Site::Swarm` is the random stream for the choices that configure a run, as in swarm testing.
     Draws::new(config.seed, Site::Swarm, key, nth)
 }
 
@@ -121,6 +123,7 @@ fn race<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
 fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let draws = &mut setup_draws(config, OLD_DISK_KEY, 0);
     let default_share = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
+    // `unit` draws a number in `0.0..1.0`, which selects that share of the seeds.
     if !Setup::<A>::may_lose_disks(config)
         || draws.unit() >= config.extra().old_disk_share.unwrap_or_else(default_share)
     {

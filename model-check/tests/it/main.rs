@@ -96,6 +96,7 @@ fn a_forgotten_vote_is_found_and_the_path_is_a_shortest_one() {
 
 #[test]
 fn a_vote_that_is_sent_early_counts_although_a_crash_loses_its_record() {
+    // `Records` varies only how many unsynced records a crash loses (`lose`). `Both` also varies how many outputs stay `unsent`.
     for cursors in [CrashModel::Records, CrashModel::Both] {
         let scope = Scope { cursors, ..three_voters("crashes=1,timers=2") };
         let found = check_all(Cluster::<Voter<true, true>, LeaderWatch>::new(scope, None), Engine::Bfs);
@@ -320,7 +321,8 @@ fn a_record_that_outlives_an_earlier_message_needs_both_cursors() {
     );
 }
 
-/// Rejects every quiescent state in which the item was transferred.
+/// Rejects every quiescent state in which the item was transferred, as n1's view shows. `ALWAYS` names the invariants, which the checker
+/// tests with `watch` after each step, and with `settled` in each quiescent state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct NeverDone;
 

@@ -221,6 +221,8 @@ impl Driver {
         }
     }
 
+    /// Answers a client that is connected to this node. If the client has gone, the answer counts as dropped. A typed client decodes the
+    /// answer to the algorithm's Rust type, and so needs an encoding that preserves the exact value.
     fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
         if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
             self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
@@ -321,6 +323,7 @@ impl Machine for Driver {
         Ok(())
     }
 
+    /// Tells the tracer the gRPC method of the next request.
     fn set_method(&mut self, method: crate::Method) {
         self.node.set_method(method);
     }
@@ -344,6 +347,7 @@ impl Machine for Driver {
             if own_message.is_none() && !is_due {
                 break;
             }
+            // `Input::Timer` fires the timer that `take_due_timer` has just disarmed.
             if is_due {
                 self.handle(Input::Timer, None, wire);
             }

@@ -89,6 +89,7 @@ impl<'a> MemberChanges<'a> {
 
     /// Returns the members of the latest leader, unless it is changing them.
     async fn stable_members(&self) -> Option<Roles> {
+        // Each node lists its `present` members, and the `pending` ones to which an unfinished change leads.
         let lists = self.connections.member_lists().await.into_iter().filter_map(|(_, list)| list.ok());
         lists.max_by_key(|it| (it.term, it.leads)).filter(|it| it.leads && it.pending.is_none())?.present
     }

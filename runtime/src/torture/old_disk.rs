@@ -62,7 +62,8 @@ impl FaultInjector<'_> {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(Some(self.kept_disk_message()));
         }
-        // One of those followers may have become the leader, and then it has to meet the replacement.
+        // `must_rejoin` waits until the replacement has caught up, and otherwise fails the test. One of those followers may have become
+        // the leader, and then it has to meet the replacement.
         if timeout(TIMEOUT / 6, self.must_rejoin()).await.is_err() {
             links.heal();
             self.must_rejoin().await;
@@ -127,13 +128,14 @@ impl FaultInjector<'_> {
                 state.resets += 1;
             },
         );
-        // A restart makes them forget that the log entry which admits the new disk is committed. They then talk to the old process, and
-        // Raft has to fence it. Every third such fault leaves them running.
+        let processes = &mut *self.local;
+        // A restart makes those followers forget that the log entry which admits the new disk is committed. They then talk to the old
+        // process, and Raft has to fence it. Every third such fault leaves them running.
         if self.report.faults.get(&Fault::OldDisk).is_none_or(|count| count % 3 != 2) {
             self.report.kills += old_side.len() as u64;
-            self.local.kill(old_side);
+            processes.kill(old_side);
         }
-        old_side.iter().try_for_each(|node| self.local.restart(*node))
+        old_side.iter().try_for_each(|node| processes.restart(*node))
     }
 
     /// Starts a process with the node's old folder. It reaches only the nodes of its side, if it has one.

@@ -32,6 +32,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         let unknown = BuildSpansError::UnknownOutput { step: self.number, cause, effect };
         // A long recording skips steps, so placeholders stand in for the outputs and packets of those.
         let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
+        // The span of the step that queued the output lasts at least until the output leaves.
         self.traces.extend(output.cause, self.now);
         let producer = self.begin_packet_span(
             packet,
@@ -48,7 +49,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(())
     }
 
-    /// Begins a packet's span.
+    /// Begins a packet's span in the OpenTelemetry service of its sender, `from`.
     pub(super) fn begin_packet_span(
         &mut self,
         packet: PacketId,
@@ -72,12 +73,12 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn on_arrived(
         &mut self,
         packet: PacketId,
-        owner: RootOwner,
+        receiver: RootOwner,
         kind: &str,
     ) -> Result<SpanIndex, BuildSpansError> {
         let Packet { producer, duplicate } = self.end_packet_span(packet, "delivered")?;
         let sent = self.traces.id(producer);
-        let step = self.add_step(producer.trace, owner, format!("{kind} handle"), sent, Kind::Consumer);
+        let step = self.add_step(producer.trace, receiver, format!("{kind} handle"), sent, Kind::Consumer);
         if duplicate {
             self.traces.span_mut(step).attributes.push(Attribute::new(key::DUPLICATE, true));
         }

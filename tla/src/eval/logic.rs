@@ -1,7 +1,8 @@
 //! Compiles `CHOOSE`, and the TLA+ operators whose value is a Boolean. The latter become a `Predicate`, a closure over the `Machine` `m`.
 //!
 //! A check must fail wherever TLC does. So `StrictOr` and `StrictQuantifier` may evaluate operands beyond the deciding one, and comparisons
-//! go through `Machine::order`, which rejects values that TLC cannot compare.
+//! go through `Machine::order`, which rejects values that TLC cannot compare. That check is needed only if type inference has found
+//! that values of different types may meet (`mixes_types`). `into_unsupported` turns an error into one that leaves the verdict to TLC.
 use super::{
     collections::Elements,
     compile::{Code, Compiler, Predicate},
@@ -17,6 +18,7 @@ use crate::{
 impl Compiler {
     /// Compiles an expression that must have a Boolean value.
     pub(crate) fn compile_predicate(&mut self, expr: &Expr) -> Predicate {
+        // These wrappers only annotate an expression, and do not change its value.
         if let Expr::ValueOnly(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
             return self.compile_predicate(inner);
         }
@@ -213,6 +215,7 @@ impl Compiler {
             Some(condition) => self.candidates(name, set, condition),
             None => self.elements(set),
         };
+        // The body becomes a predicate. TLC may skip elements that a strict quantifier visits, so a failed `Assert` there is no verdict.
         let (slot, body) = self.with_bound_name(name, |it| match visits {
             Some(_) => it.in_uncertain_order(|it| it.quantifier_body(body)),
             None => it.quantifier_body(body),

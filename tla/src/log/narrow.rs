@@ -41,7 +41,8 @@ pub(super) fn narrowed_formula(
     narrowing.with_logged_choices(&formula.unwrap_or(FALSE), compiler)
 }
 
-/// Returns the direct parts of a formula that may assign variables.
+/// Returns the direct parts of a formula that may assign variables. `Scope`, `Action` and `Quoted` only wrap their body, with a cache, an
+/// action's label or the source text.
 pub(super) fn subactions(formula: &Expr) -> Vec<&Expr> {
     match formula {
         Expr::And(one, other) | Expr::Or(one, other) | Expr::If(_, one, other) => vec![one, other],
@@ -184,6 +185,7 @@ impl Narrowing<'_> {
 
     /// Returns two expressions: whether the entry has these fields, and the values of the type of `set` that their JSON may stand for.
     fn decoding_queries(&self, log_fields: Vec<LogField>, set: &Expr) -> (Expr, Expr) {
+        // For `Seq(S)`, the member type is a sequence, and `S` is collected as an explicit set, which the query evaluates.
         let mut explicit_sets = Vec::new();
         let member_type = MemberType::of(set, &mut explicit_sets);
         let is_logged = self.queries.register(Query::IsLogged(log_fields.clone()), Vec::new());
@@ -207,6 +209,7 @@ fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -
 /// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The expression may be the name, or a
 /// record or tuple with it.
 fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogField> {
+    // `unshared` strips the wrappers that only cache a value.
     let mut fields: Vec<_> = match expr.unshared() {
         Expr::Var(it) => return (it == name).then_some(whole),
         Expr::ValueOnly(inner) => return log_field_of_name(inner, name, whole),
@@ -223,6 +226,7 @@ fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogFie
 /// Returns the condition that a set is not empty. The set is built only where its structure does not tell.
 fn is_nonempty(name: &Name, set: &Expr) -> Expr {
     let has_element = |part: &Expr| is_nonempty(name, part);
+    // An implicit set is given by its structure, and `All` is `Nat`, `Int` or `STRING`.
     let is_infinite =
         |it: &Expr| matches!(it.unshared(), Expr::Implicit(_, it) if matches!(**it, ImplicitSet::All(_)));
     match set.unshared() {

@@ -208,6 +208,7 @@ impl<'a> Stepper<'a> {
             let formula = self
                 .evaluator
                 .compile(|it| narrowed_formula(line.action.as_deref(), model, &self.queries, it));
+            // The formula is compiled as a whole next-state relation (`Top`), or as an initial predicate.
             let position = if from.is_some() { Position::Top } else { Position::Init };
             self.relations
                 .insert(line.action.clone(), self.evaluator.compile(|it| it.relation(&formula, position)));
@@ -227,6 +228,7 @@ impl<'a> Stepper<'a> {
             }
             if all.len() > self.max_states { Err(Stop::Limit(Limit::States).into()) } else { Ok(()) }
         });
+        // The queries have recorded the place of a `CHOOSE` that several values may satisfy, if the step evaluated one.
         if let Some(at) = self.queries.open_choice.take() {
             self.first_choose_by_action.entry(line.action.clone()).or_insert(at);
         }
@@ -271,6 +273,7 @@ impl<'a> Stepper<'a> {
                 (PropertyKind::States, _) | (PropertyKind::InitialStates, None) => None,
                 _ => continue,
             };
+            // A property of steps reads the old state in its unprimed variables, and the new one in its primed variables.
             machine.load(before.unwrap_or(&state));
             machine.load_next(before.and(Some(&state)));
             match predicate(machine) {
@@ -316,6 +319,7 @@ const LOG_INIT_REMEDY: &str = r#". Begin the log with {"action": "Init", "state"
 
 /// Writes an evaluation error with its own place, or else with this one.
 fn error_text(stop: Stop, at: &Location) -> String {
+    // An `Undefined` error would be worded as a limitation of the engine. As `Invalid`, it gives only its reason.
     let stop = if let Stop::Undefined(why) = stop { Stop::Invalid(why) } else { stop };
     match stop.into_spec_error(None, at) {
         Ok(spec_error) => {

@@ -77,12 +77,13 @@ impl<'a> Search<'_, 'a> {
             if violated.iter().any(|(other, _)| other == name) {
                 continue;
             }
-            let failed = |stop| Cause::InCheck(name.clone(), stop);
-            let (formula, _) =
-                self.tabulate(std::slice::from_ref(property), &graph, &mut tables).map_err(failed)?;
+            let stopped_in_property = |stop| Cause::InCheck(name.clone(), stop);
+            let (formula, _) = self
+                .tabulate(std::slice::from_ref(property), &graph, &mut tables)
+                .map_err(stopped_in_property)?;
             let machine = &mut self.pool.local_worker.evaluator.machine;
-            let lasso =
-                liveness::counterexample(&graph, &tables, &fairness, &formula, machine).map_err(failed)?;
+            let lasso = liveness::counterexample(&graph, &tables, &fairness, &formula, machine)
+                .map_err(stopped_in_property)?;
             violated.extend(lasso.map(|it| (name.clone(), it)));
             // The next property needs only the tables of the fairness conditions.
             let freed_bytes: usize = tables.drain(fairness_table_count..).map(|table| table.len()).sum();
@@ -136,6 +137,7 @@ impl liveness::Budget for Machine {
 }
 
 impl<'a> Expansion<'_, 'a> {
+    /// Translates a formula, and collects its atoms. An unsupported shape fails as `undefined`, which leaves the verdict to TLC.
     fn expand(&mut self, formula: &'a Expr) -> EvalResult<Formula> {
         let not = |it| Formula::Not(Box::new(it));
         let always = |it| Formula::Always(Box::new(it));
@@ -150,6 +152,7 @@ impl<'a> Expansion<'_, 'a> {
             Expr::Not(inner) => not(self.expand(inner)?),
             Expr::Always(inner) => always(self.expand(inner)?),
             Expr::Eventually(inner) => eventually(self.expand(inner)?),
+            // These are `[][A]_v` and `<<A>>_v`. As an atom on one edge, the first has the value of `[A]_v`.
             Expr::BoxAction(_) => always(Formula::Step(self.add_atom(formula, AtomKind::Step))),
             Expr::DiamondAction(_) => Formula::Step(self.add_atom(formula, AtomKind::Step)),
             Expr::WeakFairness(enabled, step) | Expr::StrongFairness(enabled, step) => {
@@ -232,6 +235,7 @@ impl Worker<'_> {
                     }
                     _ => {
                         for target in targets {
+                            // The primed variables take their values from the target of the edge.
                             machine.load_next(Some(target));
                             table.push(predicate(machine)?);
                         }

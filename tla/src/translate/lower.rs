@@ -193,6 +193,7 @@ impl<'a> Lowering<'a> {
             Form::Binding(sign, binders, body) => self.lower_binding(sign, binders, body, cx)?,
             Form::Let(units, body) => self.lower_let(units, body, cx)?,
             Form::Except(function, updates) => self.lower_except(function, updates, cx)?,
+            // The parser has skipped this body as unsupported, which becomes an error now that it is used.
             Form::Unreadable(spec_error) => return Err(spec_error.clone()),
             Form::Lambda(..) => return Err(self.at.unsupported("a LAMBDA where a value is needed")),
         };
@@ -235,6 +236,7 @@ impl<'a> Lowering<'a> {
             // This is a variable of an instantiated module, which `INSTANCE … WITH` replaces.
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
+                // This refuses a primed variable that an argument has carried into the `ENABLED` of an instance with substituted variables.
                 self.check_primed_root_variable(cx)?;
                 let ty = *self.variable_types.entry(name).or_insert_with(|| self.types.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });
@@ -283,13 +285,15 @@ impl<'a> Lowering<'a> {
                 };
                 let is_constant =
                     self.level == Level::Constant && arguments.is_empty() && symbol < self.module_symbols;
+                let validates_log = self.purpose.is_log();
                 match cx.role {
-                    // TLC computes a constant definition before the search, so it does not branch within one.
+                    // TLC computes a constant definition before the search, so it does not branch within one. `non_assigning` marks
+                    // the expression as a plain value, which generates no states.
                     Role::Init | Role::Next if is_constant && self.purpose.is_model_check() => self
                         .call(symbol, &[], cx.with(Role::Value))
                         .map(|(expr, ty)| (non_assigning(expr), ty)),
                     // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
-                    Role::Next if self.level == Level::Action || self.purpose.is_log() => {
+                    Role::Next if self.level == Level::Action || validates_log => {
                         let arguments = self.lower_label_arguments(definition, arguments, cx);
                         Ok((self.label(Some(&definition.name), arguments, &definition.body, scope, expr), ty))
                     }

@@ -78,6 +78,7 @@ pub(super) struct Symbol<'a> {
     pub(super) arities: Vec<usize>,
     /// The innermost `INSTANCE` that the name is declared in.
     pub(super) instance: Option<usize>,
+    /// The level if all arguments are constants, and the parameters whose arguments can raise it.
     pub(super) level_info: LevelInfo,
     /// The symbols of the parameters of a definition.
     pub(super) parameters: Vec<usize>,
@@ -168,6 +169,7 @@ impl<'a> SymbolTable<'a> {
                     let level_info = self.check_expression(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
                     if matches!(unit.what, UnitKind::Assumption(_)) && instance.is_none() {
+                        // An assumption is rejected unless it is constant.
                         self.require_level(&unit.at, &[level_info], Level::Constant)?;
                         self.assumptions.push((node, scope));
                     }
@@ -199,6 +201,7 @@ impl<'a> SymbolTable<'a> {
         if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
             return Ok(self.add_standard_operators(operators));
         }
+        // A module is resolved once in each group, so that two `EXTENDS` of it give the same symbols.
         if !module_group.read.contains_key(name) {
             let (_, exports) = self.resolve_module(&self.modules[name], module_group)?;
             module_group.read.insert(name, exports);
@@ -287,11 +290,13 @@ impl<'a> SymbolTable<'a> {
         Ok(inner)
     }
 
-    /// Checks the names in an expression, and returns its level.
+    /// Checks the names in an expression, and returns its level. `require_level` returns the highest level among the parts, and fails if
+    /// that exceeds the given maximum. With `Level::Action`, it thus rejects a temporal formula.
     fn check_expression(&mut self, node: &'a Node, scope: Scope) -> Result<LevelInfo, SpecError> {
         let mut levels = Vec::new();
         match &node.form {
-            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::default()),
+            // The parser has skipped an `Unreadable` body as unsupported. That is an error only if the model uses the definition.
+            Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::of(Level::Constant)),
             Form::Call(path, arguments) => {
                 let symbol = self.resolve(&node.at, scope, path)?;
                 let Symbol { arities, meaning, .. } = &self.symbols[symbol];
@@ -395,6 +400,7 @@ impl<'a> SymbolTable<'a> {
         let names: Vec<_> =
             names.map(|(name, arity)| (name, self.add_symbol(Meaning::Formal, vec![0; arity]))).collect();
         for &(_, symbol) in &names {
+            // A use of a parameter has the level of its argument, so the parameter lists itself among those that can raise its level.
             self.symbols[symbol].level_info.parameters.insert(symbol);
         }
         self.import(at, scope, &names)

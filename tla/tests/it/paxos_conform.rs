@@ -160,9 +160,13 @@ fn multi_paxos_is_validated_without_branching() {
         max_events: 1_000,
     };
     let seed = 1;
-    assert_eq!(validate_without_branching::<MultiPaxos>(&runs, seed), 1_000);
+    // The helper asserts that exactly one state of the spec fits each event.
+    let validated_events = validate_without_branching::<MultiPaxos>(&runs, seed);
+    assert_eq!(validated_events, 1_000);
 }
 
+/// Each pair in `message_sending_actions` has a message type and the action that sends it. The corruption moves a receipt before that
+/// action.
 const MULTI_PAXOS_CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Prepare", "Promise", "HandlePromise", "BecomeLeader", "Propose", "Choose"],
     message_sending_actions: &[("Prepare", "Prepare"), ("Promise", "Promise"), ("Accepted", "Accept")],

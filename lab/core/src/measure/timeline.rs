@@ -73,8 +73,9 @@ struct Sample {
 /// Reduces a run to its sample. A violated invariant takes precedence over a broken consistency guarantee (`promise`), and that over a
 /// lack of progress after the faults.
 fn sample_of(run: Run) -> Sample {
-    let stalled = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, &run.after_the_heal));
-    let consistency = &run.promise.1;
+    let liveness_message = &run.after_the_heal;
+    let stalled = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, liveness_message));
+    let (_guarantee_name, consistency) = &run.promise;
     let broken = match consistency {
         Judged::Broken(message) => {
             Some(Violation::new(run.property, message.lines().next().unwrap_or_default()))
@@ -84,11 +85,8 @@ fn sample_of(run: Run) -> Sample {
     let is_undecided = matches!(consistency, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
         || run.reached_step_limit();
-    Sample {
-        series: run.story.series().clone(),
-        violation: run.violation.or(broken).or(stalled),
-        is_undecided,
-    }
+    let counts_over_time = run.story.series().clone();
+    Sample { series: counts_over_time, violation: run.violation.or(broken).or(stalled), is_undecided }
 }
 
 impl Timeline {

@@ -65,7 +65,7 @@ pub(super) fn check_scope<A: Simulated>(
     test: &Test,
     search_limits: SearchLimits,
 ) -> Result<Option<String>, String> {
-    let faults = with_wipes::<A>(&mut scope, wipes)?;
+    let fault_model = with_wipes::<A>(&mut scope, wipes)?;
     let has_lost_a_disk = std::cell::Cell::new(false);
     let budget = scope.budget;
     // Give any Byzantine nodes the function that mutates this algorithm's messages.
@@ -76,17 +76,18 @@ pub(super) fn check_scope<A: Simulated>(
     let search = |budget: Budget, engine: Engine, max_states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
         let limits = Limits { states: Some(max_states), ..Limits::default() };
-        let cluster = cluster::<A, ()>(scope.clone()).with_faults(faults.clone());
+        let cluster = cluster::<A, ()>(scope.clone()).with_faults(fault_model.clone());
         let skipped_invariants = &mut Default::default();
         let no_goal = "";
         let threads = 1;
+        let keep_going = |_: Counts| true;
         let (checked, _) = invariants::check::<A, ()>(
             cluster,
             no_goal,
             engine,
             threads,
             &limits,
-            &|_| true,
+            &keep_going,
             skipped_invariants,
         )
         .map_err(|error| format!("{}: {error}", A::NAME))?;
@@ -111,14 +112,15 @@ pub(super) fn check_scope<A: Simulated>(
         Ok(SearchOutcome { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
     };
     let (is_answered, note) = search_in_stages(budget, &search, test, search_limits)?;
-    if budget.requests > 0 && !is_answered && !A::promise().is_nothing() {
+    let promises_consistency = !A::promise().is_nothing();
+    if budget.requests > 0 && !is_answered && promises_consistency {
         return Err(format!(
             "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. \
              If a leader must be elected first, allow timers: timers=2"
         ));
     }
     let mut unchecked_notes = unchecked_notes.take();
-    if !is_answered && !A::promise().is_nothing() {
+    if !is_answered && promises_consistency {
         unchecked_notes.push(format!(
             "{}: not checked: {}: no call is ever answered",
             test.command(),

@@ -15,6 +15,7 @@ use crate::{Services, Verdict, call::summarise_body, message::Message};
 pub(super) type TextId = u32;
 
 /// A running program, called like [`Session::exchange`](synod_lab_programs::stepped::Session::exchange).
+/// The arguments are a message, and the JSON fields that give the step its time and state.
 pub type Exchange = Box<dyn FnMut(&str, &str) -> Result<Step, Stopped>>;
 
 /// The second process repeats at most this many steps.
@@ -183,8 +184,8 @@ impl StepCache {
         };
         let extra = format!("{environment},\"state\":{}", self.text(input.state));
         let mut step = (self.program)(&message.to_string(), &extra).map_err(|stopped| {
-            let verdict =
-                if matches!(stopped, Stopped::Spins(_)) { Verdict::Unknown } else { Verdict::Broken };
+            let has_timed_out = matches!(stopped, Stopped::Spins(_));
+            let verdict = if has_timed_out { Verdict::Unknown } else { Verdict::Broken };
             (verdict, stopped.to_string())
         })?;
         if let Some(reason) = step.done["uncheckable"].as_str() {
@@ -232,6 +233,7 @@ impl StepCache {
             }
             outcome.sent.push(Sent::Reply { client, call, body: self.intern(body) });
         } else if Services::NAMES.contains(&dest) {
+            // These are Maelstrom's built-in services, such as `lin-kv`, which a correct program may use.
             return Err((
                 Verdict::Unknown,
                 format!("sent a message to {dest}, and the model checker has no services"),

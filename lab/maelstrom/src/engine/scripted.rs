@@ -38,14 +38,15 @@ impl Test {
     #[doc(hidden)]
     pub fn play_script(
         &self,
-        start: Start<'_>,
+        start_program: Start<'_>,
         up: usize,
         folder: Option<&Path>,
         script: &mut dyn FnMut(&mut Scripted<'_>),
     ) -> io::Result<CheckedRun> {
         let plan = Plan { items: Vec::new(), end: 0 };
         let logs = folder.map(files::prepare).transpose()?;
-        let mut engine = self.engine(&plan, Some(start), logs.as_deref(), Trace::new(folder.is_some()));
+        let mut engine =
+            self.engine(&plan, Some(start_program), logs.as_deref(), Trace::new(folder.is_some()));
         // The other nodes count as killed, so messages to them are lost.
         engine.processes[up..].iter_mut().for_each(|process| process.active_kills = 1);
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
@@ -87,16 +88,19 @@ impl<'a> Scripted<'a> {
         let mut held = Vec::new();
         // An earlier call may have discarded these nodes' timer events, so they are scheduled again.
         awake.iter().for_each(|node| self.engine.schedule_wake(*node));
+        // The queue's keys are pairs of a time and a sequence number.
         while let Some(next) = self.engine.queue.first_entry().filter(|next| next.key().0 <= until) {
             self.engine.now = next.key().0;
             match next.get() {
                 Event::Wake(node, _) if !awake.contains(node) => drop(next.remove()),
-                Event::Arrives(packet) if let Some((from, to)) = link(packet, self.engine.test) => {
+                Event::Arrives(packet)
+                    if let Some((from, to)) = sender_and_receiver(packet, self.engine.test) =>
+                {
                     let Event::Arrives(packet) = next.remove() else { continue };
                     held.push(Held { from, to, body: packet.message.body.clone(), packet: *packet });
                 }
                 _ if self.broken.is_some() => drop(next.remove()),
-                _ => self.attempt(Engine::handle_next),
+                _ => self.run_unless_broken(Engine::handle_next),
             }
         }
         self.engine.now = until;
@@ -105,11 +109,12 @@ impl<'a> Scripted<'a> {
 
     /// Has the receiver handle a message now.
     pub fn deliver(&mut self, held: Held) {
-        self.attempt(|engine| engine.on_arrival(held.packet));
+        self.run_unless_broken(|engine| engine.on_arrival(held.packet));
     }
 
     /// Drops a message, so that the timeline shows it as lost.
     pub fn lose(&mut self, held: Held) {
+        // The message no longer counts against the run's memory limit.
         self.engine.stored_message_bytes -= held.packet.size();
         self.engine.drop_packet(&held.packet, Loss::Lost);
     }
@@ -133,14 +138,14 @@ impl<'a> Scripted<'a> {
 
     /// Crashes a node, and starts it again with its records.
     pub fn restart(&mut self, node: usize) {
-        self.attempt(|engine| {
+        self.run_unless_broken(|engine| {
             engine.kill(node);
             engine.boot(node)
         });
     }
 
     /// Does the work unless a node has already broken the run, and remembers the first failure.
-    fn attempt(&mut self, work: impl FnOnce(&mut Engine<'a>) -> Result<(), Broken>) {
+    fn run_unless_broken(&mut self, work: impl FnOnce(&mut Engine<'a>) -> Result<(), Broken>) {
         if self.broken.is_none() {
             self.broken = work(&mut self.engine).err();
         }
@@ -148,7 +153,7 @@ impl<'a> Scripted<'a> {
 }
 
 /// Returns the sender and the receiver, if they are two different nodes.
-fn link(packet: &Packet, test: &Test) -> Option<(usize, usize)> {
+fn sender_and_receiver(packet: &Packet, test: &Test) -> Option<(usize, usize)> {
     match (packet.from, packet.to) {
         (Endpoint::Server(from), Endpoint::Server(to)) if from != to && from.max(to) < test.nodes.len() => {
             Some((from, to))

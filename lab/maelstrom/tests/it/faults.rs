@@ -174,8 +174,10 @@ fn a_seed_repeats_under_all_faults() {
         let mut test = new_test(Name::Broadcast, 5);
         test.seed = seed;
         test.nemeses = vec![Partition, Kill, Pause, OneWay, Loss, Duplicate, Delay, Clock];
+        // The seed also draws start times, clock offsets and the gaps between messages.
         test.timing = Timing::Seeded;
         let result = run_random_plan(&test, forward_broadcast);
+        // The run must not have ended early. Its digest hashes all that the nodes printed, with the times.
         assert!(result.run.broken.is_none());
         result.run.digest
     };

@@ -27,6 +27,7 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
+/// The leader gets the trace context, the flag that forces a change of members, and the flag of a client that decodes Rust types.
 const FORWARDED_METADATA: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED_CLIENT];
 
 pub(super) struct Forwarder {
@@ -54,6 +55,7 @@ impl Forwarder {
         request: Request<In>,
     ) -> Result<Result<Response<Out>, Status>, String> {
         let _permit = self.permits.try_acquire().map_err(|_| format!("{MAX_CALLS} forwarded calls wait"))?;
+        // This node's config may override the leader's address, for example with that of a proxy.
         let route = config.member(self.id).and_then(|own| own.routes.get(&leader));
         let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
         let mut grpc =
@@ -67,6 +69,7 @@ impl Forwarder {
         // The leader's own headers describe another HTTP response, so only the content is passed on.
         let why = match timeout(CALL_TIMEOUT + 10 * GRACE, call).await {
             Ok(Ok(response)) => return Ok(Ok(Response::new(response.into_inner()))),
+            // A status without a source error is the leader's answer, and not a failure of the transport.
             Ok(Err(status)) if status.source().is_none() => {
                 return Ok(Err(Status::with_details(
                     status.code(),

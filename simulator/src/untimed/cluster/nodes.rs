@@ -102,7 +102,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         self.now = self.now.max(synod_protocol::Time::ZERO.after(max_clock_error.unwrap_or_default()));
         let host = &mut self.hosts[node_index(id)];
         // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading to tell the disks apart.
-        if host.wipes > 0 {
+        let has_replaced_disk = host.wipes > 0;
+        if has_replaced_disk {
             host.clock_origin = self.now;
         }
         let records = host.synced;
@@ -152,6 +153,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
 
     /// Carries out the effects of the step whose number is `cause`.
     fn execute_effects(&mut self, id: NodeId, cause: u64, effects: &mut Effects<N>) {
+        // A guided search collects the kinds of effects, to recognise rare steps.
         if let Some(kinds) = &mut self.effect_kinds {
             *kinds |= effects.as_slice().iter().fold(0, |kinds, effect| kinds | kind_bit(effect));
         }
@@ -185,6 +187,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 }
                 Effect::Persist(record) => host.unsynced.push_back(record),
                 Effect::SetTimer(timer, after) => {
+                    // An action fires the timer at the start of its range. The fault-free end of a run needs jitter, and uses a
+                    // pseudo-random delay that is derived from the numbers of the step and the effect.
                     let drawn = Draws::new(0, Site::Timer, cause, effect_index.into()).within(&after);
                     let armed =
                         ArmedTimer { earliest: self.now.after(after.start), drawn: self.now.after(drawn) };

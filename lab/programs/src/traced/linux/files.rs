@@ -7,7 +7,8 @@
 //! at the same call have found and written.
 //!
 //! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so but delays a thread that
-//! busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park` suspends the thread.
+//! busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park` suspends the thread. With `execute`, a handler has the
+//! kernel run another call in place of the intercepted one, and gets its result, which is a negated errno after a failure.
 use std::{
     fs,
     io::Read,
@@ -115,6 +116,7 @@ impl TracedProgram {
         self.thread(call.thread)?.polls = 0;
         let mut total = 0;
         for (address, length) in buffers(call)? {
+            // One byte beyond the output limit of a step is enough to detect a flood, so no more is copied.
             let length = (length as usize).min(MOST_BYTES + 1 - total);
             self.streams.print(stream, &call.memory.bytes(address, length)?)?;
             total += length;
