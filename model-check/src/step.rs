@@ -1,6 +1,7 @@
 //! Runs one step of one node in a state of the model, applies its effects, and shows it to the monitor of invariants.
 //!
 //! A node takes the same step in many states, so the results of steps and of the monitor, a [`Watch`], are cached by digest.
+//! A `Server` is a node together with its disk and its timers. `Shared` is an `Arc` that caches the digest of its value.
 //!
 //! A step that makes random choices is first run without values for them, which only lists their combinations (`Choosing::Open`). The
 //! search then repeats the step with each combination (`Choosing::Dictated`).
@@ -146,6 +147,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         now: Option<Time>,
         mut effects: Effects<N>,
     ) -> StepResult<N> {
+        // `effects` calls the node's handlers, and must know the Byzantine nodes (`liars`) and whose step this is.
         effects.set_liars(&self.scope.liars);
         effects.set_place(id);
         let clock = now.unwrap_or_default();
@@ -156,6 +158,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             (Some(_), None) => return StepResult::without_successor(None),
             (None, _) => {
                 let durable = N::Durable::clone(&before.disk);
+                // A booting node may ask how often its disk was replaced.
                 effects.set_disk(before.wipes.into());
                 catch_node_panic(|| effects.boot(clock, id, &self.scope.config, durable))
             }
@@ -193,6 +196,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         after.set_node(node);
         let mut result = StepResult::from_effects(after, id, effects, may_crash);
         if let Some(after) = &result.after {
+            // A server's `digest` covers only its node, so the timers are compared separately.
             result.is_changed = after.digest() != before.digest()
                 || (after.timers != timers && after.timers != before.timers);
         }

@@ -286,6 +286,7 @@ impl Engine<'_> {
         let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
         self.cluster.begin_call(id, number, called, &mut draws);
         let is_write = self.cluster.is_write(call);
+        // `availability` measures the outages that clients see.
         self.availability.call_began(called, is_write);
         client.open = Some(OpenCall {
             call,
@@ -316,6 +317,7 @@ impl Engine<'_> {
         let caller = Caller { client: client.id, number: client.number, via };
         let alarm = self.now.after(attempt_timeout).min(open.give_up_at);
         let call = open.call;
+        // The network model draws the packet's loss, delay and duplication.
         let mut delivery = self.links.model.delivery(&mut client.to_nodes);
         if let Some(deviation_log) = &mut self.deviation_log {
             delivery = deviation_log.request(client.id, client.number, delivery);
@@ -363,6 +365,7 @@ impl Engine<'_> {
             let asked_last = client.via == caller.via && open.awaits_answer;
             (asked_last || self.cluster.is_result(packet.payload)).then_some(open.call)
         });
+        // A response that no client waits for is dropped as if its receiver were down.
         let Some((slot, call)) = slot.zip(call) else { return self.drop_packet(packet, Loss::Down) };
         self.counts.delivered += 1;
         match self.cluster.answer(&mut self.stream, self.now, call, caller, packet) {

@@ -89,6 +89,7 @@ impl Engine<'_> {
     /// Crashes a node now. If a crash was pending, this one takes its place, and the restart is scheduled as that crash had planned.
     pub(crate) fn take_down(&mut self, id: NodeId) {
         let pending = self.servers[node_index(id)].pending_crash.take();
+        // `crash` only stops the node. A restart is scheduled separately, by `stay_down`.
         self.crash(id);
         // A node that is down is not paused or slow, so the events that waited for it are released.
         self.resume(id);
@@ -99,6 +100,7 @@ impl Engine<'_> {
     pub(crate) fn outputs_before_crash_in_release(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
         server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
+        // An output is ready to leave once the records that were written before it are synced.
         let outputs =
             server.outputs.iter().filter(|output| output.after_records <= server.disk.synced).count();
         let all_but_one = (outputs as u64).checked_sub(1)?;
@@ -151,6 +153,7 @@ impl Engine<'_> {
                 self.queue.push(self.now.after(until_next_crash), Event::Crash(id, server.incarnation));
             }
         }
+        // `count_restart` returns whether this node was the last victim of its fault.
         if let Some(source) = source
             && self.nemesis.count_restart(source)
         {

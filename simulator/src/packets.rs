@@ -1,7 +1,9 @@
 //! Carries packets of nodes and clients from sending to arrival.
 //!
 //! A message or reply is identified by its `cause`, the number of the step that produced it, and by its index among the effects of that
-//! step.
+//! step. Its content stays in `self.cluster`, and the packet has only a handle (`Payload`), which must be delivered or freed.
+//!
+//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for links like TCP.
 use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
 use crate::cluster::{Packet, Payload};
@@ -65,6 +67,7 @@ impl Engine<'_> {
         if self.links.cuts.is_cut_at(link) {
             return self.drop_packet(packet, Loss::Partitioned);
         }
+        // The network model draws the packet's loss, delay and duplication from the link's own random state, its lane.
         let mut delivery = self.links.model.delivery(&mut self.links.lanes[link]);
         if self.connections.is_some() {
             // A connection never duplicates a packet, and may retransmit a lost one.

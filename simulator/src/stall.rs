@@ -135,7 +135,9 @@ impl Engine<'_> {
     pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
         let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
-        if alarm.hold(self.now, &mut self.queue, event) {
+        // An alarm that is due stays set until the node handles its event, which `requeue` releases.
+        let is_due = alarm.hold(self.now, &mut self.queue, event);
+        if is_due {
             self.hold(id, event());
         }
     }
@@ -177,6 +179,8 @@ impl Slowdown {
     /// Returns the end time of a step that begins now.
     fn begin_step(&mut self, now: Time) -> Time {
         self.steps += 1;
-        Time(now.0 + self.step_duration.at(self.duration_seed.bits(self.steps)).max(1))
+        let random_bits = self.duration_seed.bits(self.steps);
+        let duration_ns = self.step_duration.at(random_bits).max(1);
+        Time(now.0 + duration_ns)
     }
 }

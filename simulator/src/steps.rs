@@ -96,23 +96,25 @@ impl<'a> Engine<'a> {
         let server = &mut self.servers[node_index(id)];
         server.begin_incarnation(&self.config, id);
         self.counts.restarts += u64::from(server.incarnation > 1);
+        // A run that is being shrunk records the clock's drift and offset, or replaces them in a replay.
         self.apply_logged_clock(id);
         self.apply_clock_faults(id);
         let server = &mut self.servers[node_index(id)];
         let clock = server.clock.read(self.now);
-        let wipes = server.wipes;
+        let disk_replacements = server.wipes;
         let incarnation = server.incarnation;
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
         // Some runs give a node other settings than its peers, as during a rolling restart.
         let has_changed_settings = self.extra.mixed.has_new_values(id, incarnation - 1);
         let (cluster, context) = self.context(id, clock);
-        if !cluster.boot(context, wipes, has_changed_settings) {
+        if !cluster.boot(context, disk_replacements, has_changed_settings) {
             return;
         }
         if self.connections.is_some() && incarnation > 1 {
             self.reconnect_at_boot(id);
         }
         self.servers[node_index(id)].is_up = true;
+        // Faults that are still active, such as a slow disk, also apply to the new incarnation.
         self.refresh_fault_effects(id);
         let (cluster, context) = self.context(id, clock);
         // Only now do observers see the boot, and the node as up.
@@ -181,7 +183,8 @@ impl<'a> Engine<'a> {
     /// Arms a timer with a delay that is drawn from `after`, and measured on the node's own clock.
     fn set_timer(&mut self, id: NodeId, clock: Time, timer: TimerId, after: &Range<Duration>) {
         let server = &mut self.servers[node_index(id)];
-        let mut delay_ns = DrawRange::new(after).drawn(server.keys.timer, server.timers_set);
+        let delay_seed = server.keys.timer;
+        let mut delay_ns = DrawRange::new(after).drawn(delay_seed, server.timers_set);
         // A run that is being shrunk records the drawn delay, or replaces it in a replay.
         if let Some(log) = &mut self.deviation_log {
             let draw_id = DrawId::of_node(id, server.incarnation, server.timers_set);
@@ -226,6 +229,7 @@ impl<'a> Engine<'a> {
     /// Queues an output until the records before it are durable, or the node crashes.
     fn wait_for_records(&mut self, id: NodeId, cause: u64, effect: u32, to: Receiver, payload: Payload) {
         if let (Some(connections), Receiver::Node(to)) = (&mut self.connections, to) {
+            // The message keeps its place on the connection, so that no early send overtakes it.
             connections.reserve(id, to, (cause, effect));
         }
         let server = &mut self.servers[node_index(id)];

@@ -3,6 +3,7 @@
 //! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs, which order messages and timers freely,
 //! and a mixed run, whose nodes differ in their settings. Failures count as one if they have the same property and, for a panic,
 //! the same source line. The algorithm under test is passed with its type erased, as a `Subject`.
+//! The untimed runs may include a guided search, which continues from rarely seen states.
 use std::{
     collections::BTreeSet,
     ops::ControlFlow,
@@ -186,6 +187,7 @@ fn run_seed(
     let config = draw(subject, seed, &options.faults, &options.overrides);
     // This is `None` unless the user's overrides change the node settings that the seed draws.
     let node_config = options.overrides.node(subject, &config)?;
+    // `logged` calls the closure, and labels its steps in the debug log.
     let TimedRun { ended: result, mut verdicts, mut goals } =
         logged(Some(seed), "timed", || subject.timed_run(&config, node_config.as_ref()))?;
     // Anomalies that the algorithm permits are counted as coverage goals.
@@ -313,6 +315,7 @@ impl Report {
         let node_config = options.overrides.node(subject, &config).ok()?;
         let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
         // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, the untimed runs, the mixed run.
+        // `investigate` repeats a run, and shrinks its violation if it has one.
         let timed = determinism::counterexample_of(subject, &config, &node_config)
             .or_else(|| search::investigate(subject, &config, &node_config));
         let is_timed = timed.is_some();
@@ -326,6 +329,7 @@ impl Report {
             commands::shell_quote(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
         };
         let mut lines = counterexample.replayed_headline(subject, *size_before_shrinking);
+        // There is a note only if shrinking stopped at a limit.
         lines.extend(effort.note());
         let settings_text = if is_timed {
             format!("{config}{}", node_knobs::listed(&node_config))
@@ -335,6 +339,7 @@ impl Report {
         } else {
             lines
                 .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
+            // The stored settings may include the plan of the Byzantine nodes, which is not a setting.
             format!(
                 "nodes = {}\n{}",
                 counterexample.nodes,

@@ -289,6 +289,7 @@ impl Cluster {
     /// # Errors
     /// Returns the report with which `sweep` would panic.
     pub fn try_sweep(&self, seeds: Range<u64>) -> Result<(), String> {
+        // `Test` identifies the running `#[test]`, and the folder in which its failures are kept.
         let test = match &self.folder {
             Some(folder) => Test::this().keeping_in(folder.clone()),
             None => Test::this(),
@@ -304,6 +305,7 @@ impl Cluster {
             .showing_settings();
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
         // The lab's functions take no cluster, so they find it in the thread's context, through `cluster_under_test`.
+        // `run_as_asked` lets environment variables, such as `SYNOD_SEED`, override the options.
         context::with(Some(cluster.clone()), || sweep.run_as_asked(seeds))?;
         if self.kind == LibraryKind::DataType && !cluster.has_tracked_an_edit.load(Relaxed) {
             // The test harness hides what `eprintln!` prints in a test that passes.
@@ -338,6 +340,7 @@ impl Cluster {
             PROGRAM_CLUSTER.set(Arc::new(self)).is_ok(),
             "a program holds one library: give {about} its own"
         );
+        // `unexplored` turns off the model checker, `synod check`.
         Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
     }
 

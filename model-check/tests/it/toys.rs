@@ -1,7 +1,8 @@
 //! Nodes that are small enough to know all their states, and wrong in one way each.
 //!
 //! Each has a `Watch`, a monitor that sees every step. `ALWAYS` names its invariants and `SOMETIMES` its coverage goals, and `settled`
-//! checks the states in which all messages have arrived.
+//! checks the states in which all messages have arrived. `watch` gets the step as a `Moment`, with the node `before` and `after` it, and
+//! reports the goals that it reaches to `Seen`. A node keeps its durable state in a `Stable`, which changes only by writing a record.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -142,6 +143,7 @@ impl<const PERSIST: bool, const EARLY: bool> Watch<Voter<PERSIST, EARLY>> for Le
     }
 }
 
+/// Symmetry reduction needs `Renamed`, which applies a permutation of the node ids (`Names`).
 impl<const PERSIST: bool> Renamed for Voter<PERSIST> {
     fn renamed(&self, names: &Names) -> Self {
         let disk = self.disk.renamed(names);

@@ -4,7 +4,8 @@
 //! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
 //! answers each call with UNAVAILABLE, and adds the metadata `synod-waits` if the caller is a peer with the same first members.
 //!
-//! A node has *begun* once it has stored the cluster's first members in its data folder.
+//! A node has *begun* once it has stored the cluster's first members in its data folder. Its handshake (`Greeting`) has a `Hello`, which
+//! names the sender, the receiver and the cluster, and an `Origin`, which has the first members.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
@@ -85,6 +86,7 @@ impl Startup<'_> {
         let mut last_warning = String::new();
         loop {
             let answers = outbound::greet(config, tls, &data_folder.greeting, PING_TIMEOUT).await?;
+            // The startup fails here if a peer rejects this node's config or its data folder.
             data_folder.check_refusals(&answers)?;
             // Every node of the config must answer, because one outside the first members may have been added since. Each round starts
             // afresh, because a node that waited earlier may have begun.
@@ -103,6 +105,7 @@ impl Startup<'_> {
                 return data_folder.bind_to_members(self.members);
             }
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
+            // `WAITS_FOR_MEMBERS` is the text " waits for ".
             let line = format!(
                 "{id} has an empty data folder, and{WAITS_FOR_MEMBERS}{names}: with `begin_with_all`, a new cluster needs all its nodes{}",
                 String::from_iter(reasons)

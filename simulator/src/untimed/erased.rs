@@ -1,7 +1,9 @@
 //! [`ErasedCluster`] is an untimed cluster without the types of its algorithm, so that the generators of random runs are compiled only
 //! once. [`ActionRecorder`] implements it, and records the actions that happened. A ticket is a packet's number in the order of sending.
+//! The cluster's `flights` are the packets that have not arrived, and an `Address` selects one by its link and kind.
 //!
 //! Some nodes count ticks: they derive their timeouts from a periodic tick timer, and process their inputs when a flush timer fires.
+//! The cluster's `tick_and_flush` has these two timers, and is `None` for other nodes.
 use std::mem;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Nodes, Observer, Place};
@@ -236,7 +238,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn fire_next(&mut self, group: &[NodeId]) -> Option<NodeId> {
-        // Fire timers until one is more than a silent tick.
+        // Fire timers until one is more than a silent tick. With jitter, a timer is due at a random point of its range.
         for _ in 0..MAX_TICKS * group.len() {
             let (_, node, timer) = self.cluster.next_due_timer(&|id| group.contains(&id), Due::WithJitter)?;
             if !self.fire_and_check_idle(node, timer) {
@@ -254,6 +256,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
         let (caller, nth) = self.cluster.next_call(client);
         let mut request = (self.options.request)(caller, nth, draws);
         if let Some(repeat) = self.repeats {
+            // The new request takes over an earlier response, usually the client's latest one.
             request = repeating(repeat, request, caller, self.cluster.calls(), draws);
         }
         self.act(Action::Request { client, via, request, arrives: true });

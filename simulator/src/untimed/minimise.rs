@@ -57,6 +57,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // The nodes' random choices become actions of their own, so that removing other actions does not change them.
     let actions = &with_choices_pinned(judge, failing.nodes, RandomChoices::of(&actions), actions);
     let reused = reused_responses(judge, failing.nodes, actions);
+    // `repeats` is the algorithm's function, if any, that copies an earlier response, such as a lock's token, into a request.
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &reused);
     let runner =
         TypedRunner { judge, interner, original_requests: OnceCell::new(), reused_call: OnceCell::new() };
@@ -66,6 +67,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     // Run the result once more, because the violation's message may have changed.
     let violation = shrinker.final_failure(nodes, &actions)?.into_violation();
     let Shrinker { tries, carried_out, .. } = shrinker;
+    // During shrinking, an unpinned choice had the same value in every step. A replay must get those values, so they are pinned too.
     let actions = with_choices_pinned(
         judge,
         nodes,
@@ -124,7 +126,8 @@ fn made_explicit<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Actio
     explicit
 }
 
-/// Runs all passes until nothing changes, and returns the cluster size and the list.
+/// Runs all passes until nothing changes, and returns the cluster size and the list. `shorten` gives a pass the indices of the actions, and
+/// a `trial` that tests whether a subset still fails.
 fn run_passes(
     shrinker: &mut Shrinker<'_>,
     mut nodes: u32,
@@ -138,6 +141,7 @@ fn run_passes(
         true => shortest_prefix(list, trial),
         false => shortest_suffix(list, trial),
     });
+    // A request that arrives at once needs no separate delivery.
     simplify::merge_all_request_deliveries(shrinker, nodes, &mut actions);
     // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk list does not.
     simplify::smaller_cluster(shrinker, &mut nodes, &mut actions);
@@ -157,12 +161,14 @@ fn run_passes(
             // A call can only be removed together with the message round trips that replicate it.
             remove_rounds(list, &|index| role_of(&actions[index as usize]), trial)
         });
+        // This pass removes an action together with the later ones that it causes.
         remove_with_consequences(shrinker, nodes, &mut actions);
         if actions.len() <= PAIRS_UP_TO {
             shrinker.shorten(nodes, &mut actions, &|list, trial| remove_pairs(list, trial));
         }
         // For nodes that count ticks, this pass treats all ticks of a timeout as one action.
         shrink_as_timeouts(shrinker, nodes, &mut actions);
+        // A message or a timer can often stand in for a crash and its restart.
         simplify::replace_crashes(shrinker, nodes, &mut actions);
         simplify::simplify_actions(shrinker, nodes, &mut actions);
         simplify::deliver_early(shrinker, nodes, &mut actions);

@@ -2,6 +2,7 @@
 //!
 //! `grpc_collector` and `http_collector` start a mock collector, whose closure chooses the reply to the nth request. The mock explains its
 //! errors with "no room", and rejected spans with "too old". Sent and received spans are compared as `NormalizedSpan`s.
+//! A reply is `Accepts`, `Rejects(span_count)`, `GrpcError(code, retry_delay)`, `HttpStatus(status, headers)` or `Hangs`.
 use std::{
     collections::BTreeMap,
     env,
@@ -90,8 +91,9 @@ pub(crate) fn assert_received_run(
         all
     };
     let received = sorted(normalized::from_otlp(requests));
-    let unit_ns = 1;
-    let expected = sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), unit_ns));
+    let time_resolution_ns = 1;
+    let expected =
+        sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), time_resolution_ns));
     assert_eq!(received.len(), expected.len());
     let mut exported_ids = BTreeMap::new();
     for (received, expected) in received.iter().zip(&expected) {
@@ -300,7 +302,8 @@ fn a_large_run_is_split_into_requests_that_a_collector_takes() {
 fn a_collector_that_does_not_answer_is_not_waited_for() {
     let (received, address) = grpc_collector(|_| Reply::Hangs);
     let mut target = target_at(address);
-    target.patience.answer = Duration::from_millis(1);
+    let attempt_timeout = Duration::from_millis(1);
+    target.patience.answer = attempt_timeout;
     let error = deliver(&target, &sample_spans()).expect_err("it sleeps");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
     assert!(received.requests().len() <= 1, "it is not asked again");

@@ -22,6 +22,7 @@ use crate::{
 /// The event on a span that caused a message in another trace. Its attributes are the message's kind, and that trace's title and id.
 const SENT_IN_OTHER_TRACE: &str = "sent_elsewhere";
 
+/// Returns the message traces whose title has this prefix. Summary traces, which only link to the messages, are skipped.
 fn traces_titled<'a>(spans: &'a Spans, prefix: &'a str) -> impl Iterator<Item = &'a Trace> {
     spans.traces.iter().filter(move |trace| !trace.is_summary() && title(trace).starts_with(prefix))
 }
@@ -41,7 +42,8 @@ fn parent<'a>(trace: &'a Trace, span: &Span) -> &'a Span {
 
 /// Returns the spans of two seconds without faults.
 fn fault_free_spans() -> Spans {
-    spans_of(1, &toy::run(toy::fault_free(1, 2)))
+    let (seed, seconds) = (1, 2);
+    spans_of(seed, &toy::run(toy::fault_free(seed, seconds)))
 }
 
 #[test]
@@ -115,12 +117,15 @@ fn what_another_trace_caused_is_linked_to_its_cause() {
     let spans = spans_of(1, &simulate(1));
     let calls =
         spans.traces.iter().filter(|trace| spans.services[trace.spans[0].service] == "clients messages");
-    let moved: Vec<(&Trace, &Span)> = calls
+    // A packet has the attribute `CAUSE` if a step of another trace sent it. The value is the title of that trace.
+    let caused_elsewhere: Vec<(&Trace, &Span)> = calls
         .flat_map(|trace| trace.spans.iter().map(move |span| (trace, span)))
         .filter(|(_, span)| span.attributes.iter().any(|attribute| attribute.key == key::CAUSE))
         .collect();
-    assert!(moved.len() > 5, "heartbeats carry the sums of calls again");
-    for (call, span) in moved.into_iter().filter(|(_, span)| !has_attribute(span, key::DUPLICATE, "true")) {
+    assert!(caused_elsewhere.len() > 5, "heartbeats carry the sums of calls again");
+    for (call, span) in
+        caused_elsewhere.into_iter().filter(|(_, span)| !has_attribute(span, key::DUPLICATE, "true"))
+    {
         assert_eq!(parent(call, span).id, call.spans[0].id);
         let cause = span.links.first().expect("it is linked to its cause");
         let cause_trace =

@@ -2,7 +2,8 @@
 //!
 //! `grpc_collector` and `http_collector` start a mock collector whose closure chooses each reply, and return its log of requests and its
 //! address. The steps come from 2 simulated seconds of a toy election algorithm (`ToyNode`). A `Narrator`, such as `toy::ToyNarrator`,
-//! names an algorithm's spans and reports its changes of role (`turn`).
+//! names an algorithm's spans and reports its changes of role (`turn`). The mock explains its errors with "no room", and rejected spans
+//! with "too old".
 use std::{
     sync::mpsc::{self, Receiver},
     time::Duration,
@@ -26,7 +27,8 @@ use crate::{
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log.
+/// Starts an export with these `OTEL_EXPORTER_OTLP_` variables, and returns it with the lines of its log. The export's `sink()` and
+/// `meter()` return functions that queue a batch of spans and a snapshot of metrics.
 pub(crate) fn start_export(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String>) {
     let [algorithm, cluster, node, host] = ["toy", "test", "n1", "127.0.0.1"].map(str::to_owned);
     let variable = |name: &str| {
@@ -116,9 +118,9 @@ fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
             );
             let lines: Vec<_> = log.try_iter().collect();
             assert!(matches!(&lines[..], [line] if line.ends_with(" rejects spans: too old")), "{lines:?}");
-            let head = &received.heads()[0];
-            assert!(head.contains("x-key: a\r\n"), "{head}");
-            assert_eq!(head.contains("-encoding: gzip"), compression == "gzip", "{head}");
+            let headers = &received.heads()[0];
+            assert!(headers.contains("x-key: a\r\n"), "{headers}");
+            assert_eq!(headers.contains("-encoding: gzip"), compression == "gzip", "{headers}");
             spans_per_export.push(normalized::from_otlp(&received.requests()));
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! `simulate(seed)` runs a toy election algorithm under faults. `spans_of` and the crate's `build_spans` convert steps to spans, as a
 //! `SpanBuilder` does step by step; `toy::ToyNarrator` only supplies the names. A `Producer` span is a packet, and a `Consumer` span is
-//! the step that received it.
+//! the step that received it. `header(seed)` describes the run, as the first line of a trace file does.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -65,14 +65,15 @@ fn counts_of_spans(spans: &Spans) -> Counts {
 fn a_trace_has_the_fields_that_it_always_had() {
     let Trace { id, background, spans } = Trace { id: TraceId(1), background: false, spans: Vec::new() };
     let trace = Trace { id, background, spans };
-    assert!(!trace.is_summary() && trace.leads_at().is_none());
+    let new_leader_at = trace.leads_at();
+    assert!(!trace.is_summary() && new_leader_at.is_none());
 }
 
 pub(crate) fn all_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
     spans.traces.iter().flat_map(|trace| &trace.spans)
 }
 
-/// Returns the spans of the message traces, without the summary traces.
+/// Returns the spans of the message traces, without the summary traces, which only link to messages.
 pub(crate) fn message_spans(spans: &Spans) -> impl Iterator<Item = &Span> {
     spans.traces.iter().filter(|trace| !trace.is_summary()).flat_map(|trace| &trace.spans)
 }
@@ -165,6 +166,7 @@ fn a_run_can_be_exported_in_stretches() {
     for number in &numbers {
         assert!(step_spans.iter().any(|span| has_attribute(span, key::STEP, number)), "step {number}");
     }
+    // A trace titled `life …` covers a node from boot to crash.
     let incarnations = |spans: &Spans| {
         let messages = spans.traces.iter().filter(|trace| !trace.is_summary());
         messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
@@ -241,6 +243,7 @@ fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
         let (packet, kind) = match &step.what {
             StepKind::Called { packet, .. } => (packet, "request"),
             StepKind::Sent { packet, cause, effect, .. } => {
+                // `cause` is the number of the step that sent the packet, and `effect` is an index into that step's effects.
                 match &steps[*cause as usize].what.effects()[*effect as usize] {
                     Effect::Send(_, message) => (packet, message.kind()),
                     _ => (packet, "answer"),
@@ -287,6 +290,7 @@ fn the_same_run_has_the_same_spans_and_another_one_other_ids() {
     assert!(all_spans(&other).all(|span| !ours.contains(&span.id)));
 }
 
+/// Background traces show periodic work, such as heartbeats.
 #[test]
 fn without_background_the_rest_stays_as_it_was() {
     let whole = spans_of(5, &simulate(5));

@@ -32,6 +32,7 @@ pub(super) struct Stepper<'a> {
     tidy: Option<Relation>,
     invariants: Vec<(Name, Predicate)>,
     trace: Value,
+    /// The index at which the evaluator stores the constant `Trace`.
     trace_slot: usize,
     /// The index of the variable `msgs`, the spec's set of sent messages, if old messages may be forgotten.
     msgs_variable: Option<usize>,
@@ -65,15 +66,15 @@ impl<'a> Stepper<'a> {
         events: &[Json],
     ) -> Result<Self, TlaError> {
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
-        let mut reader = Reader::default();
+        let mut json_reader = Reader::default();
         for (name, json) in spec.constants {
             evaluator.define(
                 name,
-                reader.constant(json).ok_or_else(|| spec.spec_error(format!("a null in {name}")))?,
+                json_reader.constant(json).ok_or_else(|| spec.spec_error(format!("a null in {name}")))?,
             );
         }
         let trace =
-            Value::tuple(reader.values(events).ok_or_else(|| spec.spec_error("a null in the trace"))?);
+            Value::tuple(json_reader.values(events).ok_or_else(|| spec.spec_error("a null in the trace"))?);
         let trace_slot = evaluator.define(TRACE, trace.clone());
         for (location, assumption) in &model.assumptions {
             if !matches!(evaluator.holds(assumption), Ok(true)) {
@@ -96,6 +97,7 @@ impl<'a> Stepper<'a> {
             spec,
             next: model.spec.next.as_ref().ok_or_else(|| spec.spec_error("it has no next-state relation"))?,
             next_by_action: BTreeMap::new(),
+            // `Position::Top` compiles a formula as a whole next-state relation.
             tidy: model
                 .extra_definitions
                 .get(TIDY)
@@ -124,6 +126,7 @@ impl<'a> Stepper<'a> {
     }
 
     /// Validates the events from this index on. `on_states` receives the states before each event, and those after the last one.
+    /// The result is `Stuck` at the first event that no state fits, or else `Reached`.
     pub(super) fn run(
         &mut self,
         mut fitting: Vec<State>,
@@ -269,7 +272,9 @@ impl<'a> Stepper<'a> {
     fn evaluation_error(&self, stop: Stop, name: Option<&str>) -> TlaError {
         let model = self.evaluator.model;
         let of_action = self.evaluator.failed_action().map(|it| &model.actions[it].at);
+        // The error points to the named definition, or else to the action that failed, or else to the model.
         let location = name.and_then(|it| model.places.get(it)).or(of_action).unwrap_or(&model.at);
+        // A spec is invalid if TLC would reject it too. Any other spec error may be a limitation of this engine.
         match stop.into_spec_error(name, location) {
             Ok(it) if it.is_invalid => {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))

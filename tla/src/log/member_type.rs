@@ -43,6 +43,7 @@ pub(super) enum MemberType {
 impl MemberType {
     /// Derives the type from the expression of a set. Subexpressions that have to be evaluated are appended to `explicit_sets`.
     pub(super) fn of(set: &Expr, explicit_sets: &mut Vec<Expr>) -> MemberType {
+        // `unshared` strips the wrappers that mark an expression for caching. An implicit set is given by a rule, as `Nat` or `a..b` is.
         match set.unshared() {
             Expr::Union(one, other) => {
                 MemberType::Union([one, other].map(|it| MemberType::of(it, explicit_sets)).into())
@@ -96,6 +97,7 @@ impl MemberType {
     ) -> EvalResult<Vec<Value>> {
         let decode_functions =
             |keys: &Value, ranges: &mut dyn Iterator<Item = &MemberType>, machine: &mut Machine| {
+                // There is no decoding unless the JSON is a function with exactly these keys.
                 let Some(json_by_key) = entries(json, keys.items()) else { return Ok(Vec::new()) };
                 Ok(combinations(ranges.zip(json_by_key), explicit_sets, machine)?
                     .into_iter()
@@ -103,6 +105,7 @@ impl MemberType {
                     .collect())
             };
         let sequence_domain = |count: usize| Value::sorted_set((1..=count as i64).map(Value::int).collect());
+        // Besides plain JSON, `Form` recognises the tagged objects `#set`, `#tup` and `#map` of the Informal Trace Format.
         match (self, Form::of(json)) {
             (MemberType::Explicit(index), _) => {
                 Ok(matching_elements(json, finite_set(&explicit_sets[*index], machine)?.items()))
@@ -139,6 +142,7 @@ impl MemberType {
     }
 }
 
+/// Evaluates the code, and returns an evaluation error unless the result is a set.
 fn finite_set(code: &Code, machine: &mut Machine) -> EvalResult<Value> {
     let set = code.run(machine)?;
     if matches!(set.view(), View::Set(_)) { Ok(set) } else { undefined(format!("{set} is not a set")) }

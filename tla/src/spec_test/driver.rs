@@ -70,6 +70,7 @@ impl<'a, D, F> DrivenSystem<'a, D, F> {
         match state {
             Json::Object(members) if !members.is_empty() => {
                 let member = |(name, json): (String, Json)| {
+                    // This lookup fails if the spec has no variable of that name.
                     let index = variable(self.vars, &name)?;
                     self.times_observed[index] += 1;
                     Ok((index, json))
@@ -113,6 +114,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
             return Ok(MatchingEdges { edges: vec![planned_edge], has_read_target });
         }
         let allowed_edges = || allowed.iter().cloned().flatten();
+        // `graph.value` reads a variable in the target state of an edge.
         let fits = |edge: &usize| {
             (0..self.vars.len())
                 .all(|var| !is_from_initial_state(var) || graph.value(*edge, var) == step.state[var])
@@ -125,6 +127,7 @@ impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> SystemUnderTest for D
         let differences_by_edge =
             iter::once(planned_edge).chain(allowed_edges()).map(|edge| differences(graph, edge, &observed));
         let differences = differences_by_edge.min_by_key(Vec::len).unwrap_or_default();
+        // The code has left the spec, which ends the path. `results` counts the outcomes that the spec allows for this step.
         Err(Halt::Deviation(Deviation { differences, results: allowed_edges().count(), error: None }))
     }
 

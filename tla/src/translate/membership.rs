@@ -2,6 +2,9 @@
 //!
 //! Much of this file mirrors TLC's order of evaluation, so that a model check fails on the same specs. That matters most with
 //! `mixes_types`, which says that the model may compare values of different types.
+//!
+//! The functions here build expressions, and evaluate nothing. `after_evaluating(parts, test)` has the value of `test`, but fails if a part
+//! cannot be evaluated. `HasShape` tests the outermost form of a value, and `Shape::Model` is that of TLC's model values.
 use super::{
     build::{after_evaluating, and, binary_op, guarded, int, truth, unary_op},
     lower::Lowering,
@@ -138,7 +141,8 @@ impl Lowering<'_> {
         }
         let refusal =
             self.at.unsupported(format!("a value of another shape in a test of membership in {what}"));
-        binary_op(Expr::Or, shape, guarded(is_comparable, truth(false), &refusal))
+        let false_if_comparable_else_error = guarded(is_comparable, truth(false), &refusal);
+        binary_op(Expr::Or, shape, false_if_comparable_else_error)
     }
 
     /// Builds `\A key \in DOMAIN element : element[key] \in values`.

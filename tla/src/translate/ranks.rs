@@ -117,6 +117,7 @@ impl Ranks {
             built_in.chain(cfg_words.iter().map(|word| Word::certain(word))).chain(names).chain(strings);
         // A definition that Synod's parser has skipped may instantiate a module, which TLC reads at some point after the root.
         let has_skipped_instance = modules.values().any(|module| {
+            // Reserved words are tokens of the kind `Sign`. The `units` are the module's parsed declarations and definitions.
             let instance_keywords =
                 module.tokens.iter().filter(|it| it.kind == TokenKind::Sign && it.text == "INSTANCE").count();
             instance_keywords
@@ -177,6 +178,7 @@ impl<'a> ModuleWords<'a> {
     }
 }
 
+/// Adds the string literals (`Text`) of a declaration or definition, with their lines.
 fn strings_of_unit<'a>(unit: &'a UnitKind, strings: &mut Vec<(&'a str, usize)>) {
     match unit {
         UnitKind::Definition(it) => strings_of(&it.body, strings),
@@ -188,6 +190,7 @@ fn strings_of_unit<'a>(unit: &'a UnitKind, strings: &mut Vec<(&'a str, usize)>) 
 
 /// Adds the strings of a formula with their lines. Their order is that of the text, except that `S` comes first in `{e : x \in S}`.
 fn strings_of<'a>(node: &'a Node, strings: &mut Vec<(&'a str, usize)>) {
+    // The parts are the operands, without the definitions of a `LET` and the keys of an `EXCEPT`.
     let mut parts = node.parts();
     match &node.form {
         Form::Text(text) => strings.push((text, node.at.line)),

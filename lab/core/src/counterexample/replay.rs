@@ -57,6 +57,7 @@ fn replay_actions<A: Simulated>(
         has_liveness_phase,
         ..UntimedChecker::<A>::of(counterexample.nodes, node_config, settings_json)
     };
+    // The diagram has a lane for each process, including any second copy of a node.
     let lanes = counterexample.places();
     let observers = RefCell::new((Diagram::<A>::new(lanes), safety_checks::<A>()));
     // A node's replaced disk may boot again as an extra process, and the diagram needs to know whose it is.
@@ -112,6 +113,7 @@ fn replay_actions<A: Simulated>(
             .chain(waiting)
             .for_each(|row| rows.add_extra(row, is_failing_step));
     }
+    // Each property first gets its verdict as if the run had ended normally. The violation, if any, is entered afterwards.
     let has_answers = cluster.calls().iter().any(|call| call.returned.is_some());
     let end = RunEnd { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
     let history = verdict::history_verdict::<A>(cluster.calls()).result();
@@ -215,10 +217,12 @@ fn replay_timed<A: Simulated>(
         let finished = simulation.finish();
         let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
+        // This makes the final checks. `checked.ended` is the run's result, with its first violation.
         let checked =
             CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
         verdicts = checked.verdicts;
         let kind = checked.failure.as_ref().map(Failure::kind);
+        // A run has stalled if the healed nodes make no progress.
         rows.is_stalled = matches!(kind, Some(ViolationKind::Stalled { .. }));
         // A node that stayed cut off during the liveness phase did not cause the stall, so its pending work is not shown.
         unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
@@ -244,7 +248,7 @@ fn replay_timed<A: Simulated>(
     Ok(Replayed { rows, violation, stopped, skipped: None, state }.with_verdicts(verdicts))
 }
 
-/// Returns a row for each node that has unfinished work at the end.
+/// Returns a row for each node that is not Byzantine and has unfinished work at the end.
 fn unfinished_work_rows<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
     let unfinished = nodes.correct().iter().filter_map(|(id, node)| Some((id, A::unsettled(node)?)));
     unfinished

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Each node has a lane, and a row's `lanes` says which nodes are up. A row `is_quiet` if it is routine, like a heartbeat: it has no record
-//! or event, and its node has handled this kind of input before.
+//! or event, and its node has handled this kind of input before. `Rows::is_up` has an entry for each lane, as of the last row.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -91,7 +91,7 @@ impl Rows {
     /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
     /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
     ///
-    /// If the healed nodes made no progress, repeated steps and the steps of the nodes that are cut off are only counted too.
+    /// If the healed nodes made no progress (`is_stalled`), repeated steps and the steps of nodes that are cut off are only counted too.
     pub fn significant_lines(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
@@ -101,7 +101,8 @@ impl Rows {
             kept = self.without_repeats(&kept);
         }
         let surplus = kept.len().saturating_sub(max);
-        let tail_length = if self.is_answered { max } else { (max / 4).max(1) };
+        let has_any_response = self.is_answered;
+        let tail_length = if has_any_response { max } else { (max / 4).max(1) };
         let tail_start = kept.len().saturating_sub(tail_length);
         kept.drain(tail_start - surplus..tail_start);
         kept.extend(self.pinned_rows());

@@ -94,6 +94,7 @@ impl<N: Node> Observer<N> for Stateless<N> {
             | StepKind::Handled { .. }
             | StepKind::Crashed { .. }
             | StepKind::Ended { .. } => {
+                // A replaced disk may boot again beside its replacement. The check does not see that process, so ids stay unique.
                 (self.check)(nodes.without_old_disk()).map_err(|message| Violation::new(self.name, message))
             }
             _ => Ok(()),
@@ -184,7 +185,8 @@ pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
 /// Returns the algorithm's own invariants, and the check that a quorum has confirmed each read. Returns `None` if it has neither.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
     let is_algorithm_invariant = |name: &str| {
-        ![CONFIRMED_READS, Violation::LIVENESS, synod_simulator::CONVERGENCE, A::promise().property()]
+        let consistency_model = A::promise().property();
+        ![CONFIRMED_READS, Violation::LIVENESS, synod_simulator::CONVERGENCE, consistency_model]
             .contains(&name)
     };
     let invariants = until_old_disk::<A>(A::invariants(), is_algorithm_invariant);

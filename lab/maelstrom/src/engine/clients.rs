@@ -76,6 +76,7 @@ impl Engine<'_> {
         let names = &self.test.nodes;
         let packet =
             self.setup_packet(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
+        // This packet bypasses `post`, which puts other packets on the network, so it is counted and logged here.
         self.run.traffic.clients += 1;
         self.log_send(&packet);
         self.deliver_or_hold(node, packet)
@@ -269,6 +270,7 @@ impl Engine<'_> {
                 self.run.calls[call].ended = self.next_timestamp();
                 self.trace_gave_up(index);
             }
+            // `pauses` counts the faults that keep the node paused, and `held` has the messages that wait for it.
             Some(Pending::Setup(kind, until)) if *until <= self.now && self.processes[index].pauses == 0 => {
                 let held = if self.processes[index].held.is_empty() {
                     ""

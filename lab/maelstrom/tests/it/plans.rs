@@ -2,6 +2,9 @@
 //!
 //! A plan is the list of a test's requests and faults, with times in microseconds; `request_at(ms, client, body)` builds an item.
 //! `new_test(workload, n)` has n nodes and 2n clients. A node is a function, such as `generate_ids`, which counts in memory.
+//!
+//! `run_and_shrink` reports the `first` run of a plan, whether a second run `repeated` its failure, and the `shrunk` run. `unknown_reasons`
+//! returns why a run was judged neither valid nor invalid.
 use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;

@@ -124,6 +124,7 @@ impl Services {
         Ok(ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
     }
 
+    /// Fails unless the algorithm replicates changes of members in its own log, as Raft does.
     pub(super) fn require_replicated_members(&self) -> Result<(), Status> {
         match self.info.members.changes_are_in_log() {
             true => Ok(()),
@@ -138,6 +139,7 @@ impl Services {
         let report = self.report().await?;
         let current = self.info.live_config.get();
         let roles = |voters, learners| Roles { voters: numbers(voters), learners: numbers(learners) };
+        // `report.pending` has the voters and learners that an unfinished change leads to.
         let pending =
             report.pending.iter().flat_map(|(voters, learners)| voters.iter().chain(learners)).copied();
         let nodes = members(&report).chain(pending).filter_map(|id| current.config.member(id));
@@ -162,6 +164,7 @@ impl Services {
         rpc: Request<impl SessionRequest>,
     ) -> RpcResult<Done> {
         let path_without_slash = &path[1..];
+        // The call's span needs the method's name, and a function that names the status code of an answer.
         let method: Method = (path_without_slash, codes::code_name_of_answer);
         let answer = self.change_members(method, &rpc, edit).await;
         // A response of another kind than `Done` belongs to an earlier call with the same session and number.
@@ -182,6 +185,7 @@ impl Services {
             ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
         let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
+        // `needs` lists the conditions under which the node is ready to serve.
         let is_leader_based = report.needs.iter().any(|it| matches!(it, Need::Leader { .. }));
         if report.leader != Some(id) && is_leader_based {
             // The call is redirected here. If the algorithm saw it, this node could become the leader first, and apply it unchecked.
@@ -278,6 +282,7 @@ impl Services {
             let known = self.info.live_config.address(*id);
             // Raft waits only for new voters, so nothing else would look at the process there.
             let stays_voter = edit.voters.contains(id) && report.voters.contains(id) && *id != self.info.id;
+            // A peer that accepts the probe may send a `profile`, which describes its disk.
             let why = match probe_replies.iter().find(|(peer, _)| peer == id).map(|(_, answer)| answer) {
                 Some(Ok(Some(profile))) if stays_voter && !profile.has_records => {
                     format!(
@@ -341,6 +346,7 @@ impl Services {
         let Some(old_peer) = peer_with_support(Some(false)) else {
             // A node that was never seen may have an earlier release too, so it must not meet addresses that nobody has asked for.
             let is_outside_file = |node: &NodeId| self.info.config.member(*node).is_none();
+            // `report.addresses` are those that Raft's log already has.
             let are_needed = !edit.addresses.is_empty()
                 || !report.addresses.is_empty()
                 || involved.iter().any(is_outside_file);

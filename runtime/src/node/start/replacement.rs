@@ -6,6 +6,7 @@
 //!
 //! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk and what it knows of this node
 //! (`your_last_disk`, `you_are_member`). A peer refuses a folder if it knows the node with a different or newer one.
+//! The node stores such a `Refusal` in the folder's metadata file (`Meta`), so that it outlasts a restart.
 use std::{fs, io, path::Path};
 
 use synod_runtime_log::{Identity, LogError};
@@ -103,6 +104,7 @@ impl Startup<'_> {
     pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
         // `meta.refused` is the text of a stored refusal. `meta.refusal` has its details, which an earlier release does not store.
         let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
+        // These are the disk number and folder id that the peer itself had when it refused.
         let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };
         let &Identity { disk, folder, boots, .. } = identity;
         let greeting =
@@ -132,6 +134,7 @@ impl Startup<'_> {
         // first disk of a newcomer is numbered like a replacement, but does not count as a loss.
         let earlier_losses = identity.disk.saturating_sub(self.is_newcomer().into());
         let is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
+        // A refusal notes how many records this node had, and the number of the disk that has replaced this one, if any.
         let mut is_empty =
             meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
         if meta.refused.is_none() {
