@@ -14,7 +14,7 @@ use synod_protocol::{Answer, Caller, ClientId, Digest, Input, Node, NodeId, Plac
 
 use crate::{
     Action, FaultModel, Opening, Promise, Scope, State, Symmetry, Watch,
-    assertion::install_hook,
+    assertion::install_hook as silence_node_panics,
     choices::Choosing,
     history::{Client, History},
     memo::Memo,
@@ -88,7 +88,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub fn new(mut scope: Scope<N>, promise: Option<Promise<N>>) -> Self {
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         scope.nodes = scope.liars.nodes_and_twins(scope.nodes);
-        install_hook();
+        silence_node_panics();
         let placeholder_disk = Shared::new(N::Durable::default());
         let server = || Shared::new(Server::down(placeholder_disk.clone(), 0));
         let clients = vec![Client { id: None, calls_made: 0, is_open: false }; scope.scripts.len()];
@@ -338,6 +338,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let has_effect = match action {
             Action::Start { place: index, .. } => return self.starts.get(index).map(|(_, it)| it.clone()),
             Action::Choosing { action, values, .. } => {
+                // The inner action runs with these results for its node's random choices.
                 state.choosing = Some(Arc::new(Choosing::Dictated(values)));
                 return self.successor(&state, *action);
             }
@@ -455,6 +456,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         };
         let caller = Caller { client: id, number: u64::from(client.calls_made), via };
         let input = Input::Request(caller, request.clone());
+        // Unless the scope sends requests through the network, the node handles this one at once.
         if !self.scope.requests_travel {
             return self.handle(state, via, &input);
         }

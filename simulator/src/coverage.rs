@@ -24,6 +24,7 @@ impl Partitions {
     /// Updates the partitions. Call this for every step.
     pub fn observe<N: Node>(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) {
         match step.fault_event(nodes).as_deref() {
+            // A new phase of the run, such as the liveness check, ends the injected partitions.
             Some(FaultEvent::Phase(_)) => self.0 = Outages::default(),
             Some(event) => self.0.record(event),
             None => {}
@@ -63,6 +64,7 @@ impl<N: Node, S: Sometimes<N> + ?Sized> Sometimes<N> for Box<S> {
 #[serde(transparent)]
 pub struct Tally {
     counts: BTreeMap<String, u64>,
+    /// The verdicts on a run's properties, for released functions whose results have no other room for them.
     #[serde(skip)]
     pub(crate) compat: StoredVerdicts,
 }

@@ -20,7 +20,7 @@ pub(crate) enum Phase {
     Safety,
     /// The healed nodes must serve.
     Liveness(Progress),
-    /// The healed nodes have served, and clients have stopped. The nodes must finish their work by this deadline.
+    /// The healed nodes have served, and clients have stopped. Open work, such as a transaction in doubt, must finish by this deadline.
     Settling { healed: Vec<NodeId>, until: Time },
     /// All nodes are healed, and clients have stopped. The nodes must converge by this deadline.
     Converging { until: Time },
@@ -53,7 +53,9 @@ impl Engine<'_> {
         let has_lost_state = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
-            has_lost_disk || !self.has_its_state(*id) || self.is_recovering(*id)
+            let is_rejoining_after_wipe = !self.has_its_state(*id);
+            // If the algorithm limits how many nodes may be down, a node must also recover its state after an ordinary crash.
+            has_lost_disk || is_rejoining_after_wipe || self.is_recovering(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
         // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently.
@@ -69,6 +71,7 @@ impl Engine<'_> {
         self.nemesis.waiting_rules = 0;
         self.begin_liveness(healed.clone());
         self.links.model = LinkModel::fault_free(&self.config);
+        // The network releases the messages that it has held back, as under a bandwidth limit.
         self.end_traffic_shaping();
         self.links.cuts = Cuts::isolating(&others, self.config.nodes);
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));

@@ -73,9 +73,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         extra.check_thresholds(N::THRESHOLDS)?;
         // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         config.nodes = config.nodes_and_twins();
+        // This panic hook captures the message of a node's panic, which the run reports as a violation.
         install_hook();
         let cluster = TypedCluster::new(&config, &extra, node, workload, observer);
         let clock_bound = N::clock_bound(&cluster.config);
+        // If the nodes ask for links like TCP, `notice` is the message that announces a new connection.
         let reconnect_kind = cluster.notice.as_ref().map(Message::kind);
         let mut simulation = Simulation { state: State::new(config, extra, deviation_log, cluster) };
         simulation.engine().start(clock_bound, reconnect_kind);
@@ -272,6 +274,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     #[inline(never)]
     pub fn finish(mut self) -> FinishedRun<N> {
         let payloads = self.state.cluster.payloads.count();
+        // The engine returns the scenario's rules that never hit a node.
         let idle_rules = self.engine().finish(payloads);
         let requirements = self.engine().requirement_verdicts();
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
@@ -283,6 +286,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             counts,
             idle_rules,
             calls: cluster.calls,
+            // An observer counts the coverage goals, so the simulator leaves them empty.
             sometimes: Tally::default(),
             trace_hash: stream.hash_so_far(),
             end: now,

@@ -139,6 +139,7 @@ impl<N: Node, W, O> TypedCluster<N, W, O> {
         }
         let mut effects = Effects::default();
         effects.set_liars(&run.liars.plan);
+        // A run may override the algorithm's size thresholds, which nodes read through their effects.
         effects.set_thresholds(extra.thresholds.clone());
         TypedCluster {
             notice: N::reconnected(&config),
@@ -196,6 +197,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         let node = self.observed.nodes[node_index(id)].as_mut()?;
         let effects = &mut self.effects;
         effects.seed_choices(*context.choice_seed);
+        // All nodes share this list of effects, so it must be told which node takes the step.
         effects.set_place(id);
         let view = catch_node_panic(|| {
             effects.step(clock, node, input);
@@ -247,7 +249,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             let durable = records.recover();
             // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's memory.
             let node = match crashed {
-                Some((node, lost)) => effects.boot_again(clock, (node, &lost), id, config, durable),
+                Some((node, lost_records)) => {
+                    effects.boot_again(clock, (node, &lost_records), id, config, durable)
+                }
                 None => effects.boot(clock, id, config, durable.clone()),
             };
             let view = node.view();
@@ -281,6 +285,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
             records,
             effects: effects.into(),
             view,
+            // The observer gets the state that results from all records on the disk.
             durable: Some(disk.apply_remaining()),
         };
         self.observed.notify(stream, &Step { number, at, place: Place::Node(id), what }, None);

@@ -60,6 +60,7 @@ impl ByzantineModel {
     /// the seed add as many liars as the algorithm tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
     pub(crate) fn plan(&self, config: &mut Config, seed_may_add_liars: bool) {
         let nodes = config.nodes;
+        // `Site::Swarm` selects the random streams from which a seed draws its configuration, as in swarm testing.
         let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS_KEY, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut settings = config.liars.clone();
@@ -70,7 +71,8 @@ impl ByzantineModel {
             settings.twins = Some(twins * tolerated);
             settings.mutations = Some(mutations * tolerated);
         }
-        if !settings.is_asked_for() {
+        let has_any_setting = settings.is_asked_for();
+        if !has_any_setting {
             return;
         }
         let faults_end = Time::ZERO.after(config.safety);
@@ -85,7 +87,8 @@ impl ByzantineModel {
         let nodes_needed = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
         // A node that loses its disk is as faulty as a liar, so both come out of one budget.
         config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed + liars));
-        config.nemesis.strikes.remove(&Fault::Wipe);
+        let fault_schedules = &mut config.nemesis.strikes;
+        fault_schedules.remove(&Fault::Wipe);
         // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned off.
         if liars > tolerated {
             config.liveness.operations = 0;
@@ -137,6 +140,7 @@ impl ByzantineModel {
             (None, None) => {}
         }
         for &liar in &liars[..mutating_liars] {
+            // Such a liar gets one rule, `COMPOSE`: it keeps every message, and builds new ones from their signed parts.
             if self.composes && is_timed && draws.chance(0.5) {
                 let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();

@@ -115,6 +115,7 @@ pub(crate) fn node_config_to_json<A: Simulated>(node_config: &ConfigOf<A>) -> Js
 }
 
 pub(crate) fn try_node_config_from_json<A: Simulated>(node_config: &Json) -> Result<ConfigOf<A>, String> {
+    // The JSON may also hold the plan of the Byzantine nodes, which is no part of the algorithm's settings.
     from_json(byzantine::without_plan(node_config)).map_err(|error| error.to_string())
 }
 
@@ -169,8 +170,10 @@ pub(crate) fn timed_run<A: Simulated>(
     node_config: Option<&Json>,
 ) -> Result<TimedRun, ConfigError> {
     let node_config = node_config.map_or_else(|| drawn_node_config::<A>(config), node_config_from_json::<A>);
+    let coverage_goals = A::sometimes();
     let (ended, verdicts, mut counting, liveness) =
-        run_with_liveness::<A, _>(config, node_config, Counting::new(A::sometimes()))?;
+        run_with_liveness::<A, _>(config, node_config, Counting::new(coverage_goals))?;
+    // A cluster that served only after its load had stopped violates nothing. Such seeds are counted like a coverage goal.
     if liveness.is_overloaded(&config.liveness) {
         counting.tally.reach(OVERLOADED);
     }

@@ -114,7 +114,7 @@ impl Simulated for AnyLibrary {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         let cluster = cluster_under_test();
         match cluster.kind {
-            // A service has its own request type, which travels as JSON.
+            // A service brings its own workload and model (`clients`), and its requests travel as JSON.
             LibraryKind::Service => Request::Own(cluster.clients().request(draws.bits())),
             LibraryKind::Log => Request::Store(ONE_KEY.command(client, nth, || draws.bits())),
             LibraryKind::Membership => Request::Members,
@@ -163,8 +163,11 @@ impl Simulated for AnyLibrary {
         let cluster = cluster_under_test();
         let own = cluster.invariants.clone();
         match cluster.kind {
+            // Nodes that have applied equally many entries must have executed the same calls, and no term may have two leaders.
             LibraryKind::Log | LibraryKind::Service => Box::new((Agreement::default(), own)),
+            // This observer collects the edits that `find_lost_edit` looks for at the end.
             LibraryKind::DataType => Box::new((AcknowledgedEdits::default(), own)),
+            // After the faults, each healed node must come to list exactly the healed nodes as members.
             LibraryKind::Membership => Box::new((LiveMembers::new(cluster.tick), own)),
         }
     }

@@ -95,7 +95,7 @@ impl Test {
             findings.notes.push(format!("clients ignored {count} of the replies; {first}"));
         }
         match run.broken.as_ref().map(|broken| &broken.why) {
-            // A slow machine can cause these, so they say nothing against the program.
+            // A step took too long, as it may on a slow machine, or needed something that virtual time lacks. Neither proves a bug.
             Some(Stopped::Spins(_) | Stopped::Unsupported(_)) => return (Verdict::Unknown, findings),
             Some(_) => return (Verdict::Broken, findings),
             None => {}
@@ -120,7 +120,8 @@ impl Test {
             ));
         }
         // Far more timers than messages suggest that the program polls.
-        if run.traffic.wakes > 10_000 + 10 * (run.traffic.servers + run.traffic.clients) {
+        let messages = run.traffic.servers + run.traffic.clients;
+        if run.traffic.wakes > 10_000 + 10 * messages {
             let wakes = run.traffic.wakes;
             findings
                 .notes
@@ -171,6 +172,7 @@ impl Test {
         if calls.is_empty() {
             return findings.unknown.push("no request was made; raise --rate or --time-limit".into());
         }
+        // A call is served if it succeeds, or if a key–value store reports a missing key or a failed comparison.
         let served = calls.iter().filter(|call| call.is_served()).count();
         let availability = served as f64 / calls.len() as f64;
         findings.figures.insert("availability".into(), availability.into());
@@ -204,7 +206,8 @@ pub(crate) fn schema_violation(body: &Value, fields: &[&str]) -> Option<(&'stati
 /// Reports each unanswered call as a violation, unless its node was killed or paused at some time in the run.
 fn check_timeouts(run: &Run, findings: &mut Findings) {
     let mut stopped: Vec<usize> = Vec::new();
-    for item in &run.played {
+    let executed_plan = &run.played;
+    for item in executed_plan {
         if let Action::Fault(Fault::Kill(nodes) | Fault::Pause(nodes), _) = &item.action {
             stopped.extend(nodes);
         }

@@ -98,6 +98,7 @@ impl Log {
         let mut identity = identify(dir, owner)?;
         let names = dir.names().map_err(disk_error(dir, ""))?;
         let snapshot = file_numbers(&names, SNAPSHOT).pop();
+        // If `replay` refuses a frame whose checksum is right, the tracker reports the log as unreadable, and not as damaged.
         let mut tracker = RefusalTracker { replay, has_refused: false };
         let contents =
             read_all(dir, &names, snapshot, &mut tracker).map_err(|error| tracker.reclassify(error))?;
@@ -108,6 +109,7 @@ impl Log {
         earlier.iter().try_for_each(|first| ensure_sealed(dir, *first))?;
         let last = file_name(SEGMENT, first);
         let mut file = open_tracking_errors(dir, &last)?;
+        // These are the intact frames beyond the mark, which may not be durable yet.
         let (offset, frames) =
             segment::unmarked_frames(&file, first).map_err(io_error_or_damage(dir, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.

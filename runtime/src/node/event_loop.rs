@@ -314,6 +314,7 @@ impl EventLoop {
         ) {
             tracing::info!("{line}");
         }
+        // The `standing` says whether the node is ready, whether it leads, and its commit index or epoch.
         self.outputs.peers.publish_health(
             self.readiness.standing,
             self.pause_reason.is_some(),
@@ -351,6 +352,7 @@ impl EventLoop {
             Control::Disk(report) => {
                 if let Some(records) = self.disk.handle_report(report)? {
                     self.log_stalled_checks = 0;
+                    // An fsync has made this many records durable. The peer table and the links note that, and the waiting outputs leave.
                     self.peer_table.note_own_records(records);
                     self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);
@@ -459,6 +461,7 @@ impl EventLoop {
         if is_typed {
             self.outputs.calls.set_typed(caller);
         }
+        // The gRPC method and the caller's span (`parent`) serve only for tracing.
         self.machine.set_method(method);
         if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
             let why = format!("this is not a request of {}: {}", self.info.algorithm, printable(&why));

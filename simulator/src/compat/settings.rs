@@ -49,8 +49,8 @@ impl Config {
     /// Removes the schedule of every kind of fault. Those of the released enum `Fault` are in `nemesis.strikes`, and the others in `load`.
     pub(crate) fn clear_schedules(&mut self) {
         self.nemesis.strikes.clear();
-        for kind in kinds_without_variant() {
-            self.load.remove(&names::schedule(kind));
+        for newer_fault_kind in kinds_without_variant() {
+            self.load.remove(&names::schedule(newer_fault_kind));
         }
     }
 
@@ -144,6 +144,7 @@ const FORMATS: [SettingFormat; 16] = [
         syntax: Strikes::SYNTAX,
         validate: |it| Strikes::parse(it).map(|_| it.to_owned()),
     },
+    // This setting gives the rate of the clients' calls.
     SettingFormat {
         name: RATE,
         unset_word: "none",
@@ -156,6 +157,7 @@ const FORMATS: [SettingFormat; 16] = [
         syntax: "a whole number",
         validate: validate_number,
     },
+    // The next two settings limit the guided search.
     SettingFormat {
         name: SEARCH_STEPS,
         unset_word: "default",
@@ -168,6 +170,7 @@ const FORMATS: [SettingFormat; 16] = [
         syntax: "a whole number of MiB above 0, or default",
         validate: |it| validate_number(it).filter(|it| it != "0"),
     },
+    // This setting lets a client keep its id after it gives up a call.
     SettingFormat { name: KEEPS_ID, unset_word: "false", syntax: "true or false", validate: validate_flag },
     SettingFormat {
         name: CALL,

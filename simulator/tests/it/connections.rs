@@ -132,11 +132,12 @@ fn short_config(seed: u64) -> Config {
     config
 }
 
-/// Draws classes of faults, and injects them often.
+/// Enables a random subset of the faults, as in swarm testing, and injects them often.
 fn with_frequent_faults(seed: u64) -> Config {
     let mut config = short_config(seed).swarm(&Fault::WITH_DISCONNECT);
     // Some seeds also deliver packets by priority, as in a sweep.
     config.network.priorities = Config::new(seed).swarm_of_all(&[]).network.priorities;
+    // The faults that damage a disk stop a node for good, so they stay rare.
     for (_, schedule) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
     {
         schedule.pause = MS(100)..MS(3_000);

@@ -87,12 +87,14 @@ impl Observer<Relay> for OrderChanges {
 }
 
 fn simulate(config: Config, changes: usize) -> Outcome<Relay> {
-    let observer = (Checker::new(()), OrderChanges(changes));
+    let node_contract = Checker::new(());
+    let observer = (node_contract, OrderChanges(changes));
     let workload = |client: ClientId, nth: u64, _: &mut Draws| u64::from(client.0) * 1_000 + nth;
     Simulation::<Relay, _, _>::new(config, (), workload, observer).expect("valid config").run()
 }
 
 fn config(seed: u64, change_points: Option<u32>) -> Config {
+    // A goal of no operations turns the liveness check off.
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     let mut config = Config { nodes: NODES, clients: 10, operations: 500, liveness, ..Config::new(seed) };
     let ms = Duration::from_millis;
@@ -100,6 +102,7 @@ fn config(seed: u64, change_points: Option<u32>) -> Config {
     config.network.priorities = change_points.map(|change_points| Priorities {
         change_points,
         among: 800,
+        // This is the time between two deliveries.
         slot: Duration::from_micros(100)..ms(2),
     });
     config

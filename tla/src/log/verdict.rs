@@ -93,6 +93,7 @@ impl Validation<'_> {
         {
             return Ok(Some(misfit));
         }
+        // The program may have taken unlogged actions since the last line, so the states that those reach are possible too.
         let states_before = self.stepper.close_under_unlogged(
             &self.unlogged,
             number,
@@ -199,6 +200,7 @@ impl Validation<'_> {
         let evaluation_error =
             self.stepper.evaluation_error.as_ref().filter(|(line, _)| *line > self.last_fully_logged_line);
         evaluation_error.map(evaluation_error_text).or_else(|| {
+            // `open_choice` is the latest line that may have depended on a `CHOOSE` with several candidates.
             let (_, at) = self.stepper.open_choice.as_ref().filter(|(line, _)| *line > self.last_fully_logged_line)?;
             Some(format!(
                 r"several values satisfy the CHOOSE in {}:{}, and the program may have taken another; write `\E`, or a condition that only one value satisfies",

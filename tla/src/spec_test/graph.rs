@@ -90,6 +90,7 @@ impl<'a> Graph<'a> {
             constraints: compile_all(&model.constraints),
             action_constraints: compile_all(&model.action_constraints),
             init: evaluator.compile(|it| it.relation(init, Position::Init)),
+            // `Top` says that the formula is the whole next-state relation, and not nested in an action.
             next: evaluator.compile(|it| it.relation(next, Position::Top)),
             codec: Codec::new(store, &evaluator.compiler.literals, test.options.memory),
             evaluator,
@@ -162,6 +163,7 @@ impl<'a> Graph<'a> {
         let from = self.codec.decode_row(self.states.get(state as usize));
         let mut edges = Vec::new();
         for step in self.evaluator.steps(&self.next, &from)? {
+            // One of the operator calls that the step passed through, such as `Send(n1)`, gives the edge its name and arguments.
             let call = self.naming.call(&step);
             let arguments = call.map_or(Some(Vec::new()), |it| it.arguments.clone());
             edges.push(self.intern_edge(Some(&from), self.naming.index(call), arguments, &step.state)?);
@@ -199,7 +201,8 @@ impl<'a> Graph<'a> {
     /// Counts these bytes as used, and fails if that exceeds the memory limit.
     pub(super) fn take_memory(&self, bytes: usize) -> Result<(), TestError> {
         self.budget.used_bytes.fetch_add(bytes, Relaxed);
-        self.budget.fits(0).map_err(|stop| self.error(*stop))
+        let further_bytes = 0;
+        self.budget.fits(further_bytes).map_err(|stop| self.error(*stop))
     }
 
     /// Converts the reason why the evaluator stopped to an error at the action that it was evaluating.
@@ -261,6 +264,7 @@ impl<'a> Graph<'a> {
             action: self.action(edge).clone(),
             arguments: self.labels.get(label as usize).get(1).map(|it| self.codec.decode(*it).items().into()),
             state: self.codec.decode_row(self.states.get(target as usize)),
+            // The step tracks which variables the driver reads.
             was_read: vec![false.into(); vars.len()],
             vars,
         }

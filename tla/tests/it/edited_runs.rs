@@ -225,10 +225,11 @@ const FREQUENT_CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms
 fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
     let runs = Runs { seeds: 50, cluster_sizes, operations: 12, faults: A::FAULTS, max_events: 150 };
     let config = |nodes| A::losing_disks(A::config(nodes));
+    let required_actions = ["Restart"];
     assert_runs_conform_with_setup::<A>(
         &runs,
         &RunSetup { overrides: FREQUENT_CRASHES, ..runs.setup_with(config) },
-        &["Restart"],
+        &required_actions,
     );
 }
 
@@ -279,6 +280,7 @@ fn assert_edits_rejected(
 ) {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let events = events_of(&made_consistent(run.to_vec()));
+    // The unedited trace is validated once, so that the validation of each copy can start at its first difference.
     let original = Original::follow(&specs, spec, constants, &events).expect("a verdict");
     let original = original.expect("the run conforms as it is");
     let mut unnoticed = Vec::new();

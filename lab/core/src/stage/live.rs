@@ -37,9 +37,10 @@ pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
 
 /// Implements [`boot`] for one algorithm.
 pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
-    let node_config = node_config_from_json::<A>(&run.node);
+    let node_config_json = &run.node;
+    let node_config = node_config_from_json::<A>(node_config_json);
     let properties = Properties::of::<A>(&node_config);
-    let checker = UntimedChecker::<A>::of(run.nodes, node_config, &run.node);
+    let checker = UntimedChecker::<A>::of(run.nodes, node_config, node_config_json);
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
@@ -52,6 +53,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     })));
     let random_choices = actions::random_choices(&actions::from_lines::<A::Node>(run.actions()));
     let recorder = &*recorder;
+    // The nodes boot in a cluster without a scheduler, where only the session's actions make anything happen.
     let cluster: UntimedCluster<_, _> = checker.world(run.nodes, recorder, random_choices);
     let consistency = HistoryVerdict::Consistent;
     Box::new(TypedCluster::<A> { cluster, recorder, properties, consistency, answered_calls: 0 })
@@ -251,6 +253,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
     }
 
     fn verdicts(&self) -> Verdicts {
+        // The session is judged like a run that ends now, without a liveness phase. Any violation is added afterwards.
         let end = RunEnd {
             violation: None,
             stopped: None,
@@ -262,7 +265,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
         let mut verdicts = self.properties.verdicts(&end, Some(&self.consistency.result()), &not_checked);
         if let Some(violation) = self.shown_violation() {
             if violation.property == STRICT_SERIALIZABILITY {
-                verdicts.set(A::promise().property(), Verdict::Holds);
+                let consistency_property = A::promise().property();
+                verdicts.set(consistency_property, Verdict::Holds);
             }
             verdicts.violate(&violation);
         }

@@ -266,11 +266,13 @@ impl Sweep {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
         let mut notes = options.notes(subject);
+        // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no violation.
         notes.extend(tally.overloads().map(|seeds| format!("overloaded: {seeds}")));
+        let guided_search_summary = tally.searches();
         if options.has_search_settings() {
-            notes.extend(tally.searches());
+            notes.extend(guided_search_summary);
         } else {
-            tally.searches().iter().for_each(|searches| println!("{searches}"));
+            guided_search_summary.iter().for_each(|summary| println!("{summary}"));
         }
         notes.iter().for_each(|note| print_uncaptured(&format!("note: {}: {note}", self.test.name)));
         let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
@@ -281,6 +283,7 @@ impl Sweep {
                 Vec::from_iter(unchecked.iter().map(|(name, needs)| format!("{name} (needs {needs})")));
             print_uncaptured(&format!("note: {}: not checked: {}", self.test.name, names.join(", ")));
         }
+        // The last warning counts the failures that a guided search found, but could not reproduce.
         for warning in coverage.warnings(tally.runs).into_iter().chain(tally.unrepeated_failures()) {
             if !unchecked.iter().any(|(name, _)| warning.starts_with(name)) {
                 print_uncaptured(&format!("warning: {}: {warning}", self.test.name));
@@ -359,6 +362,7 @@ impl Sweep {
     /// Shrinks, saves and reports this seed's failure.
     fn report_failure(&self, violated: &Violated, options: &Options) -> String {
         let &Violated { seed, ref property, story: ref message } = violated;
+        // Shrinking makes thousands of runs, whose steps would flood the log.
         let _muted = step_log::mute();
         let subject = self.subject;
         if let Err(report) = self.check_determinism(seed) {
@@ -469,6 +473,7 @@ impl Sweep {
                 Some((&saved.path, Ok(()))),
             ));
         }
-        if replayed.skipped.is_some() { run_again() } else { Ok(()) }
+        let has_impossible_step = replayed.skipped.is_some();
+        if has_impossible_step { run_again() } else { Ok(()) }
     }
 }

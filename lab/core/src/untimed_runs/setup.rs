@@ -38,6 +38,7 @@ pub(super) enum Checks {
 }
 
 pub(super) struct Setup<A: Simulated> {
+    /// Holds the cluster's size, its node settings and its Byzantine nodes (`liars`), and checks a finished run.
     pub(super) checker: UntimedChecker<A>,
     tolerance: Tolerance,
     load: Load<A::Node>,
@@ -100,6 +101,7 @@ impl<A: Simulated> Setup<A> {
         draw()
     }
 
+    /// Returns whether the algorithm tolerates lost disks, and the seed's timed run has no Byzantine node.
     pub(super) fn may_lose_disks(timed_config: &Config) -> bool {
         A::FAULTS.contains(&Fault::Wipe) && timed_config.liars.plan.untimed().is_empty()
     }
@@ -112,9 +114,11 @@ impl<A: Simulated> Setup<A> {
         choice_seed: u64,
         draws: &mut Draws,
     ) -> Self {
+        // The Byzantine nodes are those of the timed run, without the parts of their plan that need a clock.
         let liars = timed_config.liars.plan.untimed();
         let has_fixed_size = UntimedLimits::of(timed_config).keeps_size || !liars.is_empty();
         let nodes = if has_fixed_size { timed_config.nodes } else { nodes.max(A::LEAST_NODES) };
+        // The drawn parameters may include settings of the simulator, which `workload` filters out.
         let mut params =
             Config { load: A::drawn_load(nodes, draws), ..Config::new(timed_config.seed) }.workload();
         let size_for_workload = take_size(&mut params);
@@ -230,7 +234,7 @@ impl<A: Simulated> Setup<A> {
             let (later_violation, later_actions) = UntimedChecker::<A>::run_liveness_phase(cluster);
             let later_violation =
                 later_violation.filter(|it| self.checks_liveness || !is_liveness_failure(it));
-            // The responses of this phase may reveal an earlier loss of data.
+            // The responses of this phase may reveal an earlier loss of data, so the clients' history is checked again.
             let violation = later_violation.or_else(|| checker.verdict(cluster.calls()))?;
             // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation needs that phase's actions in
             // its list.

@@ -28,6 +28,7 @@ pub(super) fn judge(
 ) -> Result<(), Violation> {
     let SearchContext { steps, clients, .. } = check;
     let mut explanation = String::new();
+    // `last_read` is the workload's request that reads a node's final state, if it has one.
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
         let mut recovery = Recovery {
             steps,
@@ -66,9 +67,9 @@ pub(super) fn judge(
         }
         if recovery.has_failed_step {
             // The failure is reported where it first happened, which may be in another state.
-            let verdict = recovery.nodes.iter().try_for_each(NodeState::verdict);
+            let step_failure = recovery.nodes.iter().try_for_each(NodeState::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
-            return verdict.map_err(|violation| Violation { story: explanation, ..violation });
+            return step_failure.map_err(|violation| Violation { story: explanation, ..violation });
         }
         if !are_all_read {
             return Err(Violation::new(NO_LAST_READ, explanation));
@@ -121,8 +122,8 @@ impl Recovery<'_> {
         for node in 0..self.nodes.len() {
             for timer in self.nodes[node].timers.clone() {
                 if self.nodes[node].timers.contains(&timer) {
-                    let message = self.nodes[node].expire(self.steps, timer);
-                    self.handle(node, message);
+                    let timeout_message = self.nodes[node].expire(self.steps, timer);
+                    self.handle(node, timeout_message);
                     self.deliver();
                 }
             }

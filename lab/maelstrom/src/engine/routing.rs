@@ -151,12 +151,14 @@ impl Engine<'_> {
         process.last_input = line.or(process.last_input.take());
         let output = output.map_err(|why| self.broken(node, why))?;
         let process = &mut self.processes[node];
+        // The records are the node's simulated disk. A snapshot replaces all earlier ones.
         for record in output.records {
             if is_snapshot(&record) {
                 process.records.clear();
             }
             process.records.push(record);
         }
+        // `wake` is the time at which the program next wants to run, by its own clock.
         if process.wake != output.wake {
             process.wake = output.wake;
             self.schedule_wake(node);
@@ -173,6 +175,7 @@ impl Engine<'_> {
     ) -> Result<(), Broken> {
         let mut messages = Vec::new();
         let parsed = lines.iter().try_for_each(|line| {
+            // This hash of all output and its times shows whether two runs are equal.
             self.digest.write_u64(self.now.as_nanos() as u64);
             self.digest.write(line.as_bytes());
             messages.extend(self.parse_line(node, line)?);
@@ -363,6 +366,7 @@ impl Engine<'_> {
             Endpoint::Server(server) => server,
             Endpoint::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
         };
+        // The arrival time includes the sender's jitter, which keeps its messages in order. `delay` adds the network's latency.
         let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.last_departure[sender]);
         self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
     }

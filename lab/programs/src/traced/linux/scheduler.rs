@@ -82,11 +82,12 @@ impl TracedProgram {
 
     /// Runs a thread until it waits, ends or has had its turn.
     fn run(&mut self, thread: Pid) -> TraceResult<()> {
+        // The watchdog, which kills a program that hangs, must know which thread runs.
         self.group.note_running(thread);
         let state = self.thread(thread)?;
         let process = state.process;
         let is_at_call = mem::take(&mut state.is_at_call);
-        // Other threads may have run since these calls were tried, so their files may no longer be ready.
+        // The thread is about to repeat these system calls. Other threads may have run since, so their files may no longer be ready.
         state.calls_to_retry.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.write_clock(&memory);
@@ -114,6 +115,7 @@ impl TracedProgram {
                 Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_EXEC)) => {
                     return self.after_exec(process);
                 }
+                // The thread has created a thread or a process, which is traced too.
                 Some(WaitStatus::PtraceEvent(_, _, event)) => self.after_clone(thread, event)?,
                 // Job control is not simulated: only the driver stops and continues threads.
                 Some(WaitStatus::Stopped(
@@ -150,7 +152,8 @@ impl TracedProgram {
 
     /// Handles the call at which a thread is stopped, and says whether the thread goes on.
     fn handle_syscall(&mut self, thread: Pid) -> TraceResult<bool> {
-        let mut call = self.call(thread)?;
+        // The system call is read from the thread's registers. Its `progress`, such as a deadline, carries over from earlier attempts.
+        let mut call: Syscall = self.call(thread)?;
         self.read_clock(&call.memory);
         if call.number == libc::SYS_exit {
             return self.exit_thread(&call).map(|()| false);
@@ -208,6 +211,7 @@ impl TracedProgram {
                 Wait::Futex if timed_out => _ = call.answer(error(Errno::ETIMEDOUT)),
                 Wait::Futex | Wait::Sleep => _ = call.answer(0),
                 Wait::Signal { .. } => _ = call.answer(error(Errno::EAGAIN)),
+                // These calls get no result yet, and are dispatched again when the thread runs.
                 Wait::PollBackoff | Wait::Input | Wait::Files | Wait::Child => _ = self.repeat(&call),
                 Wait::Vfork(_) => {}
             }
