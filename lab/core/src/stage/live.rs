@@ -43,7 +43,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let checker = UntimedChecker::<A>::of(run.nodes, node_config, node_config_json);
     let mut trace = Vec::new();
     // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
-    let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
+    let _ = Writer::new(&mut trace as &mut dyn Write, &super::trace_header(A::NAME, run));
     // The cluster borrows its observer, as all other clusters do, so that it is not compiled a second time. The observer is therefore
     // leaked, and `Drop` frees its contents.
     let recorder = Box::leak(Box::new(RefCell::new(Recorder {
