@@ -143,6 +143,7 @@ pub fn run_with(
     crate::runtime()?.block_on(async {
         let mut own_cluster = None;
         if let Some((launch, proxies)) = plan.own.take() {
+            // Each link between two nodes goes through a proxy, where the nemesis injects network faults.
             // New nodes wait for each other, so the proxies have to forward while another thread waits for the nodes.
             let links = proxies.start();
             let thread_launch = launch.clone();
@@ -186,6 +187,7 @@ pub fn run_with(
             report.witness = Some(clients::read_back(&connections, puts, is_serving).await);
         }
         if let Some(nemesis) = &mut nemesis {
+            // A last look at the nodes adds unexpected exits and torn records to the report.
             nemesis.observe(&mut report).await;
         }
         Ok(report)

@@ -226,7 +226,8 @@ impl Engine<'_> {
         for peer in (1..=self.config.nodes).map(NodeId).filter(|peer| *peer != node) {
             self.break_connection(node, peer);
             if let Some(connections) = &mut self.connections {
-                connections.ends.connect(node, peer, self.now, self.stream.number());
+                let next_step = self.stream.number();
+                connections.ends.connect(node, peer, self.now, next_step);
             }
         }
     }
@@ -265,7 +266,8 @@ impl Engine<'_> {
         }
         end.is_connect_queued = false;
         if end.is_broken {
-            connections.ends.connect(node, peer, self.now, self.stream.number());
+            let next_step = self.stream.number();
+            connections.ends.connect(node, peer, self.now, next_step);
             self.release_next(peer, node);
             self.handle(node, Input::Reconnected(peer));
         }

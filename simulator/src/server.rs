@@ -33,6 +33,7 @@ pub(crate) struct Server {
     pub(crate) disk: Disk,
     /// Outputs that wait for records, oldest first.
     pub(crate) outputs: VecDeque<Output>,
+    /// An injected crash that waits for a chosen moment, such as the node's next step that writes.
     pub(crate) pending_crash: Option<PendingCrash>,
     /// Whether the node has yet to join the cluster, after a wipe or at the start of a run that allows wipes.
     pub(crate) is_joining: bool,
@@ -78,6 +79,7 @@ pub(crate) struct Output {
     /// It leaves when all records up to this one are durable.
     pub(crate) after_records: u64,
     pub(crate) to: Receiver,
+    /// A handle to the message or reply, whose typed value the `Cluster` stores until it is freed.
     pub(crate) payload: Payload,
 }
 

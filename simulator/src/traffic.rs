@@ -65,7 +65,8 @@ const MAX_BACKLOG_NS: u64 = 1_000_000_000;
 /// A power of two, so that the index is quick to compute.
 const CACHED_KINDS: usize = 16;
 
-/// The independent random streams for deliveries by priority.
+/// The independent random streams for deliveries by priority. A `DrawKey` selects one by the run's seed, the kind of decision (`Site`)
+/// and this number, and its `bits(k)` is the stream's k-th value.
 const CHANGE_POINT_STREAM: u64 = 0;
 const LINK_PRIORITY_STREAM: u64 = 1;
 const INTERVAL_STREAM: u64 = 2;
@@ -241,7 +242,9 @@ impl PriorityPool {
     }
 
     fn next_delivery_time(&self, now: Time) -> Time {
-        Time(now.0 + self.interval.at(self.key.bits(self.deliveries)).max(1))
+        let random_bits = self.key.bits(self.deliveries);
+        let interval_ns = self.interval.at(random_bits);
+        Time(now.0 + interval_ns.max(1))
     }
 }
 

@@ -47,7 +47,7 @@ pub fn renumber(command: &mut Command, number: &mut dyn FnMut(i64) -> i64) {
     }
 }
 
-/// Returns the store's guarantee, which is linearizability.
+/// Returns the store's guarantee, which is linearizability. The closure converts each call to an operation for the history checker.
 pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
     Promise::objects(DataType::KeyValue, |call| {
         let returned = call.returned.as_ref().map(|(at, output)| (*at, output));

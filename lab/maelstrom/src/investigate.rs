@@ -72,7 +72,8 @@ impl CheckedRun {
     /// Names the failure, so that another run can be compared with it. Returns `None` if the run passed or is not worth repeating,
     /// as when a program is missing or floods its output.
     fn failure(&self) -> Option<String> {
-        match self.run.broken.as_ref().map(|broken| &broken.why) {
+        let early_stop_reason = self.run.broken.as_ref().map(|broken| &broken.why);
+        match early_stop_reason {
             Some(Stopped::Exited(how)) if !self.run.calls.is_empty() => Some(how.clone()),
             Some(_) => None,
             None => self.findings.violations.first().map(|finding| finding.kind.clone()),
@@ -128,6 +129,7 @@ impl Test {
         // mode.
         loop {
             let began = Instant::now();
+            // The mode's driver is the function that starts a program in virtual time (`Start`). Real time has none.
             let first = test.play(plan, mode.driver(), folder, progress)?;
             let stop_reason = first.run.broken.as_ref().map(|broken| &broken.why);
             (mode, why) = match stop_reason.filter(|reason| matches!(reason, Stopped::Unsupported(_))) {

@@ -218,13 +218,13 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             deployment,
             durable,
             clock_at_boot: clock,
-            keys,
+            keys: signing_keys,
             disk_nonce,
             ..
         } = replaying;
         let mut effects = protocol::Effects::default();
         effects.set_disk_id(DiskId::new(disk).with_nonce(disk_nonce));
-        if let Some(keys) = keys {
+        if let Some(keys) = signing_keys {
             effects.set_keys(keys);
         }
         effects.seed_choices(choices);
@@ -425,7 +425,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
                 Answer::Done(E::to_text(response).unwrap_or_default())
             }
             Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
-            Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
+            Answer::Elsewhere(redirect_to) => Answer::Elsewhere(*redirect_to),
         }
     }
 

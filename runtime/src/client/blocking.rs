@@ -47,7 +47,8 @@ impl Client {
         self.runtime.block_on(async {
             let deadline = Instant::now() + timeout;
             let attempt = |channel, session| attempt_once(channel, Some(session), operation.clone());
-            // A try that ended before the leader's refusal would leave open whether the change was made.
+            // The leader probes the nodes before a change of members, and may then refuse it. The first attempt must outlast that probe,
+            // or the client would not know whether the change was made.
             let first_timeout = match operation {
                 Operation::Members { .. } | Operation::EditMembers(_) => MAX_PROBE_TIMEOUT + ATTEMPT_TIMEOUT,
                 _ => ATTEMPT_TIMEOUT,
@@ -92,7 +93,8 @@ impl Client {
     /// Asks one node for its role and details. Returns `None` if it does not answer, or runs an earlier release.
     pub fn describe(&self, id: NodeId) -> Option<proto::Description> {
         let index = self.connections.index_of(id)?;
-        let mut admin = AdminClient::new(self.connections.channel(index, None));
+        let grpc_timeout = None;
+        let mut admin = AdminClient::new(self.connections.channel(index, grpc_timeout));
         let answer = self
             .runtime
             .block_on(async { timeout(ATTEMPT_TIMEOUT, admin.describe(proto::StatusRequest {})).await });
@@ -116,7 +118,8 @@ impl Client {
     /// The node is unreachable, or cannot write a snapshot.
     pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
         let index = self.connections.index_of(id);
-        let channel = self.connections.channel(index.ok_or("the config has no such node")?, None);
+        let grpc_timeout = None;
+        let channel = self.connections.channel(index.ok_or("the config has no such node")?, grpc_timeout);
         let written = self.runtime.block_on(async {
             let mut admin = AdminClient::new(channel);
             match admin.status(proto::StatusRequest {}).await?.into_inner().id {

@@ -271,6 +271,7 @@ impl Peers {
         queued
     }
 
+    /// Wraps the driver's encoded message in a gRPC `Envelope` and queues it, or says why it is dropped.
     fn queue(&self, to: NodeId, Parcel { sequence, kind, context, payload, .. }: Parcel) -> Result<(), Loss> {
         let link = self.links.get(to).filter(|link| link.is_up.load(Relaxed)).ok_or(Loss::Down)?;
         let bytes = payload.len();
@@ -386,6 +387,7 @@ async fn wait_for_new_address(mut live_config: LiveConfig, old: &Endpoint, greet
             live_config.changed().await;
             continue;
         };
+        // The probe succeeds if a process listens there and would admit this node.
         if let Ok(Some((_, Ok(_)))) = timeout(2 * PING_TIMEOUT, greeting.clone().probe(new.clone())).await {
             return;
         }
@@ -400,8 +402,9 @@ async fn run_stream(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) 
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
         let request = greeting.request(Envelopes(link.clone(), link.stream_number.load(Relaxed)));
         let answers = PeerClient::new(channel.clone()).deliver(request).await?;
-        let profile = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
-        link.state().peer_folder = profile.map(|profile| profile.folder);
+        // The answer's metadata identifies the peer's data folder. The check fails if a newer disk has replaced that process.
+        let peer_disk = greeting.peer_table.check_answer(greeting.hello.to, answers.metadata())?;
+        link.state().peer_folder = peer_disk.map(|disk| disk.folder);
         Ok((answers.into_inner(), channel))
     };
     let (mut answers, channel) =

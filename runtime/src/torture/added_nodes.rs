@@ -81,6 +81,7 @@ pub(super) async fn add_nodes(
     }
     let path = folder.join("cluster.toml");
     fs::create_dir_all(&folder).map_err(&io_error)?;
+    // With `begin_with_all`, a node with an empty folder waits for all nodes of the config before it begins a cluster.
     fs::write(&path, format!("begin_with_all = true\n{}", config.to_toml())).map_err(&io_error)?;
     if let Some(authority) = &old_config.certs {
         fs::create_dir_all(folder.join("certs")).map_err(&io_error)?;
@@ -131,12 +132,14 @@ impl ExtraNode {
             let exit_status = self.child.try_wait();
             let log = fs::read_to_string(&self.log).unwrap_or_default();
             match exit_status.ok().flatten() {
+                // The node has found the running cluster, and waits to be added to it.
                 None if log.contains(AWAITS_ADDITION) => return None,
                 _ if log.contains(LISTENS_ON) => break "takes part".to_owned(),
                 Some(status) if status.code() == Some(EXIT_REFUSED) && log.contains(MEMBERS_DIFFER) => {
                     return None;
                 }
                 Some(status) => break format!("ended ({status})"),
+                // The node does not begin a new cluster without the other nodes of its config.
                 None if log.contains(WAITS_FOR_MEMBERS) => return None,
                 None if began.elapsed() > TIMEOUT => break "neither ends nor says that it waits".to_owned(),
                 None => sleep(POLL_INTERVAL).await,

@@ -18,7 +18,7 @@ const SUM: usize = 0;
 const MESSAGES_RECEIVED: usize = 1;
 const TIMERS_FIRED: usize = 2;
 
-/// Everything that has left the node.
+/// Stands in for the network (`Wire`) of a driven node (`Machine`), and collects its encoded messages and its answers to clients.
 #[derive(Default)]
 pub(crate) struct Outbox {
     pub(crate) parcels: Vec<Parcel>,
@@ -68,6 +68,7 @@ fn outputs_wait_for_the_records_before_them_and_early_sends_do_not() {
     node.tick(Time::ZERO, &mut outbox);
     assert_eq!(outbox.kinds(), ["Early", "Early", "Late"]);
     assert_eq!(outbox.answers, [Answer::Done("7".to_owned())]);
+    // The second request's `Late`, message to itself and reply still wait for the disk.
     assert_eq!((node.status().view, node.waiting()), (json!([8, 1, 0]), 3));
 }
 

@@ -1,4 +1,5 @@
-//! Builds an OpenTelemetry trace for each change of leader among real nodes. A viewer such as Jaeger shows each span as a row:
+//! Builds an OpenTelemetry trace for each change of leader among real nodes. A viewer such as Jaeger shows each span as a row, after
+//! its `Service`: the `Algorithm` (raft), this `Node` (raft-n3) or a `Peer`. A `Context` holds the trace id and span id of a row.
 //!
 //! ```text
 //!   raft        term 02: n3 leads after n1          from the last heartbeat to the victory
@@ -128,6 +129,7 @@ impl Elections {
                 }
             },
             LeadershipChange::Leads { term, .. } => self.record_victory(&term, event, out),
+            // The node has stopped hearing from this leader.
             LeadershipChange::Misses { leader } => self.note_known_leader(leader),
             LeadershipChange::Resigns { why } | LeadershipChange::GoesDown { how: why } => {
                 self.give_up(out.now, why)

@@ -199,6 +199,7 @@ impl<N: Node> NodeSpans<N> {
         // The scope holds the ids of this step's span, and the W3C headers that its children inherit.
         let scope = call.unwrap_or_else(|| match parent {
             Some(parent) => open_spans.child(parent),
+            // A step without a parent begins a trace that has no outcome.
             None => open_spans.new_trace(TraceKind::Plain),
         });
         // The message may answer one of this node's vote requests.
@@ -262,11 +263,13 @@ impl<N: Node> NodeSpans<N> {
             Some((round.phase, elections.announce(round.phase, scope.context, &mut writer)?))
         });
         if let Cause::Message { question: Some(phase), note: Some(note), .. } = &cause {
+            // If the note marks a new leader's announcement, this node's reaction gets a span in the election's trace.
             open_spans.announcement_received(note, phase, grant_or_refusal.as_ref(), scope.context);
         }
         for (effect, effect_index) in effects.iter().zip(0..) {
             match effect {
                 Effect::Send(to, message) => {
+                    // A yes or no in the message itself overrides the one from the events.
                     grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
                     // A reply to a vote request carries the verdict. For any other message, the tracker of elections decides on the note.
                     let note = match &cause {

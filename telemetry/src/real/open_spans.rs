@@ -1,7 +1,7 @@
 //! [`OpenSpans`] holds the unfinished spans of a real node: the roots of its traces, and the packets that wait for an fsync.
 //!
-//! Each activity, such as a client's call or an election (`TraceKind::Attempt`), has an OpenTelemetry trace. Its [`TraceKey`] gives its
-//! `TraceName` and the node that owns its root. Only calls and attempts end with an outcome. Finished spans go into a [`Batch`].
+//! Each activity, such as a client's call, has an OpenTelemetry trace. Its [`TraceKey`] gives its `TraceName` and the node that owns its
+//! root. Only calls and *attempts*, a node's own operations that can fail (such as elections), end with an outcome.
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -16,7 +16,7 @@ use super::{
     elections::{Elections, SpanWriter},
     encode::{Head, Kind, Service},
     note::ElectionNote,
-    span_ids::{SpanIds, root_of},
+    span_ids::{SpanIds, root_of as root_encoded_in_span_id},
 };
 use crate::{
     Detail,
@@ -43,6 +43,7 @@ const MAX_EVENTS: usize = 100;
 const ATTEMPT_ID_SUFFIX: u128 = 0xff;
 
 pub(super) struct OpenSpans {
+    /// The node and its cluster, the level of detail, the sampling ratio, and the sink that exports each `batch` of finished spans.
     pub(super) settings: Settings,
     /// Says whether a client's trace context is honoured, and how often a batch is sent.
     pub(super) rules: Rules,
@@ -120,7 +121,7 @@ pub(super) struct PendingOutput {
 
 impl SpanScope {
     pub(super) fn of_packet(context: Context, headers: Option<Headers>) -> SpanScope {
-        SpanScope { context, root: root_of(context), headers: inheritable_headers(headers) }
+        SpanScope { context, root: root_encoded_in_span_id(context), headers: inheritable_headers(headers) }
     }
 
     pub(super) fn tracestate(&self) -> &str {
@@ -265,7 +266,7 @@ impl OpenSpans {
         let mut root = self.open_root(&scope, parent.map(|parent| parent.span), TraceKind::Call, name);
         root.method = self.method.take();
         let id = TraceName::Call(caller.client, caller.number);
-        // A retry at the same node ends the previous attempt.
+        // A retry at the same node ends the span of the earlier request.
         if let Some(earlier) =
             self.open_roots.insert(id.clone(), root).filter(|it| it.trace_kind == TraceKind::Call)
         {
@@ -456,6 +457,7 @@ impl OpenSpans {
     fn write_packet(&mut self, loss: Option<Loss>) {
         let Some((output, end)) = self.last_packet.take() else { return };
         if let Some(why) = loss {
+            // If the packet announces a new leader, the election's trace shows that its receiver was not reached.
             self.announcement_lost(&output, why);
         }
         if !output.scope.context.is_sampled {

@@ -94,6 +94,7 @@ pub(super) fn explain_violation(
     let (&index, violation) = first.expect("each state has a breach");
     let (name, formula, _) = formulas[index];
     let mut search = Search::new(stepper, model, line);
+    // Only a property of steps has a state `before`. Its primed variables then refer to `violation.state`.
     search.evaluator.machine.load(violation.before.as_ref().unwrap_or(&violation.state));
     search.evaluator.machine.load_next(violation.before.as_ref().and(Some(&violation.state)));
     let details = search.explain_false(formula, Context::default());
@@ -180,6 +181,7 @@ impl<'a, 'm> Search<'a, 'm> {
         match formula {
             _ if self.visits > MAX_VISITS => {}
             Expr::Quoted(quote, body) => self.walk(body, context.within(quote), rest, score),
+            // These wrappers only delimit cached values and label an action.
             Expr::Scope(_, body) | Expr::Action(_, body) => self.walk(body, context, rest, score),
             Expr::And(one, other) => {
                 self.walk(one, context.clone(), &[rest, &[(other, context)]].concat(), score)
@@ -286,6 +288,7 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Describes the smallest part that makes a false formula false.
     fn explain_false(&mut self, formula: &'a Expr, mut context: Context<'a>) -> Vec<String> {
+        // `unshared` strips the wrappers that cache values. `ValueOnly` marks a part that is evaluated without assigning.
         let part = match formula.unshared() {
             Expr::Quoted(quote, body) => return self.explain_false(body, context.within(quote)),
             Expr::And(one, _) if self.is_false(one) => one,
@@ -419,7 +422,8 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
     let inner =
         parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", abbreviated(&key)), json, it));
     inner.or_else(|| {
-        let hint = match (Form::of(json), value.view()) {
+        let (logged_shape, spec_shape) = (Form::of(json), value.view());
+        let hint = match (logged_shape, spec_shape) {
             (Form::Null, _) => {
                 "; null stands only for Nil, None or Null, so leave an unknown variable out".into()
             }

@@ -172,6 +172,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         self.path
             .push(Move { planned_edge, taken: matching.as_ref().map_or(planned_edge, |it| it.edges[0]) });
         let matching = matching?;
+        // An edge counts as covered only if no other edge fits the step.
         match matching.edges[..] {
             [only] => self.graph.edges[only].is_taken = true,
             _ => self.coverage.ambiguous += 1,
@@ -184,6 +185,7 @@ impl<'w, 'a> Walk<'w, 'a> {
             states.clear();
         }
         let hash = hash_of(&states);
+        // A new node counts against the test's memory limit.
         self.current_node = match self.state_sets.find(&states, hash) {
             Some(node) => node,
             None => self

@@ -68,6 +68,7 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
     let messages = messages(output);
     // `Some(None)` is a violation of a property whose name is unknown.
     let mut violated: Option<Option<String>> = None;
+    // These are the states of the counterexample (`Violation::story`), each with the arguments of its action if TLC printed them.
     let mut states = Vec::new();
     let mut distinct = None;
     let mut depth = None;
@@ -75,6 +76,7 @@ pub(super) fn read(output: &str, name_of: &dyn Fn(Option<&str>) -> Option<String
     let mut warnings = Vec::new();
     let mut notes = Vec::new();
     let mut verdicts = Vec::new();
+    // A liveness counterexample loops back to the state with this number.
     let mut repeats_from = None;
     let has_failed_assertion = messages.iter().any(|message| message.code == ASSERTION_FAILED);
     for (index, message) in messages.iter().enumerate() {

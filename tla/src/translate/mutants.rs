@@ -96,6 +96,8 @@ impl ParsedModules {
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
             let mut found = Vec::new();
+            // These are the strings and constants that the module uses for each variable or field, such as "leader" and "follower" for
+            // `role`. A mutant may assign one in place of another.
             let enum_values = &EnumValues::of(&self.0, &module.name);
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
@@ -143,8 +145,8 @@ impl<'a> MutantFinder<'a, '_> {
         let is_constant = body.span.len() <= 1
             || matches!(&body.form, Form::Builtin("{" | "<<", all) if all.iter().all(|it| it.span.len() == 1));
         if !is_constant && !is_action(self.module, body, &self.actions) {
-            let (value, target, context) = (body, name, body);
-            self.mutate_value(AssignedValue::new(value, target, context));
+            let (value, assigned_to, quoted_in_mutant_name) = (body, name, body);
+            self.mutate_value(AssignedValue::new(value, assigned_to, quoted_in_mutant_name));
         }
         self.visit(body);
     }
@@ -170,8 +172,8 @@ impl<'a> MutantFinder<'a, '_> {
             }
             Form::Call(path, _) if self.actions.contains(&*path[0]) => {
                 // The arguments of an action may be assigned within it, but the variable that gets them is unknown here.
-                let unknown_target = "";
-                self.mutate_value(AssignedValue::new(node, unknown_target, node))
+                let unknown_variable = "";
+                self.mutate_value(AssignedValue::new(node, unknown_variable, node))
             }
             Form::Call(path, operands) => self.mutate_comparison_or_assignment(node, &path[0], operands),
             Form::Binding(operator, binders, body) => {
@@ -203,7 +205,8 @@ impl<'a> MutantFinder<'a, '_> {
                 Some(variable) if variable == value => {}
                 Some(variable) => {
                     self.add_mutant(&node.span, node.span.clone(), &format!("UNCHANGED {variable}"));
-                    self.mutate_value(AssignedValue::new(right, name_of(left), node));
+                    let assigned_to = name_of(left);
+                    self.mutate_value(AssignedValue::new(right, assigned_to, node));
                 }
                 None => self.add_mutant(&node.span, left.span.end..left.span.end + 1, flipped),
             }

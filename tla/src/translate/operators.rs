@@ -2,8 +2,11 @@
 //! An operator that the engine does not support is refused.
 //!
 //! The result depends on the formula's `Role`. In `Next`, `x' = 1` assigns to `x'`. In a `Value`, such as the condition of an `IF`, the
-//! same text only compares, and is wrapped in `non_assigning`. Sets such as `SUBSET S` stay `implicit`, so that a membership test does
-//! not have to enumerate them.
+//! same text only compares, so it is wrapped in `non_assigning`, which makes the engine evaluate it to a plain value. Sets such as
+//! `SUBSET S` stay `implicit`, so that a membership test does not have to enumerate them.
+//!
+//! `lower` translates an operand in the current role. Its variants translate one as a `Value`: `lower_value` requires a given type,
+//! `lower_any` returns the inferred type, and `lower_set` returns the type of the elements. Errors point to the source location `self.at`.
 //!
 //! A model check must fail wherever TLC does, so it gets more run-time checks than trace validation.
 use super::{
@@ -140,9 +143,9 @@ impl<'a> Lowering<'a> {
                     let key = self.lower_any(key, cx)?;
                     return self.apply_recursive_function(symbol, key, cx);
                 }
-                let (function, ty) = self.lower_any(function, cx)?;
-                let (key, ty) = self.lower_key(ty, key, cx)?;
-                Ok((applied(function, key), ty))
+                let (function, function_type) = self.lower_any(function, cx)?;
+                let (key, result_type) = self.lower_key(function_type, key, cx)?;
+                Ok((applied(function, key), result_type))
             }
             _ => Ok((self.lower_boolean(operator, operands, cx)?, Type::BOOLEAN)),
         }
@@ -157,10 +160,11 @@ impl<'a> Lowering<'a> {
     ) -> Result<Expr, SpecError> {
         Ok(match (operator, operands) {
             (r"/\" | r"\/", _) => {
-                // A model check and the validation of a program's log (`is_log`) both need to know which disjunct a step takes.
+                // A label tells the engine which disjunct a step takes. Named actions and nested disjunctions have their own labels.
+                let validates_program_log = self.purpose.is_log();
                 let has_labels = operator == r"\/"
                     && cx.role == Role::Next
-                    && (self.purpose.is_model_check() || self.purpose.is_log());
+                    && (self.purpose.is_model_check() || validates_program_log);
                 let mut items = Vec::new();
                 for node in operands {
                     let Term { expr, ty, level } = self.lower(node, cx)?;
@@ -335,6 +339,7 @@ impl<'a> Lowering<'a> {
         };
         let mut values = Vec::new();
         for (argument, parameter) in arguments.iter().zip(parameters) {
+            // Each argument is a symbol, so it is translated like the use of a name without parameters.
             let (value, ty) = self.call(*argument, &[], cx)?;
             self.unify(ty, *parameter);
             values.push(value);

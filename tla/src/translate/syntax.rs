@@ -147,6 +147,7 @@ impl<'a> Parser<'a> {
                 what: UnitKind::Extends(name),
             }));
         }
+        // `END` is the module's closing `====`.
         while !self.is(END) {
             if !self.take("----") {
                 // A definition or theorem with unknown syntax is skipped, so that the rest of the module stays usable.
@@ -207,6 +208,7 @@ impl<'a> Parser<'a> {
             parameters = vec![Parameter { name, arity: 0 }];
             name = operator.to_owned();
         } else if let Some(operator) = self.definable_operator() {
+            // In an infix definition such as `a ++ b == …`, the first name was the left parameter.
             parameters = vec![Parameter { name, arity: 0 }, Parameter { name: self.name()?, arity: 0 }];
             name = operator.to_owned();
         }

@@ -7,7 +7,7 @@
 //! which a path is wanted, or is empty.
 use std::cell::RefCell;
 
-use synod_model_check::{Action, CheckError, Cluster, Engine, Limits, Progress, Scope, Watch};
+use synod_model_check::{Action, CheckError, Cluster as Model, Engine, Limits, Progress, Scope, Watch};
 use synod_protocol::{
     Algorithm, Node as _, Observer as _, Violation,
     verdicts::{Verdict, Verdicts},
@@ -23,7 +23,7 @@ use crate::simulated::{self, Invariants, Simulated};
 /// Searches a model, and checks the algorithm's invariants if it has any. `verdicts` gets `Holds` for each invariant, or the
 /// reason why it was not checked. A violation is part of the returned result.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
-    model: Cluster<A::Node, M>,
+    model: Model<A::Node, M>,
     goal: &str,
     engine: Engine,
     threads: usize,
@@ -132,6 +132,7 @@ impl<'a, A: Simulated> PathReplayer<'a, A> {
         observer: DynObserver<'a, A::Node>,
         random_choices: RandomChoices,
     ) -> ObservedCluster<'a, A> {
+        // The liars are the scope's Byzantine nodes, whose steps `CorrectNodesOnly` hides from the invariants.
         UntimedCluster::with_liars(scope.nodes, scope.config.clone(), &scope.liars, observer, random_choices)
     }
 

@@ -84,6 +84,7 @@ impl Features {
         self.recorded.as_deref().unwrap_or_default()
     }
 
+    /// Starts the next segment of the walk, which is a series of moves with its own seed, and discards the previous segment's features.
     pub(super) fn begin_segment(&mut self, cluster: &mut dyn ErasedCluster, all: &[NodeId]) {
         if self.histories.is_empty() {
             self.histories = all
@@ -127,6 +128,7 @@ impl Features {
             history.past_roles |= bit;
         }
         if let Some(recorded) = &mut self.recorded {
+            // `a.numbers_below(b)` has a bit for each number that is lower in `a` than in `b`.
             let fell = history.view.numbers_below(&before);
             if !mem::take(&mut history.is_booting) {
                 history.fallen |= fell;

@@ -133,7 +133,8 @@ impl Walk<'_> {
             self.pending.crash = Some((node, self.cluster.steps()));
         }
         if !self.pending.is_network_healthy {
-            self.limit_broadcast(node, first_new, self.style.pause);
+            let pause_probability = self.style.pause;
+            self.limit_broadcast(node, first_new, pause_probability);
         }
     }
 
@@ -291,8 +292,8 @@ impl Walk<'_> {
             return self.deliver(&packet, leaves_copy);
         }
         let held = self.walker.held.of_kind(packet.kind).len() as f64;
-        let copies = self.style.copies && self.cluster.can_duplicate();
-        let leaves_copy = copies && self.draws.chance((ENOUGH_COPIES / (held + 1.0)).min(1.0));
+        let may_duplicate = self.style.copies && self.cluster.can_duplicate();
+        let leaves_copy = may_duplicate && self.draws.chance((ENOUGH_COPIES / (held + 1.0)).min(1.0));
         self.deliver(&packet, leaves_copy);
         if self.draws.chance(self.style.overtaking) {
             let older = self.walker.held.of_kind(packet.kind).iter().rev().filter(|it| it.address.to == to);
@@ -334,8 +335,8 @@ impl Walk<'_> {
     pub(super) fn deliver_old(&mut self) -> Option<NodeId> {
         let kinds = &mut self.walker.held.kinds;
         kinds.retain(|(_, packets)| !packets.is_empty());
-        let index = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
-        let (_, packets) = &mut kinds[index];
+        let weighted_pick = self.style.choose(kinds.iter().map(|(kind, _)| *kind), &mut self.draws)?;
+        let (_, packets) = &mut kinds[weighted_pick];
         let window_sizes = 8;
         let packet = packets.remove(draw_recent_index(packets.len(), window_sizes, &mut self.draws)?);
         let leaves_copy = self.cluster.can_duplicate() && self.draws.chance(0.3);

@@ -106,6 +106,7 @@ impl TracedProgram {
         if self.process(thread).is_ok() {
             self.processes.retain(|process| process.id != thread);
             self.wake_all(&|parked| [Wait::Files, Wait::Child, Wait::Vfork(thread)].contains(&parked.wait));
+            // A parked thread may have to handle that signal.
             self.signals_sent = true;
         }
         if thread == self.group.leader {
@@ -122,7 +123,8 @@ impl TracedProgram {
             self.unclaimed_threads.extend(stop.and_then(|stop| stop.pid()));
         }
         self.unclaimed_threads.retain(|&other| other != child);
-        let call = self.call(parent)?;
+        // The parent's registers still hold the system call that has created the child.
+        let call: Syscall = self.call(parent)?;
         // The parent has advanced its own copy of the virtual clock, and the child must not start at an earlier time.
         self.read_clock(&call.memory);
         let offset_of_flags = 0;
@@ -150,6 +152,7 @@ impl TracedProgram {
             self.forget_thread(thread);
         }
         self.add_thread(process, process);
+        // The new image gets seeded random bytes and the virtual clock before it runs.
         self.process(process)?.memory = Rc::new(exec::prepare(process, &mut self.random)?);
         self.wake_all(&|parked| [Wait::Files, Wait::Vfork(process)].contains(&parked.wait));
         Ok(())
@@ -204,7 +207,8 @@ impl TracedProgram {
 
     /// Handles `getppid`, which returns the parent's virtual pid.
     pub(super) fn getppid(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
-        let parent = Pid::from_raw(self.execute(call, call.number, call.arguments)? as i32);
+        let kernel_result = self.execute(call, call.number, call.arguments)?;
+        let parent = Pid::from_raw(kernel_result as i32);
         Ok(Decision::Answer(
             self.process(parent).map_or(TRACER_VIRTUAL_PID, |parent| parent.virtual_pid).into(),
         ))
