@@ -50,6 +50,7 @@ impl Clock {
     pub(crate) fn synchronise(&mut self, node: NodeId, now: Time, bound: Duration) {
         let bound = nanos(bound).min(1 << 60) as i64;
         let offset = std::mem::take(&mut self.offset);
+        // `skewed` adds the offset for a node with an odd id, and subtracts it for one with an even id.
         let reading = now.skewed(node, Duration::from_nanos(offset.min(bound) as u64));
         self.offset = reading.0 as i64 - self.read(now).0 as i64;
         self.error_bounds = Some((-bound, bound));

@@ -112,7 +112,7 @@ pub enum Moment {
 /// A fault that a [`Rule`] may inject.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Action {
-    /// One of [`Fault::striking`].
+    /// A fault that can be scheduled ([`Fault::striking`]), such as a crash. Continuous faults, such as loss, cannot.
     pub does: Fault,
     /// The victims. They are chosen anew each time.
     pub who: Who,
@@ -220,6 +220,7 @@ impl Scenario {
     /// # Errors
     /// Fails if an action has no possible target, if a rule could fire endlessly at one instant, or if a run never reaches a moment.
     pub(crate) fn check(&self, config: &Config, extra: &ExtraSettings) -> Result<(), ConfigError> {
+        // A rule may also target a twin, which is the second copy of a Byzantine node.
         let nodes = config.nodes_and_twins();
         for (name, value) in self.knobs.iter().filter(|(name, _)| !name.starts_with(NODE_PREFIX)) {
             Config::new(0).set_knob(name, value)?;
@@ -229,6 +230,7 @@ impl Scenario {
             let mut named = Vec::new();
             for (action, nth) in rule.pick.iter().zip(1..) {
                 named.push((action, action.who));
+                // The setting `target.RULE.ACTION` may replace the action's `who`.
                 let Some(target) = extra.targets.get(&(number, nth)) else { continue };
                 if let Some(why) = target.conflict(action) {
                     return Err(ConfigError::other(format!(
@@ -242,6 +244,7 @@ impl Scenario {
                     Who::Node(NodeId(node)) if !(1..=nodes).contains(&node) => {
                         return Err(ConfigError::NoNode { rule: number, node, nodes });
                     }
+                    // The algorithm assumes that a spared node never fails, although its links may.
                     Who::Node(id) if !action.does.is_of_links() && config.tolerance.spared.contains(&id) => {
                         return Err(ConfigError::NeverFails { rule: number, fault: action.does, node: id });
                     }

@@ -97,6 +97,7 @@ impl CheckedRun {
         // fault.
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = RunEnd::of(config, run);
+        let was_cut_short = end.stopped.is_some();
         let mut verdicts =
             properties.verdicts(&end, history.as_ref().map(HistoryVerdict::result).as_ref(), why_not_checked);
         let (failure, is_undecided) = match history {
@@ -106,7 +107,7 @@ impl CheckedRun {
                 liveness::failure::<A>(&outcome.liveness, &liveness::unanswered(config, outcome)),
                 matches!(history, HistoryVerdict::Undecided)
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
-                    || end.stopped.is_some(),
+                    || was_cut_short,
             ),
         };
         let violation = failure.as_ref().map(Failure::violation).cloned();
@@ -184,8 +185,9 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
 
 /// Returns whether a cluster of this size tolerates the loss of this node's disk.
 pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: NodeId) -> bool {
-    let needed = tolerance.needed.unwrap_or(majority(nodes as usize) as u32);
-    needed < nodes && !tolerance.spared.contains(&node) && !tolerance.keep_disks.contains(&node)
+    let nodes_needed_to_serve = tolerance.needed.unwrap_or(majority(nodes as usize) as u32);
+    let never_fails = tolerance.spared.contains(&node);
+    nodes_needed_to_serve < nodes && !never_fails && !tolerance.keep_disks.contains(&node)
 }
 
 /// Returns whether the algorithm survives the loss of this node's disk while all other nodes are healthy.
@@ -221,6 +223,7 @@ pub(crate) const CLIENTS: u32 = 3;
 impl<A: Simulated> UntimedChecker<A> {
     /// Creates a checker of safety for the settings of a counterexample, which may hold a plan of Byzantine nodes.
     pub(crate) fn of(nodes: u32, config: ConfigOf<A>, settings_json: &serde_json::Value) -> Self {
+        // A stored plan holds no code, so it gets the function that corrupts this algorithm's messages here.
         let liars = byzantine::with_mutator::<A>(byzantine::plan_in(settings_json).unwrap_or_default());
         UntimedChecker { nodes, config, has_liveness_phase: false, liars }
     }
@@ -232,6 +235,7 @@ impl<A: Simulated> UntimedChecker<A> {
         let within = serves_within::<A>();
         // Only a third-party library has a run-time deadline, and its clients follow redirects in this phase.
         cluster.follows_redirects = within.is_some();
+        // Besides serving requests, the nodes must end without unfinished work (`unsettled`) or disagreement.
         let expected = LivenessCheck {
             clients: CLIENTS,
             request: &A::request,
@@ -252,11 +256,8 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
     /// Returns the smallest cluster that the shrinker may try.
     fn least_nodes(&self) -> u32 {
         // A plan is made for one size, and a smaller cluster would tolerate fewer Byzantine nodes.
-        if self.liars.is_empty() && !chooses_size(A::drawn_load, self.nodes) {
-            A::LEAST_NODES
-        } else {
-            self.nodes
-        }
+        let workload_fixes_size = || chooses_size(A::drawn_load, self.nodes);
+        if self.liars.is_empty() && !workload_fixes_size() { A::LEAST_NODES } else { self.nodes }
     }
 
     /// Boots a cluster with the fault model of the algorithm.
@@ -280,7 +281,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         A::ASKS_IN_ORDER
     }
 
-    /// Returns the two timers of a node that counts ticks and flushes its inputs a little later.
+    /// Returns the two timers of a node that is driven like raft-rs: one advances its logical clock, and one emits its queued outputs.
     fn tick_and_flush(&self) -> Option<[<A::Node as Node>::Timer; 2]> {
         A::TICK_AND_FLUSH
     }

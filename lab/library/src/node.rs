@@ -69,6 +69,7 @@ pub(crate) struct Observed {
 pub(crate) struct Running {
     pub(crate) adapter: AnyAdapter,
     io: Io,
+    /// The user's description of the test, which all nodes share: how to boot an adapter, the tick interval, and the chores.
     cluster: Arc<Cluster>,
     batches_inputs: bool,
     /// Whether `Timer::Flush` is armed.
@@ -151,8 +152,8 @@ impl Node for Hosted {
                 Message::Reconnected => adapter.library().reconnected(from.0.into(), io),
                 // The node has sent this message to itself. Messages wait for earlier writes, so its `nth` fsync is now complete.
                 Message::Synced { life: incarnation, nth } => {
-                    while let Some(number) = io.next_synced(*incarnation, *nth) {
-                        adapter.library().synced(number, io);
+                    while let Some(library_sync_id) = io.next_synced(*incarnation, *nth) {
+                        adapter.library().synced(library_sync_id, io);
                     }
                 }
             }
@@ -185,6 +186,7 @@ impl Node for Hosted {
     fn on_request(&mut self, from: Caller, request: &Request, out: &mut Effects<Self>) {
         self.step(out, &mut |Running { adapter, io, cluster, ineffective_edits, .. }, observed| {
             observed.idle = Duration::ZERO;
+            // `Io` remembers the caller, because the answer may come in a later step.
             io.note_call(from);
             match (adapter, request, &observed.view) {
                 (AnyAdapter::Log(log), Request::Store(command), _) => {
@@ -261,6 +263,7 @@ impl Hosted {
         } else if !mem::replace(is_flush_due, true) {
             io.out.set_timer(Timer::Flush, FLUSH_DELAY);
         }
+        // The writes whose sync the library has begun become effects of this step.
         io.persist();
         if let Some(voters) = cluster.voters.as_ref().map(|voters_of| voters_of(adapter.as_any()))
             && voters != self.observed.voters

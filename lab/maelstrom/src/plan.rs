@@ -68,6 +68,7 @@ impl Plan {
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
             let mut min_length = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
+                // `around` draws uniformly from zero to twice the mean.
                 at += micros(random.around(mean_gap));
                 if at >= end {
                     break;
@@ -112,7 +113,8 @@ impl Plan {
         if file["schema"] == FIXED_TIMING_SCHEMA { Timing::Fixed } else { Timing::Seeded }
     }
 
-    /// Returns [`Test::waits_for_init`] of the run that wrote a plan file. A replay needs it too.
+    /// Returns whether the run that wrote a plan file held a node's messages until it had answered `init`. A replay needs this as its
+    /// [`Test::waits_for_init`].
     pub fn waits_for_init(text: &str) -> bool {
         let file: Value = serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default();
         file["waits_for_init"] == true

@@ -208,12 +208,15 @@ impl PeerTable {
 
     /// Refuses a peer of another cluster, and one whose folder is replaced, lost or an older copy. A peer's boot is persisted before its
     /// messages are accepted.
+    ///
+    /// `takes_replaced_disks` says whether a replaced disk is safe to admit while some node still runs Synod's first release.
     pub(super) async fn admit(
         &self,
         handshake: &PeerHandshake,
         takes_replaced_disks: bool,
     ) -> Result<(), Status> {
         let Hello { from, to, folder, .. } = handshake.hello;
+        // The check returns a refusal, or the changes that admitting this peer would make to the table.
         let check = || self.lock().check(handshake, takes_replaced_disks);
         if !matches!(check()?, Changes { folder: None, lineage: None }) {
             let write_guard = self.writing.clone().lock_owned().await;

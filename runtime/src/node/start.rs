@@ -81,6 +81,7 @@ impl OpenedFolder {
             if error.code() == Code::Aborted && is_unbound {
                 return Err(Error::Setup(reason(error)));
             }
+            // The table decides whether a `DataLoss` from this peer must stop the node. `meta` then stores it for later starts.
             if let Some(refusal) = self.greeting.peer_table.refusal_in(*peer, error) {
                 return Err(self.meta.refuse(refusal));
             }
@@ -164,12 +165,13 @@ impl Startup<'_> {
         let id = self.options.id;
         let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
+        let replicates_membership = || self.members.changes_are_in_log();
         // The operator must add a node that is not among the first members. One with `--replaced-disk` may be a member already.
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty
             && data_folder.opened.identity.disk > 0
-            && (self.options.algorithm == "raft" || self.members.changes_are_in_log())
+            && (self.options.algorithm == "raft" || replicates_membership())
         {
             warn(&format!(
                 "{id} has a replaced disk, and joins only through a leader. Stop the earlier {id} if it still runs. If most nodes have \

@@ -12,7 +12,7 @@ use synod_protocol::{
 use super::flights::{Content, Flight, FlightIndex, Flights, Link};
 use super::{Action, Address, RandomChoices};
 use crate::LivenessPromise;
-use crate::assertion::{describe_input, install_hook};
+use crate::assertion::{describe_input, install_hook as install_panic_hook};
 use crate::sorted_map::SortedMap;
 
 mod nodes;
@@ -57,7 +57,8 @@ pub struct UntimedCluster<N: Node, O> {
     pub(super) random_choices: RandomChoices,
     /// One bit for each Byzantine node.
     liars: u32,
-    /// The timers of nodes that count ticks, and flush their inputs a little later. Only the random schedulers read this.
+    /// The two timers of a node that is driven like raft-rs: the first advances its logical clock, and the second makes it emit the writes
+    /// and messages that it has queued. Only the random schedulers read this.
     #[doc(hidden)]
     pub tick_and_flush: Option<[N::Timer; 2]>,
     /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
@@ -166,7 +167,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         random_choices: RandomChoices,
     ) -> Self {
         let nodes_and_twins = liars.nodes_and_twins(nodes);
-        install_hook();
+        install_panic_hook();
         let mut down = Vec::new();
         let mut hosts = Vec::new();
         for _ in 0..nodes_and_twins {
@@ -232,6 +233,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 self.random_choices.pin(*node, values);
                 return true;
             }
+            // A link like TCP keeps its messages in order, and loses one only by breaking the connection.
             Action::Deliver(address) if self.connection(address).is_some() => self.deliver_in_order(address),
             Action::Deliver(address) => self.deliver(address),
             Action::Drop(address) => match self.connection(address) {
@@ -248,9 +250,11 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             }
             Action::Crash { node, lose } => self.crash(*node, *lose),
             Action::Boot { node } => {
+                // Booting the id after the last one revives a replaced disk, as a second process of its node.
                 if self.is_free_for_old_disk(*node) {
                     self.add_old_disk();
                 }
+                // A restart breaks the node's old connections.
                 if self.reconnect_notice.is_some() {
                     self.reconnect(*node);
                 }
@@ -299,6 +303,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             Action::Drop(address) => self.flights.index.find(address).is_some(),
             Action::Fire { node, timer } => is_up(*node) && self.find_armed_timer(*node, timer).is_some(),
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
+            // The process of a replaced disk does not exist until this boot adds it.
             Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
             // An old disk may hold the only copy that its node has of some writes, so no further disk can be spared.
             Action::Wipe { .. } if self.old_disk_of.is_some() => false,

@@ -24,7 +24,7 @@ use tonic_types::StatusExt;
 use tower::{ServiceExt, service_fn, util::BoxService};
 
 use super::{
-    client::{Outcome, Payload, socket},
+    client::{Outcome, Payload, socket as open_socket},
     failure::{FailedAttempt, HttpResponse, printable},
     target::{AGENT, Target},
 };
@@ -53,10 +53,11 @@ impl Grpc {
         let endpoint = Endpoint::from_static("http://collector").origin(self.target.uri.clone());
         let endpoint = endpoint.user_agent(AGENT).map_err(|error| FailedAttempt::of_transport(&error))?;
         let target = self.target.clone();
-        let connector = service_fn(move |_| socket(target.clone()));
+        let connector = service_fn(move |_| open_socket(target.clone()));
         endpoint.connect_with_connector(connector).await.map_err(|error| FailedAttempt::of_transport(&error))
     }
 
+    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the collector rejected.
     pub(super) async fn send(&mut self, payload: Payload<'_>) -> Outcome {
         // The channel is put back only after an answer, so a connection that broke or timed out is not used again.
         let channel = match self.channel.take() {

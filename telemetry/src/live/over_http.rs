@@ -24,7 +24,7 @@ use serde_json::Value;
 use tonic::Code;
 
 use super::{
-    client::{Outcome, Payload, socket},
+    client::{Outcome, Payload, socket as open_socket},
     failure::{FailedAttempt, HttpResponse, printable},
     target::{AGENT, Target},
 };
@@ -59,6 +59,7 @@ impl Http {
         Ok(())
     }
 
+    /// Exports once to the collector, `target`. A successful `Outcome` has the number of items that the collector rejected.
     pub(super) async fn send(&self, payload: Payload<'_>) -> Outcome {
         let exported = match payload {
             Payload::Spans(resource, spans) => {
@@ -126,7 +127,7 @@ impl HttpClient for Connection {
 
 impl Connection {
     async fn open(&self) -> Result<SendRequest<Full<Bytes>>, FailedAttempt> {
-        let handshake = http1::handshake(socket(self.target.clone()).await?).await;
+        let handshake = http1::handshake(open_socket(self.target.clone()).await?).await;
         let (sender, connection) = handshake.map_err(|error| FailedAttempt::of_transport(&error))?;
         // The task ends when the sender is dropped, and the sender gets its errors too.
         tokio::spawn(connection);

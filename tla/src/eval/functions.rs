@@ -19,6 +19,7 @@ impl Compiler {
     /// Compiles an operator on functions or records, and leaves all others to `compile_sequence`.
     pub(super) fn function(&mut self, expr: &Expr) -> Code {
         match expr {
+            // This is `[name \in keys |-> body]`. The body runs once for each key, which it reads from `slot`.
             Expr::FnDef(name, keys, body) => {
                 let (keys, slot, body) = self.compile_binder(name, keys, body);
                 Code::new(move |m| {
@@ -32,6 +33,7 @@ impl Compiler {
                 })
             }
             Expr::FnApp(function, key) => self.compile_application(function, key),
+            // The domain of a function literal needs none of its values. `unshared` strips the wrappers that would hide the literal.
             Expr::Domain(function) => match function.unshared() {
                 Expr::FnDef(_, keys, _) => self.compile_value(keys),
                 _ => self.unary(function, values::domain),
@@ -83,8 +85,8 @@ impl Compiler {
             return Code::new(move |m| match (key.run(m)?, keys.run(m)?) {
                 (key, keys) if keys.contains(&key) => m.with_binding(slot, key, |m| body.run(m)),
                 (key, _) => {
-                    let is_index_0 = false;
-                    values::missing_key_error(&key, "the function", is_index_0)
+                    let hint_at_one_based_index = false;
+                    values::missing_key_error(&key, "the function", hint_at_one_based_index)
                 }
             });
         }

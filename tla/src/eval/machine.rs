@@ -144,7 +144,7 @@ impl Machine {
         }
     }
 
-    /// Calls `then` for each successor of a state, or without one for each initial state.
+    /// Calls `then` for each successor of a state, or without one for each initial state. `relation` is the compiled `Next` or `Init`.
     pub(crate) fn generate(
         &mut self,
         relation: &Relation,
@@ -172,7 +172,7 @@ impl Machine {
         self.slots[self.target.unwrap_or(0)..][..self.variables.len()].iter().flatten()
     }
 
-    /// Copies the generated state, and counts its memory until the generation ends.
+    /// Copies the generated state, and counts its memory until the generation ends. Bytes that it shares with other values are free.
     pub(super) fn copy_generated_state(&mut self) -> EvalResult<State> {
         self.charge_memory(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
         Ok(self.generated().cloned().collect())

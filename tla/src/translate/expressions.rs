@@ -3,6 +3,8 @@
 //! The parser uses precedence climbing. `is`, `take` and `expect` test for, consume and require a *sign*: an operator, bracket or keyword.
 //! A construct of the language becomes a `Form::Builtin` with a tag, such as `"<<"` for a tuple or `"apply"` for `f[x]`. A name or an
 //! operator that modules can define becomes a `Form::Call`.
+//!
+//! `self.next` is the index of the next token, and `place` returns its file and line. `list` reads items with commas between them.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -177,6 +179,8 @@ impl Parser<'_> {
         Ok(Node::new(at, form))
     }
 
+    /// Reads an aligned list of `/\` or `\/`. An item ends because `peek` hides a token at or left of `bullet_column`, while `ahead` still
+    /// sees it.
     fn bulleted_list(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
         let column = self.ahead(0).column;
         let outer = mem::replace(&mut self.bullet_column, column);
@@ -208,6 +212,7 @@ impl Parser<'_> {
             }
             Form::Builtin("CASE", arms)
         } else if self.take("LET") {
+            // Each unit is a declaration or definition, with the same syntax as at the top level of a module.
             let mut units = Vec::new();
             while units.is_empty() || !self.is("IN") {
                 self.unit(&mut units)?;

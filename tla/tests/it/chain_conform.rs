@@ -152,6 +152,8 @@ const RUNS_TO_CORRUPT: Runs = Runs {
     max_events: 300,
 };
 
+/// A trace must be rejected if it lacks an event of `actions_to_drop`. The generic corruption that moves a receipt before its send gets no
+/// actions, because `received_before_sent` does that here.
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
     message_sending_actions: &[],

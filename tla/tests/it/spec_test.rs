@@ -144,6 +144,7 @@ Next == Toss \/ Show \/ Claim(1) \/ Claim(2)";
             "Show" => Ok(coin),
             _ => Ok(x),
         });
+        // The driver never shows `coin`, so a toss fits two transitions. Such a step counts as ambiguous, and not as taken.
         let Coverage { taken, ambiguous, unobserved, .. } = coverage.unwrap();
         assert_eq!((taken, ambiguous > 0, unobserved), (3, true, vec!["coin".into()]));
     }
@@ -255,6 +256,7 @@ fn a_large_model_is_sampled_by_its_seed() {
     let (_dir, test) = spec(UNBOUNDED_COUNTER, "");
     let sample = |seed| run(&test.clone().max_steps(500).seed(seed), |_, step| step.var("x")).unwrap();
     let coverage = sample(1);
+    // `sampled_by` has the seed if a limit stopped the test, and `is_counted` says whether the whole model was explored.
     assert_eq!((coverage.steps, coverage.sampled_by, coverage.is_counted), (500, Some(1), false));
     assert!(coverage == sample(1) && coverage.taken != sample(2).taken);
     let coverage = run(&test.memory(50_000), |_, step| step.var("x")).unwrap();

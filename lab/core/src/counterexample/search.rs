@@ -3,6 +3,8 @@
 //! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is described by its
 //! deviations (its calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless
 //! Byzantine behaviour. Functions that are not generic reach the algorithm through the function pointers of its `Subject`.
+//!
+//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -10,7 +12,7 @@ use synod_protocol::{ConfigOf, NodeId, Violation, liars::Liars};
 use synod_simulator::{
     AVAILABILITY, Config, STABLE_LEADER, deviations, from_json,
     shrinking::{Progress, report_progress},
-    untimed::{self, Action, ActionExtractor, Minimised, minimise, play},
+    untimed::{self, Action, ActionExtractor, Minimised, is_same as is_same_violation, minimise, play},
 };
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
@@ -35,6 +37,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
+    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that no such list shows the violation.
     match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),
@@ -109,7 +112,7 @@ pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Fou
     // Shrinking drops the times of a debugger's session. If the run ends differently without them, it stays as it is.
     let violation = super::replay::replay::<A>(found, super::replay::Until::default()).ok()?.violation?;
     let same_violation =
-        shrunk.filter(|shrunk| untimed::is_same(&shrunk.counterexample.violation, &violation));
+        shrunk.filter(|shrunk| is_same_violation(&shrunk.counterexample.violation, &violation));
     let counterexample = Counterexample { violation, ..found.clone() };
     same_violation.or(Some(Found { counterexample, before: None, effort: Effort::default() }))
 }
@@ -149,6 +152,7 @@ fn shrink_list<A: Simulated>(
         nodes,
         config: node_config.clone(),
         has_liveness_phase,
+        // A stored plan holds no code, so it gets the function that corrupts this algorithm's messages here.
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
     // A failed assertion leaves no last step, and is found again while shrinking.
@@ -181,6 +185,7 @@ pub(crate) fn shrink<A: Simulated>(
     };
     let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
     let untimed::Counterexample { nodes, actions, violation } = list;
+    // A list of actions stores its Byzantine plan with the settings of the nodes.
     let node_config =
         byzantine::with_plan(to_json(&untimed::Judge::config(&checker, nodes)).ok()?, &checker.liars);
     let schedule = Schedule::Actions(actions::to_lines(&actions));
@@ -238,7 +243,7 @@ fn shrink_without_overtime(
     let Schedule::Timed(shrunk) = &mut found.counterexample.course else { return None };
     restore_overtime(shrunk, config)?;
     let outcome = subject.simulate(shrunk, &found.counterexample.node).ok()?;
-    found.counterexample.violation = outcome.violation.filter(|again| untimed::is_same(again, violation))?;
+    found.counterexample.violation = outcome.violation.filter(|again| is_same_violation(again, violation))?;
     Some(found)
 }
 
@@ -259,7 +264,7 @@ fn shrink_deviations(
     let run_candidate = |config: &Config| -> (Option<Violation>, u64) {
         match subject.simulate(config, &subject.resized_node_settings(node_config, nodes, config.nodes)) {
             Ok(outcome) => {
-                let same_violation = outcome.violation.filter(|found| untimed::is_same(found, violation));
+                let same_violation = outcome.violation.filter(|found| is_same_violation(found, violation));
                 (same_violation, outcome.counts.steps)
             }
             Err(_) => (None, 0),
@@ -293,6 +298,7 @@ fn without_last_node(subject: &Subject, config: &Config) -> Config {
     let deviations = config.deviations.as_ref();
     let deviations = deviations.map(|all| all.iter().filter_map(|one| one.within(nodes)).collect());
     let mut smaller = Config { nodes, tolerance, deviations, ..config.clone() };
+    // This call clears the removed node's schedule of old and new settings.
     smaller.set_mixed_boots(NodeId(config.nodes), &[]);
     smaller
 }
@@ -331,9 +337,7 @@ fn simplify_greedily(
             let node_config = subject.resized_node_settings(node_config, nodes, candidate.nodes);
             let violated =
                 subject.simulate(&candidate, &node_config).ok().and_then(|outcome| outcome.violation);
-            if let Some(same_violation) =
-                violated.filter(|same_violation| untimed::is_same(same_violation, &violation))
-            {
+            if let Some(same_violation) = violated.filter(|found| is_same_violation(found, &violation)) {
                 config = candidate;
                 violation = same_violation;
                 continue 'again;

@@ -24,7 +24,7 @@ use crate::{
 
 mod isolated;
 
-/// The key of the random stream. `draw.rs` has the other keys.
+/// The key of this module's random stream, among those that draw a seed's configuration (`Site::Swarm`). `draw.rs` has the other keys.
 const MIXED_KEY: u64 = 1_011;
 
 /// The settings of this many other seeds are tried.
@@ -33,7 +33,7 @@ const OTHER_SEEDS: usize = 48;
 /// A node may change its values in this many boots, and keeps them afterwards.
 const DRAWN_BOOTS: usize = 6;
 
-/// Returns the mixed run for this share of the seeds, unless no setting can differ.
+/// Returns the mixed run for this share of the seeds, unless no setting can differ. `overrides` has the settings that the user chose.
 pub(crate) fn mixed_run(
     algorithm: &Subject,
     base_run: &Config,
@@ -41,6 +41,7 @@ pub(crate) fn mixed_run(
     overrides: &Overrides,
     share: f64,
 ) -> Option<Config> {
+    // These rules say in which settings the nodes of one cluster may differ.
     let mixing_rules = &algorithm.table().mixing;
     let draws = &mut Draws::new(base_run.seed, Site::Swarm, MIXED_KEY, 0);
     // An algorithm declares as "free" the settings that an operator may change in an existing cluster.
@@ -240,6 +241,7 @@ impl SettingsSearch<'_> {
         for Difference { setting, new, .. } in changed {
             config.set_new_value(&setting, Some(format_value(new)));
         }
+        // A run stores only the changed values, as text. Applying them to the old settings must give the new ones again.
         (mixing_rules.new_settings(&config, self.old).ok()?? == new).then_some(config)
     }
 }

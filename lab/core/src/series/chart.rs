@@ -1,6 +1,7 @@
 //! Draws counts over time: as SVG for `synod measure` and the timeline, and as text for a terminal.
 //!
-//! Each row of a `Series` covers one interval of time.
+//! Each row of a `Series` covers one interval of time. `names` lists its counters, and `per_second` gives one counter's rate in each row.
+//! `faults` gives the share of each row, from 0 to 1, during which a fault was in effect.
 use std::fmt::{self, Write};
 
 use synod_film::text::escaped;

@@ -82,10 +82,12 @@ impl Session {
         let began = Instant::now();
         let mut step = Step::default();
         let mut bytes = 0;
+        // One step may print at most `MOST_LINES` lines and `MOST_BYTES` bytes. More output counts as a flood.
         for _ in 0..MOST_LINES {
             let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
                 Ok(Printed::Line(line)) if bytes + line.len() <= MOST_BYTES => line,
                 Ok(Printed::Line(_) | Printed::Flood) => break,
+                // The program has closed stdout, and `ending` finds out why.
                 Ok(Printed::End) | Err(RecvTimeoutError::Disconnected) => return Err(self.process.ending()),
                 Err(RecvTimeoutError::Timeout) => return Err(Stopped::Spins(self.step_timeout)),
             };
