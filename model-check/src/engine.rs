@@ -181,6 +181,7 @@ fn search<N: Node, W: Watch<N>>(
     limits: &Limits,
     progress: &Progress<'_>,
 ) -> Result<SearchResult, CheckError> {
+    // The engines other than BFS take a type-erased initial state.
     let start = || AnyState::new(cluster, cluster.start.clone());
     Ok(match engine {
         Engine::Bfs => bfs::explore(cluster, threads, &bfs::Visited::new(limits, progress)),
@@ -265,9 +266,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         progress: &Progress<'_>,
         mut path_checker: Option<&mut PathChecker<'_, N>>,
     ) -> Result<(Checked<N>, Option<ActionPath<N>>), CheckError> {
-        if N::reconnected(&self.scope.config).is_some() {
+        let needs_links_like_tcp = N::reconnected(&self.scope.config).is_some();
+        if needs_links_like_tcp {
             return Err(CheckError::NeedsConnections);
         }
+        // Byzantine nodes that are to corrupt messages need a function that does so.
         self.scope.liars.check_mutator().map_err(CheckError::Liars)?;
         if cfg!(feature = "stateright") && engine == (Engine::Dfs { symmetry: true }) {
             self.require_symmetry()?;

@@ -149,6 +149,7 @@ impl Engine<'_> {
         let mut due = Vec::new();
         for (rule, number) in scenario.rules.iter().zip(0..) {
             let When::Holds { predicate, .. } = &rule.when else { continue };
+            // Only a rule that is armed at this time tests its predicate.
             if !self.nemesis.rule_waits(number, self.now) {
                 continue;
             }
@@ -182,6 +183,7 @@ impl Engine<'_> {
         self.links.model = LinkModel::fault_free(&self.config);
         self.end_traffic_shaping();
         for id in (1..=self.config.nodes).map(NodeId) {
+            // This ends the node's own faults, and cancels a pending crash. A node that is down still needs the boot.
             self.recover(id);
             let crashed_by = None;
             self.queue.push(self.now, Event::Boot(id, crashed_by));

@@ -22,6 +22,8 @@ use crate::{
 /// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
 const FIRST_ROUND_WORK_FACTOR: u64 = 4;
 const UNLIMITED_WORK: u64 = u64::MAX;
+/// An error can say why the fallback to TLC failed, but mutants have no such fallback.
+const TLC_NOT_TRIED: Option<String> = None;
 
 /// The result of checking a mutant. Each variant has a sentence with the details.
 #[derive(Clone, Debug)]
@@ -44,6 +46,7 @@ pub struct Mutation {
     pub mutants: Vec<Mutant>,
     /// The reasons in the files `….harmless.toml`, by the file of the module and the name of the mutant.
     pub harmless: BTreeMap<(Arc<str>, String), String>,
+    /// The syntax trees of the unmutated modules.
     parsed: ParsedModules,
     /// The models in ascending order of work, except that those with `is_witness` come last.
     models: Vec<Baseline>,
@@ -124,8 +127,9 @@ impl Mutation {
                 let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
             });
+            // A `SpecError` is a mistake in the spec (`is_invalid`), or else a construct that the built-in engine does not support.
             let (translated, report) = checked.map_err(|why| match why {
-                Unfinished::SpecError(it) if it.is_invalid => it.error(None),
+                Unfinished::SpecError(it) if it.is_invalid => it.error(TLC_NOT_TRIED),
                 Unfinished::SpecError(it) => {
                     refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
                 }
@@ -146,7 +150,7 @@ impl Mutation {
         models.sort_by_key(|model| (model.is_witness, model.report.work));
         let mut mutants = Vec::new();
         let mut harmless = BTreeMap::new();
-        for (file, found) in parsed.mutants().map_err(|spec_error| spec_error.error(None))? {
+        for (file, found) in parsed.mutants().map_err(|spec_error| spec_error.error(TLC_NOT_TRIED))? {
             let path = Path::new(&*file).with_extension("harmless.toml");
             let list = SpecDir::at(folder_of(&path))
                 .read_toml(&path.file_name().unwrap_or_default().to_string_lossy());

@@ -6,6 +6,8 @@
 //!
 //! An action counts as taken if all its conjuncts were true once. A disjunct or a branch is taken if it was true once when TLC came to
 //! it, which is after the conjuncts before it.
+//!
+//! `SpecDir` has a folder for each algorithm. A `Model` names a cfg there with its expected result, and a `Module` is a parsed `.tla` file.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
@@ -50,9 +52,9 @@ impl Reach {
     /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
     pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
         let is_eligible = |model: &&Model| {
-            let is_checked_in_ci = model.when != When::Asked;
+            let runs_only_on_request = model.when == When::Asked;
             model.algorithm() == folder
-                && is_checked_in_ci
+                && !runs_only_on_request
                 && model.engines.contains(&Engine::Tlc)
                 && model.distinct.is_some_and(|states| states <= MAX_STATES)
         };

@@ -76,7 +76,8 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
                 A::NAME
             )));
         }
-        let mut connections = Connections::to(config, None)?;
+        let pinned_node = None;
+        let mut connections = Connections::to(config, pinned_node)?;
         connections.metadata.is_typed = true;
         let shared = Shared { connections: connections.into(), open_calls: Semaphore::new(MAX_OPEN_CALLS) };
         Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, algorithm: PhantomData })
@@ -95,9 +96,11 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
     /// The variant says whether the command has taken effect.
     pub async fn call(&self, command: CommandOf<N>) -> Result<OutputOf<N>, CommandError> {
         let may_write = !N::Machine::is_read_only(&command);
+        // The algorithm wraps the command in its own request type, and `output_in` below unwraps the state machine's output.
         let request = codec::check_json(&command).and_then(|()| codec::to_text(&N::request_for(command)));
         let request = request.map_err(CommandError::NotExecuted)?;
         let response = self.shared.call(request, may_write, Instant::now() + self.timeout).await?;
+        // A node sends an empty response if it cannot encode the output.
         if response.is_empty() {
             return Err(CommandError::UnreadableOutput("no encoding gives the same value back".into()));
         }

@@ -19,11 +19,9 @@ use crate::{Error, metrics::Histogram, proto::SnapshotResponse, warn};
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 enum Job {
-    /// `records` is the length of the whole log after these frames.
-    Write {
-        frames: Vec<u8>,
-        records: u64,
-    },
+    /// Each frame is one encoded record with its checksum. `records` is the length of the whole log after them.
+    Write { frames: Vec<u8>, records: u64 },
+    /// The function encodes the node's durable state, part by part.
     Snapshot(EncodeParts),
 }
 
@@ -145,7 +143,7 @@ impl Disk {
 /// Notices that the data folder was removed or exchanged. An open file outlives its name, so the log itself would go on without an error.
 struct FolderCheck {
     data: PathBuf,
-    /// While the file is open, no other file gets its inode.
+    /// The file that identifies the data folder. While it is open, no other file gets its inode.
     identity: fs::File,
     last_listed_at: Instant,
 }

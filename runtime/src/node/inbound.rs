@@ -94,6 +94,7 @@ impl Service {
         let hello: Hello = metadata(request, HELLO)
             .ok_or_else(|| Status::invalid_argument(format!("the metadata {HELLO} has no Hello")))?;
         let from = NodeId(hello.from);
+        // The listener attaches `Remote`, the address and certificate of the connection's other end.
         let certificate =
             request.extensions().get::<Remote>().and_then(|remote| remote.certificate.as_deref());
         if config.certs.is_some()
@@ -113,6 +114,7 @@ impl Service {
             let why = format!("this is {id} of the {algorithm} cluster {}, and not {expected}", config.name);
             return Err(Status::failed_precondition(why));
         }
+        // The peer must agree on the cluster's first members, and on the settings that cannot change.
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
         // A peer may announce its address only if the members are replicated, that is, kept in the algorithm's log.
@@ -127,6 +129,7 @@ impl Service {
             PeerHandshake { hello, origin, profile, reported_records, reads_addresses: address.is_some() };
         self.check_address_of_new_disk(&handshake).await?;
         let admitted = self.peer_table.admit(&handshake, self.takes_replaced_disks).await;
+        // Even a refusal describes this node's data folder to the peer.
         admitted.map_err(|refusal| self.peer_table.with_profile(from.0, refusal))?;
         if let Some(address) = announced_address.filter(|_| !handshake.is_probe()) {
             live_config.edit_addresses(|addresses| addresses.announce(from, address, Instant::now()));
@@ -145,6 +148,7 @@ impl Service {
             return Ok(());
         }
         let (current, from) = (live_config.get(), NodeId(handshake.hello.from));
+        // This node probes the configured address with its own handshake (`greeting`). The answer names the data folder in use there.
         let answers =
             outbound::probe(&current.config, current.tls.as_ref(), greeting, &[from], tls::PING_TIMEOUT)
                 .await;

@@ -273,6 +273,7 @@ impl Services {
         };
         let metadata = [("leader_id", leader.id.0.to_string()), ("leader_address", leader.address.clone())];
         let status = reason.status(why, metadata.into_iter().chain(session_metadata(session)));
+        // A pushback is gRPC's metadata that tells a client when to retry.
         Err(if reason == Reason::LeaderOverloaded { with_pushback(status, None) } else { status })
     }
 }
@@ -377,6 +378,7 @@ impl Admin for Services {
     }
 
     async fn edit_members(&self, request: Request<proto::EditMembersRequest>) -> RpcResult<Done> {
+        // This fails for an algorithm that takes its members from the config file.
         self.require_replicated_members()?;
         self.serve_members_edit("/synod.v1.Admin/EditMembers", request.get_ref().into(), request).await
     }
@@ -437,6 +439,7 @@ impl Calls for Services {
         let path = "/synod.v1.Calls/Call";
         let method: Method = (&path[1..], |_| "OK");
         let response = |json| proto::CallResponse { json };
+        // If the algorithm keeps its members in its log, JSON that asks to change them is handled as a change of members.
         if self.info.members.changes_are_in_log()
             && !request.metadata().contains_key(TYPED_CLIENT)
             && let Some(edit) = Edit::of_call(json)?

@@ -55,6 +55,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     let clients = check.clients as usize + 1;
     let all_are_healthy = true;
     let mut phase = LivenessPhase {
+        // The algorithm's liveness guarantee says whether each single call must be answered.
         awaits_every_call: cluster.promise.covers_every_call(all_are_healthy),
         cluster,
         check,
@@ -117,6 +118,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 let after = self.cluster.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
+            // Each timer's expiry is drawn from its range, which an algorithm may need to break ties.
             let next_timer = self.cluster.next_due_timer(&|_| true, Due::WithJitter);
             let is_late = self.cluster.now() > deadline;
             if is_late && !waiting.is_empty() {
@@ -222,7 +224,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         Some(Action::Retry { client, via: suggested_node.unwrap_or(next), arrives: true })
     }
 
-    /// Retries the client's open call at the next node, or makes a new call.
+    /// Retries the client's open call at the next node, or makes a new call. The request `arrives` in the same action.
     fn retry_or_call(&mut self, client: ClientId) {
         let nodes = self.cluster.size() as u32;
         let attempts = &mut self.attempts[client.0 as usize];

@@ -17,7 +17,8 @@ pub(super) trait Runner {
     /// Returns the smallest size to which the cluster may be shrunk.
     fn least_nodes(&self) -> u32;
 
-    /// Returns the interned tick timer and flush timer, each if the list fires it. Only nodes that measure time in ticks have these.
+    /// Returns the interned tick timer and flush timer, each if the list fires it. Some nodes measure time by counting periodic ticks,
+    /// and send their queued outputs only when a second timer, the flush, fires. Other nodes have neither timer.
     fn tick_and_flush(&self) -> [Option<u32>; 2];
 
     /// Executes the actions with these indices, up to a violation. With `needs_final_checks`, [`Judge::end`] follows.
@@ -117,6 +118,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
         let mut cluster = self.cluster(nodes, RandomChoices::of(actions), &no_observer);
         let reuses_responses = self.judge.repeats().is_some();
         let resolved_actions = actions.iter().map(|action| {
+            // A request takes the response that it quotes from the calls so far. If none fits, it stays as in the original list.
             let resolved = self.interner.action_after_calls(action, cluster.calls());
             let resolved = resolved.unwrap_or_else(|| self.interner.original_action(action));
             if reuses_responses {
@@ -160,6 +162,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                     cluster.flights().next_ticket != sent_before || cluster.violation().is_some()
                 }),
                 (Action::Wipe { node }, _) if !self.judge.may_wipe(cluster.nodes(), nodes, *node) => false,
+                // An action is skipped if it is not enabled, or if it quotes a response that no call so far has received.
                 (action, _) => self
                     .interner
                     .action_after_calls(action, cluster.calls())
@@ -172,6 +175,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 executed.push(index);
             } else {
                 pending_choice = None;
+                // The choices that were fixed for the skipped action must not apply to the next one.
                 cluster.random_choices.after_action();
             }
             if cluster.violation().is_some() {

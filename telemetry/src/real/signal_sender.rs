@@ -31,6 +31,7 @@ pub(super) type Log = Arc<Mutex<dyn Fn(&str) + Send>>;
 
 pub(super) struct SignalSender {
     client: Client,
+    /// The collector's endpoint, with the timeouts and the backoff for requests to it.
     target: Target,
     /// The log calls the signal by this name.
     signal: &'static str,
@@ -109,13 +110,14 @@ impl SignalSender {
 
     /// Makes one attempt at a request that was first sent at `began`, and returns how many items the collector rejected.
     fn attempt(&mut self, payload: Payload<'_>, began: Instant) -> Result<u64, FailedAttempt> {
-        let timeout = self.target.patience.answer.min(self.target.time_left(began));
+        let attempt_timeout = self.target.patience.answer;
+        let timeout = attempt_timeout.min(self.target.time_left(began));
         let outcome = self.client.send(payload, timeout);
         let outcome = outcome.unwrap_or_else(|| Err(FailedAttempt::broken("it does not answer".to_owned())));
         let was_failing = std::mem::replace(&mut self.is_failing, outcome.is_err());
         let endpoint = self.target.endpoint();
         let signal = self.signal;
-        let partial = outcome.inspect_err(|failure| {
+        let partial_success = outcome.inspect_err(|failure| {
             let pause = failure.retry_after.filter(|_| failure.is_retryable).unwrap_or_default();
             self.throttled_until = Instant::now() + pause.min(MAX_THROTTLE);
             if pause > LOG_WINDOW {
@@ -125,8 +127,8 @@ impl SignalSender {
         if was_failing {
             self.log(format!("{endpoint} accepts {signal} again"));
         }
-        let rejected = u64::try_from(partial.rejected_spans).unwrap_or(0);
-        match (rejected, &*printable(&partial.error_message)) {
+        let rejected = u64::try_from(partial_success.rejected_spans).unwrap_or(0);
+        match (rejected, &*printable(&partial_success.error_message)) {
             (0, "") => {}
             (0, why) => self.log(format!("{endpoint} warns about {signal}: {why}")),
             (_, "") => self.log(format!("{endpoint} rejects {signal}, and gives no reason")),

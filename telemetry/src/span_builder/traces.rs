@@ -1,4 +1,4 @@
-//! [`OpenTraces`]: the message traces that the span builder is filling.
+//! [`OpenTraces`]: the OpenTelemetry traces, with spans for packets and steps, that the span builder is filling.
 //!
 //! A [`TraceKey`] identifies the trace of one activity, such as a call or an election. Once the trace has begun, the builder refers to it
 //! by its index. The [`RootOwner`] is the node, the clients or the network, under whose service a span appears.
@@ -18,6 +18,7 @@ use crate::{
 
 #[derive(Debug)]
 pub(super) struct OpenTraces {
+    /// Derives the ids of traces and spans.
     pub(super) ids: Ids,
     services: Vec<String>,
     traces: Vec<Trace>,
@@ -74,12 +75,15 @@ impl OpenTraces {
             class => class.to_owned(),
         };
         let mut root = Span::new(self.ids.root(index), name, service, Kind::Internal, at);
-        root.attributes.push(Attribute::new(key::STORY, trace_key.title().into_owned()));
+        let full_title = Attribute::new(key::STORY, trace_key.title().into_owned());
+        root.attributes.push(full_title);
         let id = self.ids.trace(&trace_key.key());
+        // An export may leave out background traces.
         let background = trace_key.trace_kind == TraceKind::Background;
         self.traces.push(Trace { id, background, spans: vec![root] });
         self.trace_index.insert(trace_key.key().into_owned(), index);
-        if trace_key.trace_kind != TraceKind::Plain {
+        let expects_outcome = trace_key.trace_kind != TraceKind::Plain;
+        if expects_outcome {
             self.open.insert(index, trace_key);
         }
         index

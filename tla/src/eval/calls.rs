@@ -4,7 +4,8 @@
 //! registers, until the enclosing `Expr::Scope` ends. So `LET n == Cardinality(S) IN n * n` counts `S` once.
 //!
 //! The compiler turns each expression into a closure (`Code`), and tracks the slots and operators that the closure reads (`Input`). Those
-//! tell whether an assignment to a variable can invalidate a cached value.
+//! tell whether an assignment to a variable can invalidate a cached value. `with_inputs` returns them for the part that it compiles, and
+//! `self.inputs` collects them for the enclosing expression.
 use std::{
     cell::{OnceCell, RefCell},
     collections::BTreeMap,
@@ -147,6 +148,7 @@ impl Compiler {
         let cell = Rc::new(OnceCell::new());
         self.definitions.operators.push((operator.name.clone(), cell.clone()));
         let first = self.slots;
+        // Each parameter gets a slot. The parameters and the operator itself are not inputs of the caller.
         let mut local_inputs: Vec<_> =
             operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
         local_inputs.push(Input::Operator(index));
@@ -287,8 +289,10 @@ impl Machine {
 /// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read. Other errors cannot wait.
 fn defer_error(stop: Stop) -> EvalResult<Stop> {
     match stop {
+        // An operator got a value that TLC rejects too (`Invalid`), or one that this engine cannot handle (`Undefined`).
         Stop::Invalid(_) | Stop::Undefined(_) => Ok(stop),
         Stop::Failed(ref spec_error) if spec_error.is_invalid => Ok(stop),
+        // TLC may never evaluate this argument, so the error must not blame the spec.
         _ => Err(stop.into_unsupported().into()),
     }
 }

@@ -1,10 +1,11 @@
 //! Compiles the TLA+ operators that build or enumerate sets into `Code`, the closures that run on the evaluator's `Machine`.
 //!
 //! The `S` of a binder `x \in S` becomes a `BindingSet`, which yields the `Elements` that are put into the slot of `x` in turn.
+//! New items count towards the memory limit (`charge_memory`) until the enclosing `with_memory_scope` ends.
 use super::{
     compile::{Code, Compiler, Predicate, run_all},
     machine::{EvalResult, Machine, fail},
-    values::{self, elements},
+    values::{self, elements as set_items},
 };
 use crate::{
     expr::{Expr, ImplicitSet, Literal, Name},
@@ -91,6 +92,7 @@ impl Elements {
             let mut all = Vec::with_capacity(self.len());
             for index in 0..self.len() {
                 let value = m.with_binding(slot, self.get(index), |m| body.run(m))?;
+                // Bytes that the value shares with others are not charged again.
                 m.charge_memory(value.own_bytes())?;
                 all.push(value);
             }
@@ -128,7 +130,7 @@ impl BindingSet {
             BindingSet::Set(set) => {
                 let set = set.run(m)?;
                 // This fails unless the value is a finite set.
-                elements(&set)?;
+                set_items(&set)?;
                 Elements::Explicit(set)
             }
         })
@@ -142,6 +144,7 @@ impl Compiler {
             Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
                 BindingSet::Range(self.compile_value(low), self.compile_value(high))
             }
+            // The guard looks through the wrappers for caching, and excludes a constructor such as `[x \in S |-> e]`.
             Expr::Domain(function) if !matches!(function.unshared(), Expr::FnDef(..)) => {
                 BindingSet::Domain(self.compile_value(function))
             }
@@ -193,7 +196,7 @@ impl Compiler {
     /// Compiles a binary operator on sets. The code fails if TLC may be unable to compare the elements of one with those of the other.
     fn set_operation(&mut self, a: &Expr, b: &Expr, operation: fn(&Value, &Value) -> Value) -> Code {
         self.binary(a, b, move |a, b, m| {
-            m.order.comparable_across(elements(&a)?, elements(&b)?)?;
+            m.order.comparable_across(set_items(&a)?, set_items(&b)?)?;
             Ok(operation(&a, &b))
         })
     }
@@ -226,7 +229,7 @@ impl Compiler {
                 }
                 _ => {
                     let sets = self.compile_value(sets);
-                    Code::new(move |m| union_of(elements(&sets.run(m)?)?, m))
+                    Code::new(move |m| union_of(set_items(&sets.run(m)?)?, m))
                 }
             },
             Expr::Union(a, b) => self.set_operation(a, b, values::union),
@@ -241,7 +244,7 @@ impl Compiler {
                 let set = self.elements(set);
                 Code::new(move |m| Ok(Value::int(set.run(m)?.len() as i64)))
             }
-            Expr::IsFiniteSet(set) => self.unary(set, |it| elements(it).map(|_| Value::bool(true))),
+            Expr::IsFiniteSet(set) => self.unary(set, |it| set_items(it).map(|_| Value::bool(true))),
             Expr::Choose(choice) => self.choice(choice),
             _ => self.function(expr),
         }
@@ -265,7 +268,7 @@ impl Compiler {
                 let base = self.compile_value(base);
                 Code::new(move |m| {
                     let base = base.run(m)?;
-                    let count = elements(&base)?.len();
+                    let count = set_items(&base)?.len();
                     check_allocation(
                         &at,
                         2_usize.saturating_pow(count as u32),
@@ -276,8 +279,8 @@ impl Compiler {
                 })
             }
             ImplicitSet::Functions(keys, range) => self.binary(keys, range, move |keys, range, m| {
-                elements(&range)?;
-                product(&at, &vec![range; elements(&keys)?.len()], &|items| Value::function(&keys, items), m)
+                set_items(&range)?;
+                product(&at, &vec![range; set_items(&keys)?.len()], &|items| Value::function(&keys, items), m)
             }),
             ImplicitSet::Tuples(sets) => {
                 let sets = self.compile_all(sets);
@@ -312,7 +315,7 @@ fn set_of(elements: Vec<Value>, m: &Machine) -> EvalResult<Value> {
 }
 
 fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
-    let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
+    let sets = sets.iter().map(set_items).collect::<EvalResult<Vec<_>>>()?;
     m.check_allocation(sets.iter().map(|set| set.len() * ELEMENT_BYTES).sum())?;
     set_of(sets.concat(), m)
 }
@@ -337,7 +340,7 @@ fn product(
     make: &dyn Fn(Vec<Value>) -> Value,
     m: &mut Machine,
 ) -> EvalResult<Value> {
-    let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
+    let sets = sets.iter().map(set_items).collect::<EvalResult<Vec<_>>>()?;
     let count = sets.iter().fold(1, |count, set| set.len().saturating_mul(count));
     check_allocation(at, count, collection_bytes(sets.len()), m)?;
     // The digits of a combination's number, in the mixed base of the sizes, select its elements.

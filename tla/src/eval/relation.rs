@@ -108,6 +108,7 @@ impl Compiler {
                 Relation::Exists(slot, set, body.into())
             }
             Expr::Forall(name, set, body) => {
+                // TLC may take the elements in another order, so the body is compiled in a mode that allows for that.
                 let set = self.elements(set);
                 let (slot, body) =
                     self.with_bound_name(name, |it| it.in_uncertain_order(|it| it.relation(body, position)));
@@ -137,6 +138,7 @@ impl Compiler {
             Expr::Action(label, body) if position != Position::Enabled => {
                 return self.action(label, body, position);
             }
+            // These wrappers only attach a label or source text.
             Expr::Action(_, body) | Expr::Quoted(_, body) => return self.relation(body, position),
             Expr::Eq(left, right) if let Some(slot) = self.assignable(left, position) => {
                 return Relation::Assign(slot, self.compile_value(right));
@@ -168,11 +170,11 @@ impl Compiler {
     /// Compiles a labelled action, and registers this use of it, so that reports can name its steps.
     fn action(&mut self, label: &Label, body: &Expr, position: Position) -> Relation {
         let number = self.sites.len();
-        let parent = self.site;
+        let enclosing_site = self.site;
         let arguments = label.arguments.as_ref().map(|all| self.compile_all(all));
         self.sites.push(ActionSite {
             action: label.action,
-            parent,
+            parent: enclosing_site,
             is_top_level: position == Position::Top,
             is_alternative: position != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
@@ -181,7 +183,7 @@ impl Compiler {
         });
         self.site = Some(number);
         let body = self.relation(body, position);
-        self.site = parent;
+        self.site = enclosing_site;
         self.sites[number].assigns = body.assigns();
         Relation::Action(number, body.into())
     }
@@ -284,7 +286,8 @@ impl Relation {
                     m.with_binding(*slot, set.get(index), |m| body.run(m, then))
                 };
                 if m.has_assigned_all() {
-                    return branch_once_assigned(self, set.len(), m.order.is_sorted(&set), m, then, &run);
+                    let has_tlc_order = m.order.is_sorted(&set);
+                    return branch_once_assigned(self, set.len(), has_tlc_order, m, then, &run);
                 }
                 (0..set.len()).try_for_each(|index| run(index, m, then))
             }
@@ -411,6 +414,7 @@ fn for_all(
     if m.has_assigned_all() {
         return for_all_once_assigned(slot, set, first, body, m, then);
     }
+    // An element stays open, on the call stack, while the rest of the action runs. Too many end the check without a verdict.
     if m.open_elements >= MAX_OPEN_ELEMENTS {
         return undefined(format!(r"an action within a `\A` over more than {MAX_OPEN_ELEMENTS} elements"));
     }

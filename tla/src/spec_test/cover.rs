@@ -1,8 +1,9 @@
 //! Chooses the paths of a model-based test, so that together they take every transition, or a sample of them.
 //!
 //! The code under test need not show all its variables, so the search is over nodes that each stand for the set of model states which the
-//! code may be in. Every path begins at the node `ROOT`, before an initial state is chosen. In each step, `Cover` plans an edge of the
-//! model, and `Walk` applies its action to the code. The code misses the plan if it produces another result that the action allows.
+//! code may be in. Every path (`run_path`) starts the code afresh at the node `ROOT`, before an initial state is chosen. In each step,
+//! `Cover` plans an edge of the model, and `Walk` applies its action to the code. The code misses the plan if it produces another result
+//! that the action allows.
 //!
 //! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
 //! the code has taken, so no path depends on a result that the code never chooses.
@@ -99,6 +100,7 @@ impl Walk<'_, '_> {
         };
         self.coverage.sampled_by = is_sampled.then_some(test.seed);
         if self.coverage.steps == self.coverage.paths {
+            // A sampled test has stopped at its limit. A step is ambiguous if several edges fit the variables that the code shows.
             let why = match self.coverage {
                 Coverage { sampled_by: Some(_), .. } => "raise the limit of steps",
                 Coverage { ambiguous: 1.., .. } => "show the variables that tell the initial states apart",
@@ -204,7 +206,7 @@ impl Cover {
             let from = walk.current_node;
             let Some(planned_edge) = self.untried(walk, from)?.pop() else { break };
             let matching = self.take(walk, planned_edge)?;
-            // A driver that reads the planned target state can steer towards it, so misses count only for one that does not.
+            // Code that reads the planned target state can steer towards it, so misses count only for code that does not.
             if !matching.has_read_target && matching.edges != [planned_edge] {
                 self.note_miss(walk, from, planned_edge);
             }
@@ -242,6 +244,7 @@ impl Cover {
         Route::new()
     }
 
+    /// Applies the planned edge's action to the code, and returns the edges of the model that fit the code's result.
     fn take(&mut self, walk: &mut Walk<'_, '_>, planned_edge: EdgeIndex) -> Result<MatchingEdges, Halt> {
         let from = walk.current_node;
         let matching = walk.take(planned_edge)?;

@@ -5,7 +5,8 @@
 //! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
 //!
 //! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the expression is under a prime, and its
-//! role, such as a plain value or a part of the next-state relation.
+//! role, such as a plain value or a part of the next-state relation. `lower` and `formula` keep that role for a subexpression, whereas
+//! `lower_value` makes it a plain value of a given type.
 use std::sync::Arc;
 
 use super::{
@@ -66,6 +67,7 @@ impl<'a> Lowering<'a> {
     pub(super) fn lower_key(&mut self, function: Type, node: &'a Node, cx: Context) -> Lowered {
         let (key, ty) = self.lower_any(node, cx)?;
         let value = self.types.unknown();
+        // A literal key constrains only the type of that one field, because the fields of a record or tuple may differ in type.
         let expected_type = match &key {
             Expr::Lit(literal @ (Literal::Int(_) | Literal::Str(_))) => {
                 self.types.fields(ty, [(literal.clone(), value)])
@@ -96,7 +98,8 @@ impl<'a> Lowering<'a> {
             // `@` gets a name of its own, because it may be passed to a definition that has another EXCEPT.
             let old = self.fresh("@");
             let term = Term { expr: Expr::Var(old.clone()), ty, level: Level::Constant };
-            let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, Some(cx.is_primed)));
+            let computed_under_prime = Some(cx.is_primed);
+            let scope = self.names.bind(cx.scope, "@", Meaning::Bound(term, computed_under_prime));
             lowered_updates.push(Update {
                 path: keys,
                 old,
@@ -139,6 +142,7 @@ impl<'a> Lowering<'a> {
                     .at
                     .unsupported("a temporal formula within a quantifier over a set that is not constant"));
             }
+            // In the guard of an action, TLC tries every element of an `\E`, even after a true one (`Visits::AllBranches`).
             let is_enabling_condition = self.evaluates_all_disjuncts(cx);
             let is_exists = form == r"\E";
             let is_value =
@@ -221,13 +225,14 @@ impl<'a> Lowering<'a> {
                     let has_right_length =
                         |it: Expr| binary_op(Expr::Eq, unary_op(Expr::Len, it), int(group.len() as i64));
                     let length_error = self.at.unsupported("a tuple of names for a tuple of another length");
-                    // For `<<a, b>> \in S`, TLC rejects a member of another length even if the body uses neither name. A symbolic set may
-                    // be too large to check in advance.
+                    // For `<<a, b>> \in S`, TLC rejects a member of another length even if the body uses neither name. A symbolic set,
+                    // such as `S \X T`, may be too large to check in advance.
                     if self.purpose.is_model_check() && !is_symbolic(&set) {
                         let each = has_right_length(Expr::Var(name.clone()));
                         let all_fit = Expr::Forall(name.clone(), set.clone().into(), each.into());
                         set = guarded(all_fit, set, &length_error);
                     }
+                    // The tuple evaluates to `member` if the length is right, and otherwise ends the check with the error.
                     let tuple = guarded(has_right_length(member.clone()), member, &length_error);
                     let part = |index: usize| {
                         (binary_op(Expr::FnApp, tuple.clone(), int(index as i64)), self.types.unknown())

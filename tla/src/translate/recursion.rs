@@ -49,6 +49,7 @@ const MAX_SPECIALISATIONS: usize = 6;
 impl<'a> Lowering<'a> {
     /// Returns the symbol of the recursive function that this node names, if it names one that the cfg does not override.
     pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
+        // The parser makes a `Call` of every use of a name, even without arguments.
         let Form::Call(path, _) = &node.form else { return None };
         let symbol = self.resolve_alias(self.names.resolve(&node.at, scope, path).ok()?);
         let Meaning::Defined { definition, .. } = self.names.symbols[symbol].meaning else { return None };
@@ -108,7 +109,7 @@ impl<'a> Lowering<'a> {
         let Context { is_primed, role, .. } = cx;
         let specialisation =
             Specialisation { symbol, is_primed, role, is_in_enabled: cx.enabled_scope.is_some(), operators };
-        // A call that only computes a value must not be taken for an assignment to a variable.
+        // In a call that only computes a value, `x' = e` must compare and not assign. The wrapper `non_assigning` tells the evaluator so.
         let wrap_if_value = |call| if role == Role::Value { non_assigning(call) } else { call };
         if let Some(outer) = self.recursions.iter().find(|it| it.specialisation == specialisation) {
             let call = Expr::Call(outer.name.clone(), values);
@@ -117,6 +118,7 @@ impl<'a> Lowering<'a> {
                 .for_each(|(parameter, argument)| self.unify(parameter, argument));
             // The body is still being lowered, so assume that it assigns primed variables. Otherwise the call would count as a guard.
             if role == Role::Next {
+                // `self.level` is the highest TLA+ level (constant, state, action, temporal) among the parts lowered so far.
                 self.level = self.level.max(Level::Action);
             }
             return Ok((wrap_if_value(call), result_type));
@@ -160,6 +162,7 @@ impl<'a> Lowering<'a> {
         if let Form::Binding(_, binders, body) = &definition.body.form
             && definition.is_recursive_function
         {
+            // Several binders, as in `f[x \in S, y \in T]`, become one that ranges over tuples.
             let (name, domain, key_type, scope) = self.as_one_binder(binders, cx)?;
             self.unify(key_type, types[0]);
             let is_in_domain = self.member(&Expr::Var(name.clone()), domain);

@@ -1,8 +1,8 @@
 //! Mutates a message in its JSON form, so that no algorithm needs code for it.
 //!
 //! The sender is a liar, that is, a Byzantine node. A `Mutation` is its rule: the kind of change, and a seed that picks the part to
-//! change. `Change::Earlier` substitutes a value from one of the `earlier` messages. `Change::COMPOSE` instead lets the algorithm's own
-//! `COMPOSE` function build a message from them.
+//! change. `Change::Earlier` substitutes a value from one of the `earlier` messages. An algorithm may also supply a function,
+//! `A::COMPOSE`, that builds a new message from the signed parts of earlier ones.
 use std::{
     any::Any,
     hash::{Hash, Hasher},
@@ -35,11 +35,13 @@ pub(super) fn mutated<A: Simulated>(
     let mut liar = Effects::<A::Node>::default();
     liar.set_place(rule.liar);
     let sign = &|statement: &[u8]| liar.sign(statement);
-    if let Some(compose) = A::COMPOSE.filter(|_| rule.change == Change::COMPOSE) {
+    // `Change::COMPOSE` is the `Change::Earlier` that keeps every message. Without `A::COMPOSE`, it acts like any other `Earlier`.
+    let asks_for_new_message = rule.change == Change::COMPOSE;
+    if let Some(compose) = A::COMPOSE.filter(|_| asks_for_new_message) {
         let mut content = Digest::new(0);
         message.hash(&mut content);
         // The `strategy` stream is the same for all messages under this rule, whereas `draws` also depends on the message.
-        let [strategy, draws] = [0, content.finish()].map(|key| Draws::new(rule.seed, Site::Swarm, key, 0));
+        let [strategy, draws] = [0, content.finish()].map(|key| random_stream(rule, key));
         let seen = earlier.downcast_ref::<Vec<_>>()?;
         return Some(Box::new(compose(Parts {
             liar: rule.liar,
@@ -70,12 +72,19 @@ pub(super) fn mutated<A: Simulated>(
     None
 }
 
+/// Returns a random number generator that depends only on the rule's seed and on `key`.
+fn random_stream(rule: &Mutation, key: u64) -> Draws {
+    // A site only salts the seed. Any would do here, but stored replays depend on this one.
+    let salt = Site::Swarm;
+    Draws::new(rule.seed, salt, key, 0)
+}
+
 /// Changes one part of a message; `None` if no part can take the change.
 fn changed(message: &Json, rule: &Mutation, nth: u64, earlier: &[Json]) -> Option<Json> {
     let mut fields = Vec::new();
     earlier.iter().rev().for_each(|other| collect_fields(other, &mut fields));
     let mut message = message.clone();
-    let draws = &mut Draws::new(rule.seed, Site::Swarm, nth, 0);
+    let draws = &mut random_stream(rule, nth);
     change_within("", &mut message, rule.change, &fields, draws).then_some(message)
 }
 

@@ -229,7 +229,8 @@ fn parse_header(line: &str) -> Result<Header, ReplayFileError> {
 const MAX_NODES: u32 = 1_000;
 
 impl Header {
-    /// Validates the cluster size and settings, because the file may have been edited.
+    /// Validates the cluster size and settings, because the file may have been edited. `subject` is the type-erased algorithm, and its
+    /// `table` has that algorithm's functions.
     fn check(&self, subject: &Subject) -> Result<(), ReplayFileError> {
         let invalid = |why: String| Err(ReplayFileError::Senseless { why });
         if !(1..=MAX_NODES).contains(&self.nodes) {
@@ -238,7 +239,9 @@ impl Header {
         if let Some(timed) = self.timed.as_ref().filter(|timed| timed.nodes != self.nodes) {
             return invalid(format!("it declares {} nodes, but its run has {}", self.nodes, timed.nodes));
         }
-        byzantine::plan_in(&self.node_config).and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
+        // The file keeps the behaviour of the Byzantine nodes among the node settings.
+        let byzantine_plan = byzantine::plan_in(&self.node_config);
+        byzantine_plan.and_then(|plan| plan.check(self.nodes)).or_else(invalid)?;
         subject.validate_node_settings(&self.node_config, self.nodes).or_else(invalid)?;
         let Some(timed) = &self.timed else { return Ok(()) };
         // If nodes change their settings during the run, the new settings must be valid too.
@@ -327,6 +330,7 @@ impl Counterexample {
                 // A file cannot store the function with which Byzantine nodes corrupt messages, so the algorithm supplies it again.
                 config.liars.plan.mutator = subject.table().byzantine.mutator;
                 if !header.declared_liveness {
+                    // This selects the older liveness check, whose setting is stored among those of the workload.
                     require_progress_under_load(&mut config.load);
                 }
                 if let Some(deviations) = &mut config.deviations {

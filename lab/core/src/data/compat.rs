@@ -95,6 +95,7 @@ impl Exploration {
 impl From<CheckReport> for Exploration {
     fn from(report: CheckReport) -> Exploration {
         Exploration {
+            // This one text holds both the bounds and the unchecked properties. All other fields are copied unchanged.
             bounds: compat::bounds_text(&report.bounds, &report.unchecked),
             scope: report.scope,
             about: report.about,

@@ -21,7 +21,7 @@ pub fn scenario<A: Simulated>(text: &str) -> Result<Scenario, ScenarioError> {
     Scenario::read(text, Vocabulary { predicates: &predicates, kinds: A::KINDS })
 }
 
-/// Adapts the configuration of the nodes to the faults of this run.
+/// Lets the algorithm adapt its nodes' configuration to this run: to the loss of disks, and to the bound on clock drift, if there is one.
 pub(crate) fn adapted_to_faults<A: Simulated>(config: &Config, node_config: ConfigOf<A>) -> ConfigOf<A> {
     let node_config = if config.uses_fault(Fault::Wipe) { A::losing_disks(node_config) } else { node_config };
     let has_bounded_drift = !config.uses_fault(Fault::ClockJump) && !config.uses_fault(Fault::ClockStrobe);
@@ -47,7 +47,10 @@ pub fn simulation<'a, A: Simulated>(
 
 /// Returns the configuration's workload.
 pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
-    let load = A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(A::repeats());
+    // Some requests quote an earlier response, such as a lock's token.
+    let reuse_response = A::repeats();
+    let load =
+        A::load(&config.workload()).unwrap_or_else(|_| Load::new(A::request)).repeating(reuse_response);
     load.with_requests(scripted_requests::<A>(config).unwrap_or_default())
 }
 
@@ -58,6 +61,7 @@ fn scripted_requests<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, Req
         let parse_error = |examples: String| {
             ConfigError::other(format!("the call \"{request}\" is not a request; examples: {examples}"))
         };
+        // The algorithm parses the request as a user would type it.
         let parsed = A::typed(client, &request).map_err(parse_error)?;
         requests.push((client, parsed));
     }
@@ -113,21 +117,25 @@ pub fn simulate<A: Simulated>(
 /// Passes the algorithm's hooks for fault injection, scenarios, liveness and convergence to the simulator.
 pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> SimulationOf<'_, A> {
     let simulation = match A::disagreement() {
-        Some(disagreement) => simulation.disagreement(disagreement),
+        Some(convergence_check) => simulation.disagreement(convergence_check),
         None => simulation,
     };
+    let must_always_recover = A::comes_back;
+    let replica_groups = A::groups;
+    let describe_unfinished_work = A::unsettled;
+    let counts_as_progress = A::takes_effect;
     simulation
         .built_in(A::IS_BUILT_IN)
         .fault_targets(A::is_favourite)
         .predicates(A::predicates())
         .has_rejoined(A::has_rejoined)
-        .comes_back(A::comes_back)
-        .groups(A::groups)
+        .comes_back(must_always_recover)
+        .groups(replica_groups)
         .max_down(A::max_down)
         .has_leader(A::HAS_LEADER)
         .liveness(A::liveness())
         .writes(|call| A::promise().is_write(call))
-        .unsettled(A::unsettled)
-        .takes_effect(A::takes_effect)
+        .unsettled(describe_unfinished_work)
+        .takes_effect(counts_as_progress)
         .ends_session(A::ends_session)
 }

@@ -1,4 +1,6 @@
-//! `synod maelstrom check`: its options and its report.
+//! `synod maelstrom check`: the options and the report of the command that model-checks a Maelstrom node program.
+//!
+//! `Verdict` is the result of the whole check, and `verdicts::Verdict` that of one property.
 use std::{
     io::{IsTerminal, Write, stderr},
     path::PathBuf,
@@ -84,6 +86,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     let CheckArgs { requests, timers, losses, duplicates, crashes, .. } = args;
     let budget = Budget { requests, timers, drops: losses, duplicates, crashes, retries: 0 };
     let folder = args.out.unwrap_or_else(|| format!("synod-out/maelstrom-{workload}-check").into());
+    // This removes an earlier run's files, and creates the folder for logs.
     let log = files::prepare(&folder).map_err(|error| Error::Environment(error.to_string()))?.join("all.log");
 
     let shows_progress = stderr().is_terminal();
@@ -99,7 +102,8 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
 
     let verdict = checked.verdict();
     let properties = properties(&test, &checked, violated);
-    let log = if verdict == Verdict::Broken { files::last_lines(&log) } else { Vec::new() };
+    let has_program_failed = verdict == Verdict::Broken;
+    let log = if has_program_failed { files::last_lines(&log) } else { Vec::new() };
     if args.json {
         let Checked { counts, steps, problem, path, ending, warnings } = checked;
         let result = json!({
@@ -130,7 +134,8 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     Ok(verdict)
 }
 
-/// A search ends at its first problem, which leaves the other properties unchecked.
+/// Returns a verdict for each of the workload's properties. `violated` names the violated one, if the search knows it. A search ends at its
+/// first problem, which leaves the other properties unchecked.
 fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdicts {
     let Some((verdict, why)) = &checked.problem else {
         return test.all_properties(&verdicts::Verdict::Holds);
@@ -161,6 +166,7 @@ fn print(Checked { counts, steps, problem, path, ending, warnings }: &Checked, l
         println!("a shortest path:");
     }
     path.iter().zip(1..).for_each(|(sentence, number)| println!("{number:4}. {sentence}"));
+    // The ending describes the recovery and the final reads after the path, if the problem showed only there.
     ending.iter().for_each(|sentence| println!("      {sentence}"));
     match problem {
         None => println!("✓ valid in every state within this budget"),

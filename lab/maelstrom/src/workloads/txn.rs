@@ -46,6 +46,7 @@ impl Workload for Txn {
                 operations.push(if random.below(2) == 0 {
                     json!(["r", keys.draw(random), null])
                 } else {
+                    // The value counts the writes to its key, so it is unique for that key.
                     let (key, value) = keys.draw_and_count(random);
                     json!([write_kind, key, value])
                 });
@@ -54,6 +55,7 @@ impl Workload for Txn {
         })
     }
 
+    /// Lists the fields of a successful reply.
     fn reply_fields(&self, _: &str) -> Option<&'static [&'static str]> {
         Some(&["txn"])
     }
@@ -128,7 +130,7 @@ impl Txn {
         if self.has_lists { "append" } else { "w" }
     }
 
-    /// Returns `None` if the reply does not repeat the request.
+    /// Converts a call from JSON to the checker's types (`checker_value`). Returns `None` if the reply does not repeat the request.
     fn transaction(&self, call: &Call) -> Option<Transaction> {
         let requested = call.request["txn"].as_array()?;
         let body = call.body();
