@@ -282,8 +282,8 @@ fn run(
     };
     let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
-    let has_compared_members_with_peers = data_folder.meta.first_members.is_some();
-    if begins_with_all && !has_compared_members_with_peers {
+    let has_stored_first_members = data_folder.meta.first_members.is_some();
+    if begins_with_all && !has_stored_first_members {
         // The program that embeds this node may start its peers next.
         announce_start();
     }

@@ -153,7 +153,7 @@ impl Engine<'_> {
                 self.queue.push(self.now.after(until_next_crash), Event::Crash(id, server.incarnation));
             }
         }
-        // `count_restart` returns whether this node was the last victim of its fault.
+        // `count_restart` returns whether all victims of the fault have now restarted.
         if let Some(source) = source
             && self.nemesis.count_restart(source)
         {

@@ -183,7 +183,7 @@ impl Engine<'_> {
         self.links.model = LinkModel::fault_free(&self.config);
         self.end_traffic_shaping();
         for id in (1..=self.config.nodes).map(NodeId) {
-            // This ends the node's own faults, and cancels a pending crash. A node that is down still needs the boot.
+            // `recover` ends the node's own faults, and cancels a pending crash. A node that is down still needs the boot.
             self.recover(id);
             let crashed_by = None;
             self.queue.push(self.now, Event::Boot(id, crashed_by));

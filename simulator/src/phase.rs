@@ -53,9 +53,9 @@ impl Engine<'_> {
         let has_lost_state = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
-            let is_rejoining_after_wipe = !self.has_its_state(*id);
+            let has_yet_to_join = !self.has_its_state(*id);
             // If the algorithm limits how many nodes may be down, a node must also recover its state after an ordinary crash.
-            has_lost_disk || is_rejoining_after_wipe || self.is_recovering(*id)
+            has_lost_disk || has_yet_to_join || self.is_recovering(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
         // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently.

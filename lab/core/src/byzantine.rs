@@ -140,7 +140,7 @@ impl ByzantineModel {
             (None, None) => {}
         }
         for &liar in &liars[..mutating_liars] {
-            // Such a liar gets one rule, `COMPOSE`: it keeps every message, and builds new ones from their signed parts.
+            // A mutating liar may get only the rule `COMPOSE`: it then keeps every message, and builds new ones from their signed parts.
             if self.composes && is_timed && draws.chance(0.5) {
                 let rule = self.draw_mutation(liar, nodes, is_timed, draws);
                 let all = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();

@@ -119,7 +119,7 @@ fn select_scope<A: Simulated>(
     // The user's settings may change which nodes are Byzantine, and how they behave.
     scope.liars = lies::plan(&byzantine_model, scope.liars, &liar_settings, scope.nodes, &tolerance)
         .map_err(OptionError::Liars)?;
-    // The algorithm's fault model is extended by this many crashes that erase a disk. The scope is adjusted to allow them.
+    // The fault model lets up to `max_lost_disks` crashes erase a disk. The scope is adjusted to allow them.
     let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::invalid_wipes)?;
     Ok((scope, faults))
 }

@@ -47,7 +47,7 @@ fn first_failure<A: Simulated>(config: &Config, progress: SearchProgress<'_>) ->
     if needs_timed_runs {
         return None;
     }
-    // The sweep's options may ask for this one kind of run alone.
+    // The sweep's options may ask only for the runs in which a replaced disk boots again.
     if UntimedLimits::of(config).only_old_disk {
         return old_disk::<A>(config);
     }
@@ -123,7 +123,7 @@ fn race<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
 fn old_disk<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let draws = &mut setup_draws(config, OLD_DISK_KEY, 0);
     let default_share = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
-    // `unit` draws a number in `0.0..1.0`, which selects that share of the seeds.
+    // `unit` draws a number in `0.0..1.0`, so only a share of the seeds makes this run.
     if !Setup::<A>::may_lose_disks(config)
         || draws.unit() >= config.extra().old_disk_share.unwrap_or_else(default_share)
     {

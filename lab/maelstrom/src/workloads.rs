@@ -146,7 +146,8 @@ impl Name {
         self.with_models(options, models)
     }
 
-    /// Also accepts consistency models that Synod does not implement. `ModelBounds` brackets each by a weaker and a stronger one.
+    /// Also accepts consistency models that Synod does not implement. `ModelBounds` gives each a stronger model, and a
+    /// weaker one if there is any.
     pub(crate) fn with_models(self, options: Options, models: Vec<models::ModelBounds>) -> Rc<dyn Workload> {
         match self {
             Name::Echo => Rc::new(echo::Echo),

@@ -378,7 +378,7 @@ impl Admin for Services {
     }
 
     async fn edit_members(&self, request: Request<proto::EditMembersRequest>) -> RpcResult<Done> {
-        // This fails for an algorithm that takes its members from the config file.
+        // The call is refused for an algorithm that takes its members from the config file.
         self.require_replicated_members()?;
         self.serve_members_edit("/synod.v1.Admin/EditMembers", request.get_ref().into(), request).await
     }

@@ -256,7 +256,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
         let (caller, nth) = self.cluster.next_call(client);
         let mut request = (self.options.request)(caller, nth, draws);
         if let Some(repeat) = self.repeats {
-            // The new request takes over an earlier response, usually the client's latest one.
+            // The new request may reuse an earlier response, usually the client's latest one.
             request = repeating(repeat, request, caller, self.cluster.calls(), draws);
         }
         self.act(Action::Request { client, via, request, arrives: true });

@@ -272,7 +272,7 @@ impl Walk<'_> {
                 self.cluster.fire(other, &|timer| timer.kind == expired.kind);
                 self.after_step(other, &expired.kind);
             }
-            // The messages that these timers sent to other nodes are held back.
+            // All deliverable messages between nodes are held back, including those that these timers sent.
             self.hold_deliverable();
         }
         for _ in 0..=self.draws.below(2) {

@@ -102,7 +102,7 @@ fn config(seed: u64, change_points: Option<u32>) -> Config {
     config.network.priorities = change_points.map(|change_points| Priorities {
         change_points,
         among: 800,
-        // This is the time between two deliveries.
+        // A slot is the time between two deliveries.
         slot: Duration::from_micros(100)..ms(2),
     });
     config

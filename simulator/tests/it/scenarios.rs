@@ -143,7 +143,7 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
 fn after_the_heal_nothing_strikes_and_all_are_up() {
     for seed in 0..5 {
         let secs = Duration::from_secs;
-        // These are the faults that a rule can schedule, except the last, `Wipe`, which a ledger does not survive.
+        // These are the faults that a rule can schedule, except `Disconnect`, and `Wipe`, which a ledger does not survive.
         let all_faults =
             Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, secs(1)..secs(4)).who(Who::Minority));
         let scenario = Scenario::new("")

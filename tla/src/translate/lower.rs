@@ -236,7 +236,7 @@ impl<'a> Lowering<'a> {
             // This is a variable of an instantiated module, which `INSTANCE … WITH` replaces.
             Meaning::Substituted(variable) => self.substituted(symbol, variable, cx),
             Meaning::Variable(name) => {
-                // This refuses a primed variable that an argument has carried into the `ENABLED` of an instance with substituted variables.
+                // An argument must not carry a primed variable into the `ENABLED` of an instance with substituted variables.
                 self.check_primed_root_variable(cx)?;
                 let ty = *self.variable_types.entry(name).or_insert_with(|| self.types.unknown());
                 self.level = self.level.max(if cx.is_primed { Level::Action } else { Level::State });

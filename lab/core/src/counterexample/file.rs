@@ -330,7 +330,7 @@ impl Counterexample {
                 // A file cannot store the function with which Byzantine nodes corrupt messages, so the algorithm supplies it again.
                 config.liars.plan.mutator = subject.table().byzantine.mutator;
                 if !header.declared_liveness {
-                    // This selects the older liveness check, whose setting is stored among those of the workload.
+                    // In an older file, an overload violates liveness. That setting is stored among those of the workload.
                     require_progress_under_load(&mut config.load);
                 }
                 if let Some(deviations) = &mut config.deviations {

@@ -217,7 +217,7 @@ fn replay_timed<A: Simulated>(
         let finished = simulation.finish();
         let properties = Properties::of::<A>(&node_config_from_json::<A>(&counterexample.node));
         let (_, (invariants, short_timers)) = &*observers.borrow();
-        // This makes the final checks. `checked.ended` is the run's result, with its first violation.
+        // `CheckedRun::of` makes the final checks. `checked.ended` is the run's result, with its first violation.
         let checked =
             CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
         verdicts = checked.verdicts;

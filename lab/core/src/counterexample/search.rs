@@ -37,7 +37,7 @@ const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node_config: &Json) -> Option<Found> {
-    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that no such list shows the violation.
+    // The first attempt reduces the run to a list of actions. `NeedsTimes` means that none applies, or none was found.
     match subject.shrink_timed_run(config, node_config) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(shrink_byzantine_plan(subject, *found)),

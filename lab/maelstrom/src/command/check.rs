@@ -86,7 +86,7 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
     let CheckArgs { requests, timers, losses, duplicates, crashes, .. } = args;
     let budget = Budget { requests, timers, drops: losses, duplicates, crashes, retries: 0 };
     let folder = args.out.unwrap_or_else(|| format!("synod-out/maelstrom-{workload}-check").into());
-    // This removes an earlier run's files, and creates the folder for logs.
+    // `prepare` removes an earlier run's files, and creates the folder for logs.
     let log = files::prepare(&folder).map_err(|error| Error::Environment(error.to_string()))?.join("all.log");
 
     let shows_progress = stderr().is_terminal();

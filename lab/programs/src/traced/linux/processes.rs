@@ -106,7 +106,7 @@ impl TracedProgram {
         if self.process(thread).is_ok() {
             self.processes.retain(|process| process.id != thread);
             self.wake_all(&|parked| [Wait::Files, Wait::Child, Wait::Vfork(thread)].contains(&parked.wait));
-            // A parked thread may have to handle that signal.
+            // A parked thread may have to handle the SIGCHLD.
             self.signals_sent = true;
         }
         if thread == self.group.leader {
