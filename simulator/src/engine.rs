@@ -172,6 +172,7 @@ impl<C> State<C> {
             clock_bound: None,
             timer_limit: crate::steps::MIN_TIMER_LIMIT,
             links: Links::new(&config),
+            // The traffic model logs the delay of each message, so a run that is recorded or replayed always needs one.
             traffic: if deviation_log.is_some() {
                 Some(Traffic::new_unconditionally(&config))
             } else {
@@ -237,7 +238,7 @@ impl Engine<'_> {
         let (at, Some(event)) = self.queue.pop() else { return false };
         self.events_at_this_time = if at == self.now { self.events_at_this_time + 1 } else { 0 };
         self.now = at;
-        // A resumed node handles its whole backlog at one time, so those events raise the limit.
+        // A resumed node handles its whole backlog at one time, so the number of events `released` from backlogs raises the limit.
         if self.events_at_this_time > MAX_EVENTS_AT_ONE_TIME
             && self.events_at_this_time - MAX_EVENTS_AT_ONE_TIME > self.stalls.released
         {
@@ -311,9 +312,10 @@ impl Engine<'_> {
     }
 
     /// Completes the counts at the end of the run, and returns the scenario's rules that never hit a node. `payloads` is the number
-    /// that the cluster still stores, which shows a leak.
+    /// of message bodies that the cluster still stores, which shows a leak.
     pub(crate) fn finish(&mut self, payloads: usize) -> Vec<usize> {
         let in_flight = self.packets_in_flight();
+        // A server's `outputs` are the messages and responses that wait for an fsync.
         let waiting: usize = self.servers.iter().map(|server| server.outputs.len()).sum();
         debug_assert!(
             self.stream.has_failed() || payloads == in_flight + waiting,
@@ -324,6 +326,7 @@ impl Engine<'_> {
         self.nemesis.idle_rules(self.config.scenario.as_ref().map_or(0, |scenario| scenario.rules.len()))
     }
 
+    /// Counts the packets in the queue, in the inboxes of paused or slow nodes, and those that links and connections hold back.
     fn packets_in_flight(&self) -> usize {
         let events = self.queue.iter().chain(self.servers.iter().flat_map(Server::inbox));
         events.filter_map(|event| event.packet()).count()

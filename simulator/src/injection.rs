@@ -39,7 +39,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Chooses the victims of the source's fault that is due now, and injects it.
+    /// Chooses the victims of the source's fault that is due now, and injects it, unless `heal` has ended all faults.
     pub(crate) fn begin_fault_of(&mut self, source: FaultSource) {
         if self.phase != Phase::Safety || self.nemesis.is_over() {
             return;
@@ -47,6 +47,7 @@ impl Engine<'_> {
         let injection = match source {
             FaultSource::Random(fault) => {
                 let preferred_targets = self.cluster.preferred_targets();
+                // The draw favours these targets, which the algorithm marks as important, such as leaders.
                 self.nemesis.draw_for_kind(fault, &preferred_targets, &self.config, self.now)
             }
             FaultSource::Rule(rule) => {
@@ -86,6 +87,7 @@ impl Engine<'_> {
         match injection {
             None => {}
             Some(Injection::NoVictim) => self.schedule_next_fault(source),
+            // `took_down` tells the scheduler how many restarts to wait for, and `announce` adds the fault to the trace.
             Some(Injection::Crash { victims, announcement }) => {
                 self.nemesis.took_down(source, victims.len());
                 if let Some(announcement) = announcement {
@@ -153,6 +155,7 @@ impl Engine<'_> {
             if !self.nemesis.rule_waits(number, self.now) {
                 continue;
             }
+            // The lookup returns a node that satisfies the predicate, or fails with the valid names if this one is unknown.
             match self.cluster.predicate(predicate) {
                 Ok(matching_node) => due.extend(matching_node.map(|matching_node| (number, matching_node))),
                 Err(known) => {

@@ -232,11 +232,13 @@ impl Scenario {
                 named.push((action, action.who));
                 // The setting `target.RULE.ACTION` may replace the action's `who`.
                 let Some(target) = extra.targets.get(&(number, nth)) else { continue };
+                // A target conflicts with an action that cannot apply to it, as a link does with a crash.
                 if let Some(why) = target.conflict(action) {
                     return Err(ConfigError::other(format!(
                         "rule {number} of the scenario targets {target}: {why}"
                     )));
                 }
+                // Nodes that the target gives by number, such as `n3`, are checked like a `who`. Roles such as `leader` are not.
                 named.extend(target.numbered_nodes().map(|id| (action, Who::Node(id))));
             }
             for (action, who) in named {
@@ -248,12 +250,14 @@ impl Scenario {
                     Who::Node(id) if !action.does.is_of_links() && config.tolerance.spared.contains(&id) => {
                         return Err(ConfigError::NeverFails { rule: number, fault: action.does, node: id });
                     }
+                    // `It` is the node that satisfies the predicate, so a rule without a predicate would have no victim.
                     Who::It if !matches!(rule.when, When::Holds { .. }) => {
                         return Err(ConfigError::Nobody { rule: number });
                     }
                     _ => {}
                 }
             }
+            // A rule can inject only the faults that begin and end, which `striking` lists, and no continuous one such as loss.
             if let Some(action) =
                 rule.pick.iter().find(|action| !Fault::striking().any(|fault| fault == action.does))
             {

@@ -56,6 +56,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     /// # Errors
     /// Fails if [`Config::check`] does, or if a setting names a threshold that the algorithm does not have.
     pub fn new(config: Config, node: N::Config, workload: W, observer: O) -> Result<Self, ConfigError> {
+        // The configuration of a shrunk run lists its calls, faults and unusual random draws. The run replays these deviations.
         let deviation_log = DeviationLog::replaying(&config);
         Simulation::with_deviation_log(config, node, workload, observer, deviation_log)
     }
@@ -68,6 +69,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         observer: O,
         deviation_log: Option<Box<DeviationLog>>,
     ) -> Result<Self, ConfigError> {
+        // `extra` has the settings that `Config` stores as text. Some override a size threshold of the node, which must have that name.
         let extra = config.extra();
         config.check_with(&extra)?;
         extra.check_thresholds(N::THRESHOLDS)?;
@@ -88,7 +90,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         &mut self.state
     }
 
-    /// Sets the node settings for the boots that have [the new values](Config::has_new_values).
+    /// Sets a second version of the node settings, as in a rolling change. [`Config::has_new_values`] says which boots get it.
     #[doc(hidden)]
     #[must_use]
     pub fn mixed_with(mut self, new: Option<N::Config>) -> Self {
@@ -273,11 +275,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     #[doc(hidden)]
     #[inline(never)]
     pub fn finish(mut self) -> FinishedRun<N> {
+        // The engine compares the number of stored message bodies with the packets that are left, to detect a leak.
         let payloads = self.state.cluster.payloads.count();
         // The engine returns the scenario's rules that never hit a node.
         let idle_rules = self.engine().finish(payloads);
+        // These verdicts are for the `require.*` settings, which limit outages and changes of leader.
         let requirements = self.engine().requirement_verdicts();
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
+        // `stream` has hashed every step, and holds the violation. The final states of the nodes complete the hash.
         stream.hash().add(&cluster.observed.nodes.as_slice());
         let failure = stream.take_failure();
         let outcome = Outcome {

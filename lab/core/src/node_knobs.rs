@@ -1,6 +1,7 @@
 //! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of each node.
 //!
-//! A knob is a setting. An `Override` is a name and a value, both as text.
+//! A knob is a setting. An `Override` is a name and a value, both as text. The `Subject` is the algorithm without its types, so
+//! its node configuration is edited as JSON.
 use serde_json::Value as Json;
 use synod_simulator::{Config, KnobError, Override, Scenario};
 
@@ -90,6 +91,7 @@ pub fn apply(
     for (name, value) in overrides {
         let Some(path) = name.strip_prefix(PREFIX) else { continue };
         let setting = (path.to_owned(), value.clone());
+        // `read_node` checks that the edited JSON still parses as the algorithm's configuration. Conflicts are checked after the loop.
         if let Err(reason) = set_field(subject.read_node, &mut node_config, path, value.trim()) {
             return Err(InvalidSettings { blamed: vec![setting], reason });
         }

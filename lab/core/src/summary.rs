@@ -66,6 +66,7 @@ pub const Chronicle: () = ();
 /// The default summary, which lists the events whose notes mark them as important.
 pub(crate) struct DefaultSummary<N: Node> {
     describe: fn(&N::Event) -> Note,
+    /// Tracks candidates and leaders, so that a line can say who elected a leader, and why it resigns.
     leaders: Leaders,
 }
 
@@ -116,6 +117,7 @@ impl Line {
         // Diagrams emphasise important events in capitals, such as `LEADS`. A summary has only important events, so it uses lower case.
         let is_in_capitals =
             |word: &str| !word.contains(char::is_lowercase) && word.matches(char::is_uppercase).count() > 1;
+        // A text without a grammatical subject, such as `leads`, follows the name of its node.
         let mut text = if note.has_subject { String::new() } else { format!("{node} ") };
         for word in note.text_with_reason()?.split_inclusive(' ') {
             match is_in_capitals(word) {
@@ -191,6 +193,7 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
             self.lines.first_events.start_period();
         }
         let step_line = self.algorithm.watch(step, nodes);
+        // Minor events fill up the summary only if the algorithm reports few major ones, so those are counted.
         self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
         line.into_iter().chain(step_line).for_each(|line| self.lines.push(step.number, step.at, line));
         if let Place::Node(node) = step.place {

@@ -25,6 +25,7 @@ const SHORTEST_TIMER: Duration = Duration::from_millis(1);
 pub fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
     Ok(Box::new(Stepped {
         session: Session::start(launch)?,
+        // Only the last snapshot and the records after it are live.
         records: Some(live_records(&launch.records)),
         node: Value::Null,
         random: Random(launch.seed),
@@ -60,12 +61,14 @@ impl Program for Stepped {
         if let Some(line) = line {
             self.deliver(now, line, &mut output)?;
         }
+        // The caller must run the next step at this time, even if no message arrives.
         output.wake = self.due.first_key_value().map(|((deadline, _), _)| *deadline);
         Ok(output)
     }
 }
 
 impl Stepped {
+    /// Sends one message to the program, collects its output, and sets or cancels the timers that it names.
     fn deliver(&mut self, now: Duration, line: &str, output: &mut Output) -> Result<(), Stopped> {
         let mut extra = format!("\"now\":{}", now.as_nanos());
         if self.records.is_some()
@@ -77,6 +80,7 @@ impl Stepped {
             // A seed of 53 bits is exact in languages that read every number as a float.
             extra += &format!(",\"seed\":{},\"records\":{records}", self.random.draw() >> 11);
         }
+        // The session adds the `extra` fields to the message under the key `synod`, and reads until the program ends its step.
         let step = self.session.exchange(line, &extra)?;
         output.lines.extend(step.lines);
         output.records.extend(step.records);
@@ -84,6 +88,7 @@ impl Stepped {
             if let Some(key) = self.timers.remove(&name) {
                 self.due.remove(&key);
             }
+            // A timer without a delay stays cancelled.
             if let Some((min, max)) = delay {
                 let choices = (max - min).as_nanos() as u64 + 1;
                 let delay = min + Duration::from_nanos(self.random.draw() % choices);

@@ -27,6 +27,7 @@ impl HandOver {
     /// Raft denies a transfer during a change of members. To wait then would only prolong the outage, because the node takes no calls.
     fn denial(&mut self) -> Option<Status> {
         let Ok(Ok((_, Some(Answer::Done(json))))) = self.answer.try_recv() else { return None };
+        // `Response::read` turns a response that denies the request into an error.
         Response::read(&json).err()
     }
 }
@@ -38,7 +39,8 @@ impl EventLoop {
         let status = self.status();
         let voters =
             self.outputs.peers.reachable().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
-        // Prefer a ready voter, and then the highest commit index. A peer that sends no reports counts as ready.
+        // Each peer comes with its latest progress report. A ready voter is preferred, and then the highest commit index. A peer that sends
+        // no reports counts as ready.
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
         // A node is paused while its disk hangs or its clock is wrong, and then takes no step.
@@ -54,13 +56,15 @@ impl EventLoop {
         let (reply, answer) = oneshot::channel();
         let no_deadline = None;
         let no_parent_span = None;
-        // A node with too many calls still transfers leadership, and only misses a denial.
+        // `admit` adds the call to the table of open calls, which passes its response to `reply`. A node with too many calls still
+        // transfers leadership, and only misses a denial.
         let _ = self.outputs.calls.admit(
             Some(Session { client: client.0, number: 1 }),
             no_deadline,
             reply,
             Instant::now(),
         );
+        // `machine` runs the algorithm, and fails here if the JSON is none of its requests.
         if self.machine.request(self.now(), caller, &request, no_parent_span, &mut self.outputs).is_ok() {
             tracing::info!("{id} hands the leadership over to {to}");
             self.hand_over = Some(HandOver { to, deadline: Instant::now() + TIMEOUT, answer });

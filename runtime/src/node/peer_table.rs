@@ -51,11 +51,13 @@ pub(crate) struct PeerTable {
 struct TableState {
     /// This node's own data folder.
     data: PathBuf,
+    /// The nodes that the cluster began with, and its other fixed settings.
     first_members: FirstMembers,
     /// This node's own greeting. Its `to` means nothing.
     hello: Hello,
     /// The stamps of this node's boots and the length of its log, which it sends with the greeting.
     origin: Origin,
+    /// Whether this node's own log has any record.
     has_records: bool,
     /// The algorithm's latest status, which lists the disks that its log has admitted. `None` until it has booted.
     report: Option<Report>,
@@ -78,7 +80,7 @@ pub(super) struct PeerHandshake {
     pub(super) profile: Option<DiskProfile>,
     /// The length of its log, if the peer calls to report that.
     pub(super) reported_records: u64,
-    /// Whether its release can read addresses in the replicated log.
+    /// Whether its release understands membership changes that carry the nodes' network addresses in the replicated log.
     pub(super) reads_addresses: bool,
 }
 
@@ -88,6 +90,7 @@ impl PeerHandshake {
         self.origin.as_ref().is_some_and(|origin| origin.is_probe)
     }
 
+    /// Returns whether the peer's log has any record. A peer that sends no origin is assumed to have some.
     pub(super) fn has_records(&self) -> bool {
         self.reported_records > 0
             || self.origin.as_ref().is_none_or(|origin| origin.records > 0)
@@ -146,6 +149,7 @@ fn read_folders(data: &Path) -> Result<BTreeMap<u32, Folder>, Error> {
     read_json(data, PEERS)
 }
 
+/// Reads the file in which a data folder stores its own disk number, id and count of boots.
 pub(super) fn identity(data: &Path) -> Option<Identity> {
     serde_json::from_slice(&fs::read(data.join(IDENTITY)).ok()?).ok()
 }

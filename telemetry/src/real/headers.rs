@@ -13,19 +13,20 @@ const LONG_ENTRY_BYTES: usize = 128;
 const MAX_BAGGAGE_MEMBERS: usize = 64;
 const MAX_BAGGAGE_BYTES: usize = 8_192;
 
-/// The headers that accompany a [`Context`](super::Context). An empty string means that the header is absent.
+/// The headers that travel in a packet beside its [`Context`](super::Context), which names the parent span. An empty string means that the
+/// header is absent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Headers {
     /// Every span that follows from the packet has this.
     pub tracestate: Arc<str>,
     /// Baggage is passed on to peers and never exported, because it may hold secrets.
     pub baggage: Arc<str>,
-    /// Data for the receiver's span builder, which does not propagate it.
+    /// Synod's own data about an election, such as the id of a vote request. The receiving node reads it, and does not propagate it.
     pub note: Arc<str>,
 }
 
 impl Headers {
-    /// Keeps the parts of a client's headers that are valid and wanted.
+    /// Keeps the parts of a client's headers that are valid, and that the node's tracing settings in `rules` accept.
     pub(super) fn sanitized(&self, rules: &Rules) -> Headers {
         let tracestate = if rules.takes_trace_context { tracestate(&self.tracestate) } else { String::new() };
         let baggage = if rules.takes_baggage { baggage(&self.baggage) } else { String::new() };

@@ -78,8 +78,10 @@ impl SignalSender {
                 Err(failure) => failure,
             };
             attempts += 1;
-            // A node outlives its collector's restarts, during which even the host name may be unknown.
+            // A failed or broken connection counts as unanswered, and is retried: a node outlives its collector's restarts, during which
+            // even the host name may be unknown.
             let may_recover = failure.is_retryable || failure.is_unanswered;
+            // The backoff returns the next delay, or `None` to give up. The request also has a time limit over all its attempts.
             let wait = self.target.backoff.wait(attempts, waited, failure.retry_after);
             let wait = wait.filter(|wait| may_recover && !is_last && *wait < self.target.time_left(began));
             let Some(wait) = wait else {
@@ -113,6 +115,7 @@ impl SignalSender {
         let attempt_timeout = self.target.patience.answer;
         let timeout = attempt_timeout.min(self.target.time_left(began));
         let outcome = self.client.send(payload, timeout);
+        // `None` is a timeout, which is treated like a broken connection.
         let outcome = outcome.unwrap_or_else(|| Err(FailedAttempt::broken("it does not answer".to_owned())));
         let was_failing = std::mem::replace(&mut self.is_failing, outcome.is_err());
         let endpoint = self.target.endpoint();
@@ -128,6 +131,7 @@ impl SignalSender {
             self.log(format!("{endpoint} accepts {signal} again"));
         }
         let rejected = u64::try_from(partial_success.rejected_spans).unwrap_or(0);
+        // `printable` makes the collector's text one short line without control characters.
         match (rejected, &*printable(&partial_success.error_message)) {
             (0, "") => {}
             (0, why) => self.log(format!("{endpoint} warns about {signal}: {why}")),

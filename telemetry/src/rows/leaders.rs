@@ -34,7 +34,7 @@ struct Campaign {
 /// One phase of a campaign, such as `pre-vote` or `vote`.
 struct Phase {
     kind: &'static str,
-    /// The step that sent the requests, if it was recorded.
+    /// The span of the step that sent the requests, as the indices of its trace and within that trace, if it was recorded.
     step: Option<SpanIndex>,
 }
 
@@ -57,7 +57,8 @@ struct LeaderHistory {
     leader_changes: Vec<SummaryRow>,
 }
 
-/// Returns all leader changes, in order.
+/// Returns all leader changes, in order. The `summary_input` of the traces has the facts that were collected during the run: its changes of
+/// role, its faults, the service names of its `nodes`, and any `first_leader`, which leads from its boot without an election.
 pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
     let mut history = LeaderHistory {
         leader: message_traces.summary_input.first_leader.zip(Some(Time::ZERO)),
@@ -174,7 +175,7 @@ impl LeaderHistory {
     ) -> SummaryRow {
         let reached_election = |campaign: &&Campaign| campaign.election.is_some();
         // An algorithm such as PBFT elects by rounds of broadcast votes, and not by campaigns. The rounds that were reported in the
-        // winning step become children of this row.
+        // winning step become children of this row. They are stored under the key `ELECTIONS`.
         let round_times = message_traces
             .summary_input
             .rounds
@@ -219,7 +220,7 @@ impl LeaderHistory {
             self.leader_changes
                 .len()
                 .checked_sub(1)
-                .map(|before| link_to_summary(message_traces.ids, before)),
+                .map(|previous_change| link_to_summary(message_traces.ids, previous_change)),
         );
         rows.extend(self.failed_pre_votes(message_traces, start, at));
         for campaign in self.campaigns.iter().filter(reached_election) {
@@ -286,7 +287,8 @@ impl Campaign {
         traces.into_iter().map(|trace| message_traces.link((trace, root_span))).collect()
     }
 
-    /// Returns the vote requests and their outcomes.
+    /// Returns the vote requests, each with its phase. An exchange has the `row` of a request, the time at which it was `answered`, and
+    /// whether that answer was a `yes`.
     fn votes<'a>(
         &self,
         message_traces: &MessageTraces<'a>,

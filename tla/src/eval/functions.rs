@@ -58,9 +58,11 @@ impl Compiler {
                 })
             }
             Expr::RecordLit(fields) => {
+                // A record is a function on the set of its field names. The compiled values come in the order of that set.
                 let (keys, values) = self.fields(fields);
                 Code::new(move |m| Ok(Value::function(&keys, run_all(&values, m)?)))
             }
+            // These are `key :> value` and `f @@ g`.
             Expr::SingleFn(key, value) => self.binary(key, value, |key, value, _| {
                 Ok(Value::function(&Value::sorted_set(vec![key]), vec![value]))
             }),
@@ -117,7 +119,7 @@ impl Compiler {
                 self.binary(a, b, |a, b, _| Ok(Value::tuple([sequence(&a)?, &[b]].concat())))
             }
             Expr::Concat(a, b) => self.binary(a, b, |a, b, m| {
-                // A recursion can double a sequence in each call.
+                // A recursion can double a sequence in each call, so the memory limit is checked first. `node_bytes` is a shallow size.
                 m.check_allocation(2 * (a.node_bytes() + b.node_bytes()))?;
                 values::concatenate(&a, &b)
             }),

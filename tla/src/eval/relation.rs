@@ -115,6 +115,7 @@ impl Compiler {
                 Relation::Forall(slot, set, body.into())
             }
             Expr::Scope(numbers, body) => {
+                // Each number stands for an argument or a `LET` definition, and gets a slot that caches its value.
                 let (slots, body) = self.scope(numbers, |it| it.relation(body, position));
                 Relation::Scope(slots, body.into())
             }
@@ -176,6 +177,7 @@ impl Compiler {
             action: label.action,
             parent: enclosing_site,
             is_top_level: position == Position::Top,
+            // Only an alternative can be reported as never fired. A definition like `Next`, which just lists named actions, is none.
             is_alternative: position != Position::Conjunct && !has_only_named_alternatives(body),
             assigns: false,
             is_named: label.is_named,
@@ -190,6 +192,7 @@ impl Compiler {
 
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
     pub(super) fn enabled(&mut self, action: &Expr) -> Predicate {
+        // The compiler of recursive calls reads this count, to refuse a call that combines `ENABLED` with a primed argument.
         self.definitions.enabled_formulas += 1;
         // The compiler tracks the inputs that each expression reads, for caching. The result of `ENABLED` depends only on the unprimed
         // ones.
@@ -202,7 +205,7 @@ impl Compiler {
             // Without a target state, `has_assigned_all` stays false, as TLC never treats the state of an `ENABLED` as complete.
             let target = m.target.take();
             let trail_length = m.assigned.len();
-            // The version must change whenever the assignments do.
+            // Cached values that depend on assignments are valid for one `version`, so a new version invalidates them.
             m.version += 1;
             // One step is enough, so the first one ends the enumeration with a pseudo-error.
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
@@ -341,6 +344,7 @@ fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Continuation<'_>) 
 #[inline(always)]
 fn assign(slot: usize, value: Value, m: &mut Machine) -> EvalResult<bool> {
     if let Some(assigned) = &m.slots[slot] {
+        // Unlike `==`, this comparison fails if TLC may refuse it because the types differ.
         return m.order.equal(&value, assigned);
     }
     m.assign(slot, value);

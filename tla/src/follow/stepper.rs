@@ -66,6 +66,7 @@ impl<'a> Stepper<'a> {
         events: &[Json],
     ) -> Result<Self, TlaError> {
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
+        // The reader converts JSON to TLA+ values, which have no null. An array becomes a set in a constant, and a sequence in an event.
         let mut json_reader = Reader::default();
         for (name, json) in spec.constants {
             evaluator.define(
@@ -84,7 +85,8 @@ impl<'a> Stepper<'a> {
             }
         }
         let invariants = model.spec.invariants.iter().filter(|(name, _)| **name != *NOT_ACCEPTED);
-        // By defining `OnlyReceived`, a spec declares that it reads `msgs` only to receive a message.
+        // `extra_definitions` has the optional operators that the trace spec defines. By defining `OnlyReceived`, a spec declares that it
+        // reads `msgs` only to receive a message.
         let may_forget = model.extra_definitions.contains_key(ONLY_RECEIVED);
         let msgs_variable = model.spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget);
         // An event's field `m` is the message that it handles.
@@ -102,6 +104,7 @@ impl<'a> Stepper<'a> {
                 .extra_definitions
                 .get(TIDY)
                 .map(|tidy| evaluator.compile(|it| it.relation(tidy, Position::Top))),
+            // A cached predicate is evaluated again only when a variable that it reads has changed.
             invariants: invariants
                 .map(|(name, body)| (name.clone(), evaluator.compile(|it| it.cached_predicate(body))))
                 .collect(),
@@ -280,6 +283,7 @@ impl<'a> Stepper<'a> {
                 self.spec.spec_error(format!("{}:{}: {}", it.at.file, it.at.line, it.what))
             }
             Ok(it) => {
+                // The refusal names the unsupported construct, with its file and line.
                 self.spec.spec_error(format!("{}. With --export, TLC can validate the trace", it.refusal()))
             }
             Err(limit) => self.limit_error(limit.name(), 0),

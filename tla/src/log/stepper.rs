@@ -103,6 +103,7 @@ impl<'a> Stepper<'a> {
         }
         let mut evaluator = Evaluator::new(model, Budget::new(Limits::of_memory(Options::default().memory)));
         let queries = Rc::new(LogQueries::new(&model.spec));
+        // The host supplies compiled formulas with data from outside the spec.
         evaluator.compiler.host = Some(queries.clone());
         for (at, assumption) in &model.assumptions {
             match evaluator.holds(assumption).map_err(|stop| stop.into_spec_error(None, at)) {
@@ -111,10 +112,12 @@ impl<'a> Stepper<'a> {
                     return Err(at.invalid("this ASSUME is false for the constants of the cfg").into());
                 }
                 Err(spec_error) => {
+                    // The conversion above gives no spec error if the evaluation has reached a resource limit.
                     return Err(spec_error.unwrap_or(at.unsupported("an ASSUME this large")).into());
                 }
             }
         }
+        // A cached predicate is evaluated again only when a variable that it reads has changed.
         let compile = |(name, formula, property_kind)| {
             (name, evaluator.compile(|it| it.cached_predicate(formula)), property_kind)
         };
@@ -133,7 +136,7 @@ impl<'a> Stepper<'a> {
         })
     }
 
-    /// Returns the states that are possible after a line.
+    /// Returns the states that are possible after a line. A line without an action describes the initial state.
     pub(super) fn states_after(
         &mut self,
         line: &Rc<LogLine>,
@@ -218,6 +221,7 @@ impl<'a> Stepper<'a> {
         self.queries.open_choice.take();
         let Evaluator { compiler, machine, .. } = &mut self.evaluator;
         let mut all = BTreeSet::new();
+        // `generate` calls the closure for each state that satisfies the relation.
         let result = machine.generate(&self.relations[&line.action], from.map(Vec::as_slice), &mut |m| {
             let state: State = m.generated().cloned().collect();
             // Each variable that the line logs must have the logged value.

@@ -66,8 +66,10 @@ impl<'a> Search<'_, 'a> {
         if spec.liveness.is_empty() {
             return Ok(());
         }
+        // The search has stored one parent for each state.
         let state_count = self.parents.len();
-        self.shared.budget.set_progress(state_count, None);
+        let unexplored_states = None;
+        self.shared.budget.set_progress(state_count, unexplored_states);
         let empty = Graph { initial: 0, starts: Vec::new(), targets: Vec::new() };
         let graph = Arc::new(mem::replace(&mut self.graph, empty));
         let mut tables = Vec::new();
@@ -107,6 +109,7 @@ impl<'a> Search<'_, 'a> {
         let Expansion { atoms, fairness, .. } = expansion;
         let state_count = self.parents.len();
         for atom in &atoms {
+            // `graph.targets` has the target state of each edge. Each entry of a table counts as one byte against the memory limit.
             let entries = if atom.kind == AtomKind::State { state_count } else { graph.targets.len() };
             self.shared.take_memory(entries)?;
             tables.push(Vec::with_capacity(entries));
@@ -202,10 +205,12 @@ impl Worker<'_> {
     ) -> EvalResult<Vec<Vec<bool>>> {
         let Worker { shared, evaluator, codec, atoms: Atoms(compiled), .. } = self;
         let states = shared.states();
+        // A stored state is a row with the id of an interned value for each variable.
         let mut state = |number: usize| codec.decode_row(states.get(number));
         let sources: Vec<State> = chunk.clone().map(&mut state).collect();
         let has_steps = atoms.iter().any(|it| it.kind != AtomKind::State);
         let edges = |from: usize| {
+            // The edges are grouped by their source, and `starts` has the first edge of each state.
             let outgoing = graph.starts[from]..graph.starts[from + 1];
             graph.targets[outgoing].iter().filter(|_| has_steps)
         };

@@ -4,7 +4,8 @@
 //! turns the syntax tree (`Node`) of each into an `Expr`. Temporal formulas must have a shape that TLC can check.
 //!
 //! The `Role` says whether a formula generates states (`Init`, `Next`) or is only evaluated (`Value`). The `Purpose` says whether the model
-//! is for model checking, or for the validation of a recorded run.
+//! is for model checking, or for the validation of a recorded run. An error is `invalid` if TLC would reject the spec too, and
+//! `unsupported` if only this engine may be unable to check it.
 use std::{mem, sync::Arc};
 
 use super::{
@@ -58,6 +59,7 @@ fn translate_once(
     lowering.mixes_types = matches!(comparisons, Comparisons::Checked);
     // TLC orders strings and model values by their first occurrence in the sources, and `CHOOSE` must follow that order.
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
+    // Formulas begin in the scope of the root module, outside any prime or `ENABLED`. `with` changes the role, and `within` the scope.
     let context = Context { scope, is_primed: false, role: Role::Value, enabled_scope: None };
     let mut model = TranslatedModel::empty(
         lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
@@ -116,6 +118,7 @@ fn translate_once(
     }
     for (section, node) in &config.ignored {
         lowering.names.find(&node.at, scope, name_of(node))?;
+        // The other ignored sections are `SYMMETRY` and `VIEW`, with which TLC reduces the state space.
         model.has_reduction |= *section != "ALIAS";
         model.notes.push(match *section {
             "ALIAS" => "ALIAS is ignored: a counterexample shows the variables".into(),
@@ -232,6 +235,7 @@ fn replacements<'a>(
     for (at, name, replacement) in
         config.constants.iter().filter(|(_, name, _)| !supplied_constants.contains(&&**name))
     {
+        // A replacement must have the same signature. `arities` has, for each parameter, the number of arguments that it takes itself.
         let arities = match replacement {
             Replacement::Value(_) if symbol_table.lookup(scope, name).is_none() => continue,
             Replacement::Value(_) => &[][..],
@@ -271,6 +275,7 @@ fn split_specification(spec: &mut Spec, formula: Expr) -> Option<()> {
         match part {
             _ if !is_temporal(&part) => init.push(part),
             Expr::And(one, other) => parts.extend([*other, *one]),
+            // This is `[][Next]_vars`, whose first part is `Next`.
             Expr::BoxAction(parts) if spec.next.is_none() => spec.next = (*parts).into_iter().next(),
             _ if is_fairness(&part) => spec.fairness.push(part),
             _ => return None,

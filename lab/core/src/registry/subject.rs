@@ -28,6 +28,7 @@ impl AlgorithmTable {
     /// Collects the functions for which `Subject` has no public field.
     const fn of<A: Simulated>() -> AlgorithmTable {
         AlgorithmTable {
+            // Sweeps draw the Byzantine nodes of a run from these facts.
             byzantine: ByzantineModel::of::<A>(),
             // These functions serve runs in which nodes restart with other settings.
             mixing: Mixing::of::<A>(),
@@ -40,6 +41,7 @@ impl AlgorithmTable {
             untimed_runs: untimed_runs::violation::<A>,
             // This function turns the first steps of a timed run into untimed actions.
             convert_steps: convert_steps::<A>,
+            // `Simulated` does not require support for the model checker, so that function is absent here.
             model_check: None,
         }
     }
@@ -51,11 +53,15 @@ impl Subject {
         // The public fields of `Subject` must keep their signatures, so these closures adapt newer functions to them. `seed` makes a seed's
         // timed run, `moves` makes its untimed runs, and `stage` plays actions for the debugger.
         let adapters = Views {
+            // `seed_view` moves the verdicts of the properties into the tally of coverage goals.
             seed: |config, node_config| compat::seed_view(timed_run::<A>(config, node_config)),
+            // This signature has no progress callback, so `report_from_view` finds one in a thread-local.
             moves: |config| untimed_runs::violation::<A>(config, &mut compat::report_from_view),
+            // `stage_view` calls `convert_steps` if it is asked for the first steps of a timed run, and `play` otherwise.
             stage: |run, auto_steps, trace| {
                 compat::stage_view(stage::play::<A>, convert_steps::<A>, run, auto_steps, trace)
             },
+            // This field is the adapter of the absent `model_check`.
             explore: None,
         };
         Subject {
@@ -67,7 +73,8 @@ impl Subject {
             least_nodes: A::LEAST_NODES,
             serves_within: A::SERVES_WITHIN,
             tolerance: A::tolerance_under,
-            // Despite its released name, this field holds the whole private part of a `Subject`.
+            // Despite its released name, this field holds the whole private part of a `Subject`. The last argument is the reason to skip
+            // untimed runs, if the algorithm relies on its timers or tolerates no partition.
             liars: Traits::new(AlgorithmTable::of::<A>(), adapters, why_only_timed::<A>()),
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),
@@ -99,6 +106,7 @@ impl Subject {
             moves: adapters.moves,
             // This function shrinks a violation that the untimed runs of a seed find.
             shrink_moves: untimed_runs::shrunk_violation::<A>,
+            // This closure makes a timed run without a further observer, and keeps only its result.
             run: |config, node_config| {
                 run::<A, _>(config, node_config_from_json::<A>(node_config), ()).map(|(ended, ..)| ended)
             },

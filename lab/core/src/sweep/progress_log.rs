@@ -49,12 +49,14 @@ impl<'a> ProgressLog<'a> {
 }
 
 impl Progress for ProgressLog<'_> {
-    fn done(&mut self, runs: u64, first: Option<&Violated>) {
-        self.inner.done(runs, first);
+    /// Notes that `runs` seeds have finished.
+    fn done(&mut self, runs: u64, new_violation: Option<&Violated>) {
+        self.inner.done(runs, new_violation);
         self.log.done.store(runs, Ordering::Relaxed);
         self.log.print_if_due(None);
     }
 
+    /// Returns the callback by which a guided search reports its steps during one long seed. Its result says whether the search may go on.
     fn search_monitor(&self) -> SearchMonitor {
         let (inner, log) = (self.inner.search_monitor(), self.log.clone());
         Arc::new(move |seed, steps| {
@@ -73,6 +75,7 @@ impl Log {
             return;
         }
         *next_line_at = elapsed + elapsed.min(MAX_PAUSE);
+        // `grouped` adds thousands separators.
         let done = grouped(self.done.load(Ordering::Relaxed));
         let mut line = format!("{done} of {} seeds after {} s", grouped(self.seeds), elapsed.as_secs());
         if let Some((seed, steps)) = search {

@@ -37,6 +37,7 @@ const MAX_IDLE_POLLS: u32 = 60;
 
 enum Heartbeat {
     SeedEnded,
+    /// A guided search, which may keep one seed busy for minutes, has taken more steps.
     Searching,
 }
 
@@ -50,11 +51,12 @@ impl Progress for HeartbeatSender {
 
     fn search_monitor(&self) -> SearchMonitor {
         let beat = self.0.clone();
+        // The search goes on only while this callback returns true, so it stops once the test no longer listens.
         Arc::new(move |_, _| beat.send(Heartbeat::Searching).is_ok())
     }
 }
 
-/// Sweeps on other threads, and prints the progress of a long sweep.
+/// Sweeps on other threads, and prints the progress of a long sweep. Returns the result of the sweep, and its coverage.
 ///
 /// # Errors
 /// Returns the seed whose run hangs.
@@ -110,6 +112,7 @@ pub(super) fn last_step(
     let steps: Arc<Mutex<Vec<StepText>>> = Arc::default();
     let shared_steps = steps.clone();
     let context = context::current();
+    // `collect_steps` runs the configuration, and appends each step to the list when that step has finished.
     thread::spawn(move || context::with(context, || collect_steps(&config, &shared_steps)));
     let mut previous_count = 0;
     let mut idle_polls = 0;

@@ -27,7 +27,8 @@ impl<'a> Engine<'a> {
             records: process.records.clone(),
             step_timeout: self.test.step_timeout,
         };
-        // A node that is starting up is paused, so the messages of faster nodes wait for it, behind `init`.
+        // A node may take a seeded time to start up, and is paused until `Event::Starts`. The messages of faster nodes thus wait for it,
+        // behind `init`.
         let startup_time = self.timing.start(self.test.seed, node, process.boot_count);
         process.pauses += u32::from(startup_time.is_some());
         let is_paused = process.pauses > 0;
@@ -42,7 +43,9 @@ impl<'a> Engine<'a> {
 
     pub(super) fn begin_fault(&mut self, fault: &'a Fault) {
         let names = &self.test.nodes;
+        // `injected` converts the fault to the form that traces store.
         self.announce(FaultEvent::Began(fault.injected(names.len())), fault.describe(names));
+        // The network reads this list to apply the faults of links, such as partitions, so those need no case below.
         self.network.faults.push(fault);
         for &node in fault.nodes() {
             let process = &mut self.processes[node];
@@ -102,7 +105,7 @@ impl<'a> Engine<'a> {
         for packet in self.take_held(node) {
             self.drop_packet(&packet, synod_protocol::Loss::Down);
         }
-        // If the node had not finished its setup, its client stops waiting. The next boot sends `init` again.
+        // If the node had not answered `init` and the workload's setup, their client stops waiting. The next boot sends `init` again.
         self.abandon_setup(node);
         self.trace(Place::Node(node_id(node)), StepKind::Crashed { records: 0 });
     }

@@ -7,7 +7,7 @@
 //! one.
 //!
 //! In a peer's `Hello`, `from` is the peer and `to` is this node. Its `origin` describes the folder's past: the data that it began with,
-//! and a random stamp for each recent boot. Nodes of the first release send no origin.
+//! the length of its log at this boot (`records`), and a random stamp for each recent boot. Nodes of Synod's first release send no origin.
 use synod_protocol::{DiskId, NodeId};
 use tonic::{Code, Status, metadata::MetadataMap};
 
@@ -64,8 +64,10 @@ impl TableState {
         let Hello { from, to, cluster, disk, .. } = &handshake.hello;
         let Some(DiskProfile { lineage, has_records, .. }) = &handshake.profile else { return Ok(()) };
         // A peer whose original disk is empty, or has never met another node, has lost its folder. Such a peer is no second cluster.
+        // `first_members` lists the nodes that the cluster began with. A node that began alone had no peer to meet.
         let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
         let has_cluster = has_met_peers && (*has_records || *disk > ORIGINAL_DISK);
+        // Two lineages are foreign if they disagree on more folders than they agree on, so that one wrong entry decides nothing.
         if has_cluster && lineage.is_foreign_to(&self.lineage()) {
             return Err(Status::failed_precondition(format!(
                 "n{to} and n{from} belong to two clusters that are both named {cluster}, and began with different data folders. \
@@ -82,9 +84,11 @@ impl TableState {
         has_records: bool,
     ) -> Result<(), Status> {
         let admitted = self.admitted_disk(from);
+        // A disk supersedes each disk with a lower number. A replacement also supersedes another folder that claims its own number.
         if !admitted.supersedes(disk_id(disk, folder)) {
             return Ok(());
         }
+        // `WAS_REPLACED` is the text " was replaced".
         Err(Status::data_loss(match has_records {
             true => format!(
                 "n{from}{WAS_REPLACED}: n{to} knows that the cluster has admitted disk {} in place of this data folder, which never \
@@ -102,6 +106,8 @@ impl TableState {
         let is_newer_disk = disk > known.map_or(ORIGINAL_DISK, |known| known.disk);
         let is_wrong_folder = match known {
             Some(known) => {
+                // A folder continues the known one if it has the same disk and id, and is at the same boot or at a later one. A later boot
+                // must have at least as many records, and no other stamp for the known boot. An outdated copy fails this test.
                 !is_newer_disk && !known.is_continued_by(&handshake.folder(), handshake.origin.as_ref())
             }
             // This node has never met the peer, and knows its folder only through others. That suffices to refuse an empty folder.
@@ -110,7 +116,8 @@ impl TableState {
             }
         };
         // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
-        // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
+        // `takes_replaced_disks` is false where that applies: in chain replication that has run without `rejoins`, the setting with which
+        // even a server's first disk waits for the master's welcome.
         let has_first_release_node = handshake.origin.is_none()
             || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
         if (is_newer_disk || is_wrong_folder) && has_first_release_node && !takes_replaced_disks {
@@ -126,6 +133,7 @@ impl TableState {
     /// A peer must have begun with the same data as this node: none, or the same backup.
     fn check_first_data(&self, handshake: &PeerHandshake) -> Result<(), Status> {
         let Hello { from, to, .. } = handshake.hello;
+        // A node that gets all its data from its peers has no `began_with`, and matches any peer.
         let theirs = handshake.origin.as_ref().and_then(|origin| origin.began_with.as_ref());
         let both = self.origin.began_with.as_ref().zip(theirs);
         let Some((ours, theirs)) = both.filter(|(ours, theirs)| ours != theirs) else { return Ok(()) };
@@ -182,6 +190,7 @@ impl TableState {
 
     /// Returns the highest known number of the node's disks, admitted or not.
     fn last_disk(&self, node: u32) -> Option<u64> {
+        // `latest_disks` includes the admissions that are in the log but not yet committed.
         let lists = self.report.iter().flat_map(|report| [&report.admitted_disks, &report.latest_disks]);
         let logged = lists.filter_map(|disks| disk_of(disks, node)).map(|disk| disk.number);
         logged.chain(self.folders.get(&node).map(|known| known.disk)).chain(self.lineage().disk(node)).max()
@@ -271,6 +280,7 @@ impl PeerTable {
         let table = self.lock();
         let profile = DiskProfile::read(error.metadata());
         let own_disk = disk_id(table.hello.disk, table.hello.folder);
+        // `your_disk` is the disk that the peer knows to be admitted for this node.
         let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own_disk));
         let is_genuine_peer = match &profile {
             Some(it) => it.is_member && !table.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),

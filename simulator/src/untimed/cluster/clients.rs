@@ -1,6 +1,8 @@
 //! The clients of an untimed cluster: their calls, tries and answers.
 //!
 //! Actions refer to a client by a fixed `name`, while nodes see its `id`, which changes whenever it abandons a call.
+//! `self.clients` is keyed by name, and `self.names` maps each id back to its name. A `Client` has the `number` of its latest call. While
+//! that call is unanswered, `open` has its index in `self.calls` and the node that was asked last.
 use std::borrow::Cow;
 
 use synod_protocol::{
@@ -98,6 +100,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         } else {
             let digest = digest(&input);
             let link = (Place::Client(name), Place::Node(via));
+            // The request joins the packets in flight, where a later action finds it by its link, its kind and the hash of its content.
             self.flights.add(link, Address::REQUEST, digest, Some(packet), Content::Input(input));
         }
     }
