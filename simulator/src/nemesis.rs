@@ -136,9 +136,11 @@ impl Nemesis {
         let state = self.state_of(source);
         state.planned += 1;
         let is_first = state.planned == 1;
+        // `Site::Strike` keeps the random numbers of faults apart from all others of the run.
         let mut draws = Draws::new(config.seed, Site::Strike, source.draw_key(), state.planned);
         let at = match when {
             When::Every(pause) => Some(now.after(draws.within(&pause))),
+            // A moment may be a share of the phase with faults, whose length is `config.safety`.
             When::At(moment) if is_first => Some(Time::ZERO.after(moment.of(config.safety))),
             When::At(_) => return None,
             When::Holds { pause, .. } => {
@@ -232,6 +234,7 @@ impl Nemesis {
         // Spared nodes never fail, but their links may. So cuts use `aimed_at`, and faults of nodes use `aimed_victim`.
         let aimed_victim = aimed_at.filter(|id| !config.tolerance.spared.contains(id));
         let any_victim = |draws: &mut Draws| draws.pick(&config.nodes_that_may_fail()).copied();
+        // A cut is a set of failed links. `two_way` and `one_way` draw one of a random shape around the node `aimed_at`.
         let cut = match kind {
             FaultKind::Crash => return Some(draw_crash(config, aimed_victim, durations, draws)),
             FaultKind::PowerFailure => {
@@ -327,6 +330,7 @@ impl Nemesis {
                 let fault = action.does;
                 let may_fail = |id: &NodeId| fault.is_of_links() || !config.tolerance.spared.contains(id);
                 let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
+                // Each role in the target, such as "follower", gets a different node. There are no victims if a role cannot be filled.
                 let victims = target.resolve(preferred_victims, &candidates, &mut draws);
                 let victims = victims.into_iter().flatten().filter(may_fail).collect();
                 injection_of_action(config.nodes, action, Some(target), victims, until, draws)
@@ -369,6 +373,7 @@ fn injection_of_action(
         (FaultKind::OneWay | FaultKind::Partition | FaultKind::Flapping, None)
             if let Some(target) = target =>
         {
+            // The cut severs the link that the target names, or else separates its nodes from all others.
             target.cut(fault, &victims, nodes)
         }
         (FaultKind::OneWay, _) => partition::one_way(nodes, aimed_at, &mut draws),

@@ -21,6 +21,7 @@ impl Engine<'_> {
         }
         let disk = &mut server.disk;
         let Some(store) = &mut disk.store else { return true };
+        // Detected damage stops only this node. An intact disk that does not decode to the written records is a bug, and fails the run.
         match self.cluster.read_back(id, store, has_checksums) {
             Ok(read) => {
                 self.counts.torn_records += u64::from(read.was_torn);
@@ -48,6 +49,7 @@ impl Engine<'_> {
     /// Takes a node down and replaces its disk by an empty one. Nothing happens if the cluster or its group needs every disk, or if another
     /// node is down, damaged, or has not joined again: damage is only noticed when a disk is read.
     pub(crate) fn wipe(&mut self, source: FaultSource, victim: Option<NodeId>, down_for: u64) {
+        // `always_restarts` marks the nodes that no other node can replace.
         let must_keep_disk = |id: &NodeId| {
             self.config.nodes_needed() == self.servers.len()
                 || self.config.tolerance.keep_disks.contains(id)
@@ -56,9 +58,11 @@ impl Engine<'_> {
         let victim =
             victim.filter(|id| !must_keep_disk(id) && !self.servers[node_index(*id)].has_failed_for_good);
         let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_have_joined(*id));
+        // Each replica group, such as a shard, must keep enough of its own disks.
         let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
         // Without a victim, skip this fault and schedule the source's next one.
         let Some(victim) = victim else { return self.schedule_next_fault(source) };
+        // A run that is recorded for shrinking lists each of its faults.
         if let Some(log) = &mut self.deviation_log {
             log.record_wipe(self.now, victim, down_for);
         }
@@ -70,7 +74,7 @@ impl Engine<'_> {
         server.wipes += 1;
         self.counts.wipes += 1;
         self.emit(Place::Node(victim), UntypedStep::Wiped);
-        // The source's next fault is planned when this one victim restarts.
+        // `stay_down` schedules the boot after `down_for` nanoseconds. The source plans its next fault when this one victim restarts.
         self.nemesis.took_down(source, 1);
         self.stay_down(victim, down_for, Some(source));
     }

@@ -79,7 +79,7 @@ pub(crate) struct Hooks<N: Node> {
 pub(crate) struct Observed<N, O> {
     /// `None`: the node is down.
     pub(crate) nodes: Vec<Option<N>>,
-    /// One bit for each Byzantine node.
+    /// One bit for each Byzantine node. `Nodes::correct` hides these nodes.
     liars: u32,
     pub(crate) observer: O,
 }
@@ -357,7 +357,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for TypedCluster<N, W, O> 
         self.records[node_index(id)] = Records::default();
     }
 
-    /// Encodes the node's newest record onto its simulated disk. `is_built_in` is set for Synod's own algorithms.
+    /// Encodes the node's newest record onto its simulated disk. Synod's own algorithms (`is_built_in`) omit the field names.
     fn write_newest(&self, id: NodeId, store: &mut ByteStore, is_built_in: bool) -> Result<(), Violation> {
         self.records[node_index(id)].write_newest(id, store, is_built_in)
     }

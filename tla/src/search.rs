@@ -99,7 +99,7 @@ struct Search<'s, 'a> {
     steps: usize,
     /// The constraints that have excluded an initial state.
     excluding_constraints: Vec<Name>,
-    /// The output of the spec's `Print` and `PrintT`.
+    /// The output of the spec's `Print` and `PrintT`. `note_printed` adds each text only once, up to a limit.
     printed: Vec<String>,
 }
 
@@ -135,6 +135,7 @@ pub(crate) fn search(
 
 impl<C: Into<Cause>> From<C> for Failure {
     fn from(cause: C) -> Self {
+        // This failure has no counterexample. One that has ends in a stored `state`, or in a `successor` of that state.
         Failure { cause: cause.into(), state: None, successor: None }
     }
 }
@@ -218,6 +219,7 @@ impl Search<'_, '_> {
     /// Numbers the new states of a chunk, which is a part of a batch that one worker has expanded, and records its edges.
     fn merge_chunk(&mut self, chunk: ChunkResult) {
         let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
+        // `chunk.new` has the successors that were unknown before this batch, and `origins` the hash and first predecessor of each.
         let len_if_all_new = states.len() + chunk.new.len();
         let find_or_add = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
             let row = chunk.new.get(index);
@@ -239,6 +241,7 @@ impl Search<'_, '_> {
             // Every state may stutter.
             let source = self.graph.starts.len() as u32 - 1;
             self.graph.targets.push(source);
+            // A worker cannot know the final number of a new state, so its edge has an index into `chunk.new`.
             self.graph.targets.extend(targets.into_iter().map(|target| match target {
                 Target::Known(number) => number,
                 Target::New(index) => numbers[index as usize] as u32,
@@ -261,6 +264,7 @@ impl Search<'_, '_> {
     /// Checks liveness when all states are known and safe.
     fn check_liveness_and_report(&mut self) -> Result<Report, Cause> {
         let model = self.shared.model;
+        // `liveness` adds each violated property to this list, with its counterexample: a lasso, which is a path that ends in a loop.
         let mut violated = Vec::new();
         let undecided_verdicts = match self.liveness(&mut violated) {
             // A limit was reached after a violation was found. The violation stands, and the remaining properties are undecided.
@@ -293,9 +297,9 @@ impl Search<'_, '_> {
         report.warnings.extend(self.why_all_excluded());
         let has_fired: Vec<_> =
             self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
-        let sites = &self.pool.local_worker.evaluator.compiler.sites;
+        let action_call_sites = &self.pool.local_worker.evaluator.compiler.sites;
         report.never_fired =
-            (!self.parents.is_empty()).then(|| never_fired(sites, &has_fired, &model.actions));
+            (!self.parents.is_empty()).then(|| never_fired(action_call_sites, &has_fired, &model.actions));
         Ok(report)
     }
 
@@ -357,6 +361,8 @@ impl Search<'_, '_> {
             steps.into_iter().find(|it| it.state == states[index])
         };
         let steps: Vec<_> = (0..states.len()).map(step).collect();
+        // A step may pass through nested actions. `call` picks the one after which TLC names the step, and `ActionCall::all` lists them
+        // all.
         let step_calls = || steps.iter().map(|it| Some(ActionCall::new(model, it.as_ref()?.call()?)));
         let trace_state = |(state, call): (&State, Option<ActionCall>)| TraceState {
             action: call.map(|it| it.name),

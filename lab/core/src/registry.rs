@@ -98,6 +98,7 @@ impl Entry {
             run: run::run::<A>,
             record: record::record::<A>,
             shrink_trace: search::shrink_trace::<A>,
+            // Both functions draw the nodes' settings at random from the run's seed.
             hash: |config, queue| {
                 let no_observer = RefCell::new(());
                 Some(
@@ -119,10 +120,12 @@ impl Entry {
             #[cfg(feature = "nodes")]
             real: crate::real::Real::of::<A>(),
         };
+        // Until `explored` adds the algorithm's own scopes, `synod check` explores one default scope.
         entry.with_model_checker(explore::default_model_checker::<A>())
     }
 
-    /// Installs both interfaces of a model checker: `run`, which the lab calls, and `public`, which users get as `Entry::check`.
+    /// Installs both forms of a model checker. `run` returns the full report, and `public.explore` the older result of the released API.
+    /// Users may overwrite `Entry::check`, so the subject keeps the original `explore`, and calls `run` only while the two are equal.
     const fn with_model_checker(mut self, checker: ModelChecker) -> Entry {
         self.subject.set_model_checker(Some((checker.run, checker.public.explore)));
         Entry { check: Some(checker.public), ..self }
@@ -172,6 +175,7 @@ impl Entry {
     }
 }
 
+/// Builds the functions that list the algorithm's scopes, check one, and serve its states in stateright's web Explorer.
 const fn model_checker<A: Explored>() -> ModelChecker {
     let public = Check {
         scopes: explore::scopes::<A>,

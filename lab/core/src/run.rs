@@ -151,14 +151,18 @@ pub fn run<A: Simulated>(
     let main_events =
         WithFirstEvents { collector: SummaryCollector::new(A::summary(), verbose), describe: A::describe };
     let coverage = Counting::new(A::sometimes());
-    let time_series = SeriesRecorder::new(config, A::count, A::takes_effect);
+    let add_event_to_chart = A::count;
+    let is_successful_response = A::takes_effect;
+    let time_series = SeriesRecorder::new(config, add_event_to_chart, is_successful_response);
     let counters = (coverage, time_series);
     // These observers explain a lack of progress: by the active faults, or by timers that are shorter than a round trip.
     let diagnostics = (FaultPeriods::default(), ShortTimers::new(config));
+    // These observers end the run at a violation of an invariant, or of the consistency guarantee (the `promise`).
     let checks = (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config));
     // A pair of observers is an observer, hence the nesting.
     let observers = RefCell::new(((main_events, counters), (diagnostics, checks)));
     let node_config = node_config_from_json::<A>(node_settings);
+    // The report gives a verdict on each of these properties, by name.
     let properties = Properties::of::<A>(&node_config);
     let mut simulation = simulation::<A>(config, node_config, &observers)?;
     let mut events = 0u64;
@@ -179,6 +183,7 @@ pub fn run<A: Simulated>(
     let waits = Waits::of(outcome.calls.iter().filter_map(latency_ns).collect());
     // Check the history against the consistency guarantee that the algorithm promises, such as linearizability.
     let promise = A::promise();
+    // The raw history makes no allowance for the anomalies that the algorithm expects. `judge` excuses those.
     let history = promise.raw_history(&outcome.calls).map_err(RunError::History)?;
     // The checker gives up after `CHECKER_STEPS`. Each anomaly that it finds, such as G1a, counts as a reached coverage goal.
     let (history_verdict, anomalies) =
@@ -193,6 +198,7 @@ pub fn run<A: Simulated>(
     };
     let outcome = finished.outcome;
     let mut after_the_heal = liveness::describe::<A>(config, &outcome);
+    // An overloaded cluster served calls after the heal only once the load had stopped.
     if outcome.liveness.is_stuck() || outcome.liveness.is_overloaded(&config.liveness) {
         after_the_heal.extend(short_timers.hint(config, node_settings).map(|hint| format!("; {hint}")));
     }
@@ -213,6 +219,7 @@ pub fn run<A: Simulated>(
         trace_hash: outcome.trace_hash,
         end: outcome.end,
     };
+    // The released `Run` cannot gain fields, so the findings are stored inside `story`. Accessors such as `Run::verdicts` read them.
     Ok(run.with_findings(findings))
 }
 

@@ -127,6 +127,7 @@ pub(crate) fn write(
     create(folder, plan_file, &|out| out.write_all(plan.to_json(test).as_bytes()))?;
 
     let trace = &run.trace;
+    // `trace.names` lists the nodes, and then the services that they have used, such as `lin-kv`.
     let config: Value =
         json!({"workload": test.workload.name(), "node_names": trace.names, "node_count": test.nodes.len()});
     let header = Header::new(
@@ -138,14 +139,16 @@ pub(crate) fn write(
     let max_steps = if *verdict == Verdict::Valid { MAX_STEPS_IF_VALID } else { MAX_STEPS };
     let violation_step = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
+    let end_time = run.length;
     // A run is `broken` if it ended early because a node could not be tested any further.
-    let early_end_step = || run.broken.as_ref().and_then(|_| trace.step_at(run.length));
+    let early_end_step = || run.broken.as_ref().and_then(|_| trace.step_at(end_time));
     // The window has the first steps of the run. If those miss the step of interest, it ends just after the failure, or else begins just
     // before the first fault.
-    let window = match violation_step.or_else(early_end_step) {
-        Some(step) => trace.excerpt(max_steps, step, max_steps - MARGIN),
-        None => trace.excerpt(max_steps, first_fault.unwrap_or(0), MARGIN),
+    let (focus_step, max_steps_before) = match violation_step.or_else(early_end_step) {
+        Some(step) => (step, max_steps - MARGIN),
+        None => (first_fault.unwrap_or(0), MARGIN),
     };
+    let window = trace.excerpt(max_steps, focus_step, max_steps_before);
     let window_trace =
         trace_file_bytes(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&window_trace))?;

@@ -2,7 +2,8 @@
 //! algorithm's node only as the type-erased `Hosted`.
 //!
 //! An output leaves only when the records written before it are durable, unless the node has marked it as *early*. A `Parcel` is an
-//! encoded output, and `Wire` is the transport. To *emit* a step is to pass it to the recorder and the tracer.
+//! encoded output, and `Wire` is the transport. To *emit* a step is to pass it to the recorder and the tracer, which may return
+//! a W3C trace `Context` for the step's packet.
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -30,7 +31,7 @@ pub(crate) struct Driver {
     elections_won: u64,
     /// The effects that the node's steps have asked for.
     effects: CollectedEffects,
-    /// The transfers of messages that are too long for one parcel.
+    /// The transfers of messages that are too long for one parcel. The receiver acknowledges their fragments with receipts.
     fragments: Fragments,
     /// How many records are durable.
     synced: u64,
@@ -275,7 +276,7 @@ impl Driver {
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
-        // The node ignores a message whose sender's disk is not the admitted one.
+        // The node fences off a sender that runs on another disk than the cluster has admitted for it, such as one that was replaced.
         if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
             self.emit_dropped(packet, Loss::Lost);
         } else {
@@ -339,7 +340,8 @@ impl Machine for Driver {
 
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time> {
         self.steps.now = now;
-        // A timer that sets itself for the same moment does long work in steps, so the server gets a turn between two of them.
+        // Each timer fires at most once after `begin_tick`. A node may do long work in steps, with a timer that sets itself for the same
+        // moment, and the server must get a turn between two of them.
         self.node.begin_tick();
         for _ in 0..STEPS_PER_TICK {
             let own_message = self.to_itself.pop_front();

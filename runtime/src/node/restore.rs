@@ -52,14 +52,18 @@ pub fn restore(
         members.push(member);
     }
     let salvaged = salvage()?;
-    let first_members = FirstMembers::new(config, &old.algorithm, node_config, Default::default()).text;
+    // Each folder is bound to the cluster's initial members, as a text such as `members = [1,2,3]`.
+    let no_declared_settings = Default::default();
+    let first_members = FirstMembers::new(config, &old.algorithm, node_config, no_declared_settings).text;
     let mut marked = Vec::new();
     for Member { id, data, .. } in members {
         let cluster = config.name.clone();
         let algorithm = old.algorithm.clone();
         let owner = Owner { cluster, algorithm, node: id.0, replaced_disk: None };
         let folder = Arc::new(OsFolder::open(data).map_err(Error::file(data))?);
+        // The folder is empty, so this creates the log, and has no records to replay.
         let Opened { log, identity, .. } = Log::open(folder, &owner, SEGMENT_BYTES, &mut DiscardRecords)?;
+        // The folder's file `meta` gets the digest of rule 2 and the mark of rule 3.
         let mut meta = Meta::read(data, &identity)?;
         let digest = format!("{:016x}", salvaged.digest);
         let first_members = first_members.clone();

@@ -71,7 +71,8 @@ enum Slot<'a> {
 
 type Field = fn(&mut Config) -> Slot<'_>;
 
-/// The settings except the schedules of faults ([`Fault::striking`]).
+/// Maps the name of each setting to its field, except for the schedules of faults ([`Fault::striking`]). The constants are the names of
+/// newer settings: `PROMISE` is `liveness.promise`, for example, and `RATE` is `client.rate`.
 const KNOBS: [(&str, Field); 37] = [
     ("nodes", |it| Slot::U32(&mut it.nodes)),
     ("clients", |it| Slot::U32(&mut it.clients)),
@@ -160,6 +161,7 @@ fn scheduled_class(name: &str) -> Option<Fault> {
     Fault::striking().find(|fault| fault.name() == class)
 }
 
+/// `Strikes` schedules one class of faults: the `pause` between two of them, and how long each `lasts`.
 impl Strikes {
     pub(crate) const SYNTAX: &str = "none, or \"every 2s..10s for 500ms..3s\"";
 
@@ -243,6 +245,8 @@ fn parse_delay(text: &str) -> Option<Delay> {
     })
 }
 
+/// Parses the settings of PCT, which delivers messages by their links' priorities. With `3 changes in 1000 every 50us..500us`, a link drops
+/// to the lowest priority at 3 of the first 1,000 deliveries, and deliveries are 50 to 500 µs apart.
 fn parse_priorities(text: &str) -> Option<Priorities> {
     let (changes, rest) = text.split_once(" changes in ")?;
     let (among, slot) = rest.split_once(" every ")?;

@@ -203,11 +203,13 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             effect_kinds: None,
         };
         cluster.effects.set_liars(liars);
+        // The trace begins with one step for each planned Byzantine fault.
         for event in liars.faults().into_iter().map(FaultEvent::Byzantine) {
             let what = StepKind::Fault { what: compat::fault_text(&event).into() };
             cluster.emit_with(Place::Network, what, Some(&event));
         }
         for id in (1..=nodes_and_twins).map(NodeId) {
+            // A first boot takes the choices that `Action::ChooseAtStart` has pinned, and the choices that it makes are recorded.
             cluster.random_choices.before_first_boot(id);
             cluster.boot(id);
             cluster.random_choices.after_first_boot();
@@ -218,6 +220,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Executes an action, if it can happen. Returns whether it could.
     #[inline(never)]
     pub fn act(&mut self, action: &Action<N>) -> bool {
+        // Choices belong to one action: `before_action` forgets the recorded ones, and `after_action` drops the pin.
         self.random_choices.before_action();
         if self.failure.is_some() || !self.is_enabled(action) {
             self.random_choices.after_action();
@@ -241,6 +244,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 None => self.lose(address),
             },
             Action::Fire { node, timer } => {
+                // If this exact timer is not armed, another one with the same name fires in its place.
                 let Some(timer) = self.find_armed_timer(*node, timer) else { return false };
                 if let Some(ArmedTimer { earliest, .. }) = self.hosts[node_index(*node)].timers.remove(&timer)
                 {
@@ -316,6 +320,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         }
     }
 
+    /// Returns whether a crash of this node respects `max_down`. The process of an old disk counts neither as healthy nor in `size`.
     fn may_go_down(&self, victim: NodeId) -> bool {
         self.max_down.is_none_or(|max| {
             let healthy = self
@@ -358,6 +363,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             let Content::Input(input) = content else { continue };
             possible.push((Action::Deliver(address), describe_input(&self.observer, input)));
         }
+        // On links like TCP, the node may also learn of a new connection to any peer.
         for address in self.notices_at(node) {
             if let (Place::Node(peer), Some(notice)) = (address.from, self.reconnect_notice.clone()) {
                 possible.push((

@@ -176,6 +176,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn may_wipe(&self, node: NodeId) -> bool {
+        // Once a replaced disk has booted again as an extra process (`old_disk`), no further disk may be lost.
         self.nodes().old_disk().is_none()
             && self.lost_disks.is_some_and(|it| (it.may_wipe)(self.nodes(), node))
     }
@@ -213,6 +214,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     }
 
     fn take_effect_kinds(&mut self) -> u64 {
+        // The cluster collects these bits only while the field is `Some`, so the first call turns that on.
         self.cluster.effect_kinds.replace(0).unwrap_or_default()
     }
 
@@ -232,6 +234,7 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
         for (index, timer) in self.cluster.armed_timers(node).into_iter().enumerate() {
             if chosen(erase_timer(index, &timer)) {
+                // No timeout takes more than `MAX_TICKS` ticks. An ordinary timer fires only once, because it is never idle.
                 (0..MAX_TICKS).all(|_| self.fire_and_check_idle(node, timer));
             }
         }
@@ -253,11 +256,12 @@ impl<N: Node, O: Observer<N>> ErasedCluster for ActionRecorder<'_, N, O> {
             let arrives = true;
             return self.retry(client, via, arrives);
         }
-        let (caller, nth) = self.cluster.next_call(client);
-        let mut request = (self.options.request)(caller, nth, draws);
+        // A client that still waits for an answer abandons that call, and continues under a new id.
+        let (caller_id, call_number) = self.cluster.next_call(client);
+        let mut request = (self.options.request)(caller_id, call_number, draws);
         if let Some(repeat) = self.repeats {
             // The new request may reuse an earlier response, usually the client's latest one.
-            request = repeating(repeat, request, caller, self.cluster.calls(), draws);
+            request = repeating(repeat, request, caller_id, self.cluster.calls(), draws);
         }
         self.act(Action::Request { client, via, request, arrives: true });
     }

@@ -5,6 +5,9 @@
 //!
 //! The algorithm's [`Narrator`] says to which trace a timer or a message belongs. It also labels requests, replies and changes of role.
 //! Those labels go into `summary_input`, from which shorter summary traces are built when the run ends.
+//!
+//! A `TraceKey` identifies a trace, and its `RootOwner` decides which service gets the root span. A trace is open while it awaits an
+//! outcome, such as a won election. A `plain` trace awaits none.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId};
@@ -34,8 +37,8 @@ pub(super) struct Output {
 impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Begins the trace of a node's incarnation, with the boot as its first step.
     pub(super) fn on_booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
-        let (incarnation, _) = self.incarnations.get(&node).copied().unwrap_or_default();
-        let incarnation = incarnation + 1;
+        let (earlier_boots, _last_trace) = self.incarnations.get(&node).copied().unwrap_or_default();
+        let incarnation = earlier_boots + 1;
         let trace = self.find_or_begin_trace(TraceKey::plain(
             RootOwner::Node(node),
             format!("life {incarnation} of {node}"),
@@ -176,6 +179,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
         };
         let call = vec![TraceKey::call(to.client, to.number)];
+        // All clients share one service name.
         attributes.push(Attribute::new(key::TO, CLIENTS));
         self.queue_output(node, step, effect_index, call, "answer", None, attributes);
     }
@@ -230,8 +234,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     pub(super) fn on_node_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
         self.summary_input.record_role_change(self.now, node, None, LeadershipChange::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
-        if let Some((_, incarnation)) = self.incarnations.get_mut(&node)
-            && let Some(trace) = incarnation.take()
+        if let Some((_, incarnation_trace)) = self.incarnations.get_mut(&node)
+            && let Some(trace) = incarnation_trace.take()
         {
             self.traces.add_root_event(trace, event.clone());
             self.traces.span_mut(SpanIndex::root_of(trace)).error = Some(how.to_owned());

@@ -143,12 +143,14 @@ impl<'a> SymbolTable<'a> {
         for unit in &module.units {
             let new_names = match &unit.what {
                 UnitKind::Extends(name) => self.exports(name, module_group)?,
+                // `declare` creates the symbol. Within an `INSTANCE`, the name stands for what `WITH` substitutes for it.
                 UnitKind::Constant(Parameter { name, arity }) => {
                     self.declare(unit, name, *arity, module_group)?
                 }
                 UnitKind::Variable(name) => self.declare(unit, name, 0, module_group)?,
                 UnitKind::Instance { name, module, with } => {
                     let instance_index = self.instances.len();
+                    // This call appends to `self.instances`, and resolves the module under the substitutions `with`.
                     let instance_exports = self.instance(&unit.at, module, with, scope, instance)?;
                     self.instances[instance_index].name.clone_from(name);
                     match name {
@@ -232,6 +234,7 @@ impl<'a> SymbolTable<'a> {
                 None => scope = self.link(scope, name, symbol),
                 Some((_, Meaning::Standard(_), Meaning::Standard(_))) => {}
                 Some((old, ..)) if old == symbol => {}
+                // A definition from a module without constants and variables means the same through every import.
                 Some((old, ..)) if self.is_same_definition(old, symbol) => {}
                 // TLC's parser, SANY, only warns of some names that come twice from other modules.
                 Some((old, ..)) if [old, symbol].iter().any(|it| self.symbols[*it].instance.is_some()) => {
@@ -297,6 +300,7 @@ impl<'a> SymbolTable<'a> {
         match &node.form {
             // The parser has skipped an `Unreadable` body as unsupported. That is an error only if the model uses the definition.
             Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(LevelInfo::of(Level::Constant)),
+            // Any use of a name is a `Call`, even without arguments.
             Form::Call(path, arguments) => {
                 let symbol = self.resolve(&node.at, scope, path)?;
                 let Symbol { arities, meaning, .. } = &self.symbols[symbol];

@@ -12,7 +12,7 @@ use synod_simulator::{
 use super::{RequestOf, Simulated, new_config, safety_checks};
 use crate::{load::Load, monitor::LinearizabilityMonitor};
 
-/// Reads a scenario, with the predicates and the kinds of messages of this algorithm.
+/// Reads a scenario, whose rules may wait for this algorithm's predicates on the nodes' states, and name its kinds of messages.
 ///
 /// # Errors
 /// A line is invalid. The error names it, with the remedy.
@@ -78,6 +78,7 @@ pub fn simulation_of<'a, A: Simulated>(
     load: Load<A::Node>,
     observer: &'a RefCell<dyn Observer<A::Node> + 'a>,
 ) -> Result<SimulationOf<'a, A>, ConfigError> {
+    // With `ASKS_IN_ORDER`, a client's request depends on its earlier ones, as the release of a lock does.
     if A::ASKS_IN_ORDER {
         refuse_open_loop(config)?;
     }
@@ -105,10 +106,10 @@ pub fn simulate<A: Simulated>(
     observer: &mut dyn Observer<A::Node>,
 ) -> Result<Outcome<A::Node>, ConfigError> {
     let goal_counter = Counting::new(A::sometimes());
-    let observers = RefCell::new((
-        observer,
-        (goal_counter, (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config))),
-    ));
+    let invariants = safety_checks::<A>();
+    let consistency_model = A::promise();
+    let history_monitor = LinearizabilityMonitor::of(consistency_model, config);
+    let observers = RefCell::new((observer, (goal_counter, (invariants, history_monitor))));
     let outcome = simulation::<A>(config, node_config, &observers)?.run();
     let (_, (goal_counter, _)) = observers.into_inner();
     Ok(Outcome { sometimes: goal_counter.tally, ..outcome })
@@ -124,18 +125,24 @@ pub(crate) fn with_hooks<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simul
     let replica_groups = A::groups;
     let describe_unfinished_work = A::unsettled;
     let counts_as_progress = A::takes_effect;
+    let which_calls_must_succeed = A::liveness();
     simulation
+        // Synod's own algorithms encode their disk records without field names.
         .built_in(A::IS_BUILT_IN)
+        // Fault injection prefers the favourites, which are usually the leaders.
         .fault_targets(A::is_favourite)
         .predicates(A::predicates())
+        // No disk is wiped while another node is still recovering its data.
         .has_rejoined(A::has_rejoined)
         .comes_back(must_always_recover)
         .groups(replica_groups)
         .max_down(A::max_down)
         .has_leader(A::HAS_LEADER)
-        .liveness(A::liveness())
+        .liveness(which_calls_must_succeed)
+        // The algorithm's consistency model tells writes from reads.
         .writes(|call| A::promise().is_write(call))
         .unsettled(describe_unfinished_work)
         .takes_effect(counts_as_progress)
+        // The simulator replaces a client after a response that ends its session.
         .ends_session(A::ends_session)
 }

@@ -35,6 +35,7 @@ struct Undelivered<N: Node> {
 /// time shows when each of them was sent, and which others were lost.
 pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Missing> {
     let settings_json = &counterexample.node;
+    // The checker serves only to boot fresh clusters (`world`). It reads the plan of any Byzantine nodes from the JSON.
     let checker = UntimedChecker::<A>::of(
         counterexample.nodes,
         node_config_from_json::<A>(settings_json),
@@ -43,6 +44,7 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
     // This observer does nothing. It has the type of other observers, so that no further `UntimedCluster` has to be compiled.
     let no_observer = RefCell::new(());
     let observer: DynObserver<'_, A::Node> = &no_observer;
+    // Each `Scheduled` is an action with an optional time, `at_us`.
     let schedule = actions::from_lines::<A::Node>(counterexample.actions());
     let random_choices = actions::random_choices(&schedule);
     let boot = || checker.world(counterexample.nodes, observer, random_choices.clone());
@@ -97,6 +99,7 @@ pub(super) fn missing<A: Simulated>(counterexample: &Counterexample) -> Vec<Miss
             descriptions.push((after, was_lost, A::label(&message)));
         }
     }
+    // A line has the action as JSON for a replay file, and as text for people.
     let lines = deliveries.iter().map(Scheduled::line);
     let missing = descriptions.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {
         after,

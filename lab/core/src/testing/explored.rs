@@ -65,6 +65,7 @@ pub(super) fn check_scope<A: Simulated>(
     test: &Test,
     search_limits: SearchLimits,
 ) -> Result<Option<String>, String> {
+    // This call lets `wipes` of the crashes lose a disk, and raises the budget's crashes if they are fewer.
     let fault_model = with_wipes::<A>(&mut scope, wipes)?;
     let has_lost_a_disk = std::cell::Cell::new(false);
     let budget = scope.budget;
@@ -76,12 +77,13 @@ pub(super) fn check_scope<A: Simulated>(
     let search = |budget: Budget, engine: Engine, max_states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
         let limits = Limits { states: Some(max_states), ..Limits::default() };
+        // The model checks the consistency guarantee. It has no invariants of its own (`()`), so `invariants::check` adds the simulator's.
         let cluster = cluster::<A, ()>(scope.clone()).with_faults(fault_model.clone());
         let skipped_invariants = &mut Default::default();
         let no_goal = "";
         let threads = 1;
         let keep_going = |_: Counts| true;
-        let (checked, _) = invariants::check::<A, ()>(
+        let (checked, _path_to_goal) = invariants::check::<A, ()>(
             cluster,
             no_goal,
             engine,

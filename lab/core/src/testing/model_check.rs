@@ -116,7 +116,8 @@ impl<A: Simulated> ModelCheck<A> {
     /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing, and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
-        check_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.search_limits)
+        let calling_test = Test::this();
+        check_scope::<A>(self.scope.clone(), self.wipes, &calling_test, self.search_limits)
     }
 }
 
@@ -139,6 +140,7 @@ fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
         return Err(format!("a model check of {} takes {min} to {MAX_NODES} nodes, not {nodes}", A::NAME));
     }
     A::validate(&scope.config, nodes).map_err(|why| format!("the configuration is invalid: {why}"))?;
+    // The plan of the Byzantine nodes must fit a cluster of this size.
     scope.liars.check(nodes)?;
     if scope.scripts.len() > 255 {
         return Err("a model check takes at most 255 clients; two or three find most bugs".to_owned());
@@ -146,7 +148,9 @@ fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
     // The checker skips an impossible step of an opening, so the search would start from a state that the user did not intend.
     let mut played = Scope { opening: Vec::new(), ..scope.clone() };
     for (step, number) in scope.opening.iter().zip(1..) {
-        if let Some(why) = cluster::<A, ()>(played.clone()).why_impossible(step) {
+        type NoInvariants = ();
+        let model_after_earlier_steps = cluster::<A, NoInvariants>(played.clone());
+        if let Some(why) = model_after_earlier_steps.why_impossible(step) {
             return Err(format!("step {number} of the opening, {}, cannot happen: {why}", readable(step)));
         }
         played.opening.push(step.clone());
@@ -156,5 +160,6 @@ fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
     if opening_calls > 0 && scope.budget.requests == 0 {
         return Ok(());
     }
+    // A budget with `requests` needs calls in the scripts, and calls need such a budget.
     check_calls(scope.budget, scope.scripts.iter().map(Vec::len).sum::<usize>().saturating_sub(opening_calls))
 }

@@ -265,6 +265,7 @@ impl Sweep {
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
+        // The first notes say how the settings have changed the sweep, for example that its untimed runs were skipped.
         let mut notes = options.notes(subject);
         // A cluster is overloaded if, after the heal, it served only once the load had stopped. That is no violation.
         notes.extend(tally.overloads().map(|seeds| format!("overloaded: {seeds}")));
@@ -375,8 +376,8 @@ impl Sweep {
         ));
         let limit = Limit::start(self.shrink_time_limit, print_uncaptured);
         let config = draw(subject, seed, &options.faults, &options.overrides);
-        let node_settings = options.overrides.node(subject, &config).ok().flatten();
-        let node_settings = node_settings.unwrap_or_else(|| subject.random_node_settings(&config));
+        let overridden_settings = options.overrides.node(subject, &config).ok().flatten();
+        let node_settings = overridden_settings.unwrap_or_else(|| subject.random_node_settings(&config));
         // Any of the seed's runs may have failed, so they are repeated in turn: timed, untimed and mixed.
         let found = search::investigate(subject, &config, &node_settings)
             .or_else(|| search::investigate_untimed(subject, &options.untimed_config(subject, &config)?))
@@ -390,6 +391,7 @@ impl Sweep {
         };
         let path = self.test.file(seed);
         let saved = save_failure(subject, &counterexample, &path);
+        // The note warns if shrinking stopped early, so that a shorter counterexample may exist.
         let note = limit.note(SHRINK_SECONDS).or_else(|| shrink_effort.note());
         report(
             subject,
@@ -456,6 +458,7 @@ impl Sweep {
                 return Err(saved.unreadable(&why));
             }
         };
+        // The default `Until` replays to the end. If the user has turned on the log of steps, `logged` labels them with the seed.
         let replay = || self.subject.replay_until(&counterexample, Until::default());
         let replayed =
             step_log::logged(counterexample.seed, "replay", replay).map_err(|error| error.to_string())?;

@@ -3,6 +3,9 @@
 //!
 //! This module finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the
 //! edit. In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
+//!
+//! `info.config` is the config file as the node read it at its start, and `info.live_config` has the nodes and addresses that it knows now.
+//! `info.node_config` has the algorithm's own settings as JSON.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -184,11 +187,13 @@ impl Services {
         let (report, connected_peers) =
             ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         let id = self.info.id;
+        // An operator can force a change that leaves no live majority.
         let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
         // `needs` lists the conditions under which the node is ready to serve.
         let is_leader_based = report.needs.iter().any(|it| matches!(it, Need::Leader { .. }));
         if report.leader != Some(id) && is_leader_based {
             // The call is redirected here. If the algorithm saw it, this node could become the leader first, and apply it unchecked.
+            // A redirect carries the call's session, so a call without one gets a new one.
             let (new_session, _) =
                 ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
             return Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader));
@@ -208,6 +213,7 @@ impl Services {
         let current = self.info.live_config.get();
         let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
         let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT);
+        // A probe sends this node's handshake (`greeting`) and no messages, which shows whether the peer would admit this node.
         let probe_replies =
             outbound::probe(&config, current.tls.as_ref(), &self.info.greeting, &peers, limit).await;
         let probe_replies = probe_replies.map_err(|error| Status::internal(error.to_string()))?;
@@ -290,6 +296,7 @@ impl Services {
                     )
                 }
                 Some(Ok(_)) => continue,
+                // These codes mean that a process answers at the address, but the handshake with it is refused.
                 Some(Err(refusal))
                     if [Code::FailedPrecondition, Code::Aborted, Code::DataLoss]
                         .contains(&refusal.code()) =>
@@ -321,6 +328,7 @@ impl Services {
             match self.info.live_config.get().addresses.pin_of(*id) {
                 Some(other) if other != address => return None,
                 Some(_) => {}
+                // Redialling closes the open stream, which may lead to the node's previous address.
                 None => self.shared.links.get(*id).iter().for_each(|link| link.redial()),
             }
             self.info.live_config.edit_addresses(|addresses| tokens.push(addresses.pin(*id, address)));

@@ -35,7 +35,8 @@ impl TracedProgram {
     pub(super) fn call_with_real_id(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let target = self.processes.iter().find(|process| process.virtual_pid == call.arguments[0] as i32);
         let real_pid = target.map_or(call.arguments[0], |process| process.id.as_raw() as u64);
-        Ok(Decision::Answer(self.execute(call, call.number, call.arguments_with(0, real_pid))?))
+        let kernel_result = self.execute(call, call.number, call.arguments_with(0, real_pid))?;
+        Ok(Decision::Answer(kernel_result))
     }
 
     pub(super) fn send_signal(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
@@ -53,7 +54,7 @@ impl TracedProgram {
             libc::SYS_pause => (None, 0),
             libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
             _ => {
-                // This is `rt_sigtimedwait`.
+                // This is `rt_sigtimedwait`. Its timeout points to a `timespec`, whose fraction of a second is in nanoseconds.
                 let is_absolute = false;
                 call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, is_absolute);
                 (None, call.memory.u64(set, 0)?)
@@ -70,6 +71,7 @@ impl TracedProgram {
         let is_set = match call.number {
             libc::SYS_alarm => call.arguments[0] as u32 != 0,
             _ => {
+                // The struct has the interval, and then, at `OFFSET_OF_VALUE`, the time until the timer expires. Zero disarms the timer.
                 new_value_address != 0
                     && call.memory.time(new_value_address.saturating_add(OFFSET_OF_VALUE), NANOS)? != Some(0)
             }
@@ -93,7 +95,9 @@ impl TracedProgram {
         let _ = match wait {
             // The thread is still before its call, so the kernel itself finds the signal and interrupts the call.
             Wait::Input | Wait::Signal { .. } => Ok(()),
+            // An interrupted sleep writes its remaining time to the caller's buffer.
             Wait::Sleep => self.write_rest_of_sleep(&call).and(call.answer(error(Errno::EINTR))),
+            // `timeout_argument` recognises the variants of `poll`, `select` and `epoll_wait`, which are never restarted.
             _ if wait == Wait::Futex || timeout_argument(call.number).is_some() => {
                 call.answer(error(Errno::EINTR))
             }
