@@ -5,7 +5,7 @@ use synod_protocol::{Node, NodeId, Shared};
 
 use crate::{Cluster, State, Watch, server::Server};
 
-/// The value of `lose` in an [`Action::Crash`](crate::Action::Crash) after which the node restarts with an empty disk.
+/// An [`Action::Crash`](crate::Action::Crash) that loses this number of records (`lose`) leaves its node with an empty disk.
 pub const WHOLE_DISK: u32 = u32::MAX;
 
 /// The coverage goal that a search with lost disks should reach.
@@ -50,7 +50,7 @@ impl<N> FaultModel<N> {
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Sets the fault model.
+    /// Sets the fault model. If disks may be lost, losing one becomes a coverage goal (`sometimes`).
     #[must_use]
     pub fn with_faults(mut self, faults: FaultModel<N>) -> Self {
         self.properties.sometimes.extend((faults.wipes > 0).then_some((LOST_A_DISK, LOST_A_DISK_BIT)));
@@ -81,16 +81,21 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub(crate) fn wipe(&self, state: &mut State<N, W>, node: NodeId) {
         for (id, server) in (1..).map(NodeId).zip(&mut state.servers) {
             if id == node {
-                *server = Shared::new(Server::down(self.placeholder_disk.clone(), server.wipes + 1));
+                let empty_disk = self.placeholder_disk.clone();
+                let disks_lost = server.wipes + 1;
+                *server = Shared::new(Server::down(empty_disk, disks_lost));
             } else if server.wipes > 0 {
                 // As in the simulator, an operator waits until earlier replacements have rejoined durably.
                 let mut synced = Server::clone(server);
                 synced.sync(server.unsynced.len());
                 *server = Shared::new(synced);
                 // No output of this node waits for its disk any longer.
-                state.network.mark_sent(id, u32::MAX, u32::MAX);
+                let all_records = u32::MAX;
+                let all_outputs = u32::MAX;
+                state.network.mark_sent(id, all_records, all_outputs);
             }
         }
+        // The `Watch` checks the invariants, and may count the copies of a write. States share it, so the change goes to a clone.
         let mut watch = W::clone(&state.watch);
         watch.disk_lost(node);
         state.watch = Shared::new(watch);

@@ -197,6 +197,7 @@ impl ServeOptions {
         if is_embedded {
             folder.iter().for_each(embedded::wait_until_unlocked);
         } else {
+            // The process may exit next, so its last log lines must reach stderr.
             crate::flush_log();
         }
         result
@@ -280,6 +281,8 @@ fn run(
         begins_with_all,
         encodes_field_names: unbooted.has_names(),
     };
+    // `open` checks the folder against the config, replays its log, and greets the peers. The folder's `meta` is what the node stores
+    // beside the log, such as the cluster's first members and the settings of the last boot.
     let mut data_folder = startup.open(&mut *unbooted)?;
     let mut announce_start = || started_sender.take().into_iter().for_each(|sender| _ = sender.send(()));
     let has_stored_first_members = data_folder.meta.first_members.is_some();
@@ -357,8 +360,10 @@ fn run(
     });
     let peers = outbound::Peers::start(&info, &control)?;
     let mut outputs = Outputs {
+        // The table of open calls numbers new client sessions from the range that this boot has reserved.
         calls: calls::Calls::new(id, disk_number, session_numbers),
         peers,
+        // This budget limits the bytes of large responses to clients.
         long_answers: client_limits::LongAnswerBudget::new(),
     };
     let seed = RandomState::new().hash_one(incarnation_number);
@@ -379,20 +384,23 @@ fn run(
 
     let (to_node, from_peers) = mpsc::channel(QUEUE_CAPACITY);
     let (call_queue, from_clients) = mpsc::channel(QUEUE_CAPACITY);
+    let outbound_links = &outputs.peers.links;
     let peer_service = inbound::Service {
         info: info.clone(),
         to_node,
         peer_table: peer_table.clone(),
-        // In a chain that has run without the setting `rejoins`, a master of the first release would mistake a replaced disk for the
-        // server's first one.
+        // With chain replication's setting `rejoins`, even a server's first disk waits until the master welcomes it. If the chain has ever
+        // run without that, a master of Synod's first release would mistake a replaced disk for the server's first one.
         takes_replaced_disks: !meta.ran_without_rejoins,
-        links: outputs.peers.links.clone(),
+        links: outbound_links.clone(),
     };
-    let shared = services::Shared::new(id, peer_table.clone(), outputs.peers.links.clone());
+    let shared = services::Shared::new(id, peer_table.clone(), outbound_links.clone());
     let client_services =
         services::Services { info: info.clone(), call_queue, control: control.clone(), shared };
+    // The shedder lets the gRPC server refuse calls during an overload, before they reach the event loop.
     let server = listener::serve(listener, peer_service, client_services, outputs.calls.shedder.clone())?;
     if let Some(listener) = metrics_listener {
+        // This port serves the metrics and the health probes over HTTP.
         listener::serve_pages(listener, control.clone());
     }
     if let Some((interval, mut on_metrics)) = metrics_callback {

@@ -60,7 +60,9 @@ pub(crate) struct StepContext<'a> {
 
 /// The two facts about a response that the engine needs for clients and for the liveness check.
 pub(crate) struct Response {
+    /// The client's session is over, so the engine replaces that client.
     pub(crate) ends_session: bool,
+    /// The response is a success and not a refusal, so it counts as progress.
     pub(crate) took_effect: bool,
 }
 
@@ -81,7 +83,7 @@ pub(crate) trait Cluster {
     fn boot(&mut self, context: StepContext<'_>, wipes: u64, has_new_values: bool) -> bool;
     /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the node as down.
     fn finish_boot(&mut self, context: StepContext<'_>) -> u64;
-    /// Takes the next effect of the last step, and adds it to the hash.
+    /// Takes the next effect of the last step, and adds it to the run's trace hash, which the stream keeps.
     fn next_effect(&mut self, id: NodeId, stream: &mut StepStream) -> Option<Effect>;
     /// Returns whether the effect with this index is a send that waits for no record.
     fn is_early(&self, effect: u32) -> bool;
@@ -92,7 +94,7 @@ pub(crate) trait Cluster {
 
     /// Takes a node down. Its disk keeps the records up to this number.
     fn crash(&mut self, id: NodeId, records: u64);
-    /// Makes the next boot of a node that is down rely on its disk alone.
+    /// Drops a crashed node's memory, which a boot normally reuses to save time. The next boot then relies on the disk alone.
     fn forget_crashed(&mut self, id: NodeId);
     /// Empties the disk of a node that is down.
     fn wipe(&mut self, id: NodeId);
@@ -147,7 +149,7 @@ pub(crate) trait Cluster {
     /// Records whether a call without a result may have reached a node.
     fn set_call_reached(&mut self, call: usize, reached: bool);
 
-    /// Returns the nodes at which half of the faults are aimed.
+    /// Returns the nodes that the algorithm marks as worth hitting, such as a leader. Half of the faults are aimed at them.
     fn preferred_targets(&self) -> Vec<NodeId>;
     /// Returns whether the node is up, and has joined the cluster.
     fn has_rejoined(&self, id: NodeId) -> bool;

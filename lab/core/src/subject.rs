@@ -47,15 +47,16 @@ pub struct Subject {
     pub faults: &'static [Fault],
     /// The smallest cluster that works.
     pub least_nodes: u32,
-    /// The algorithm's [`Simulated::SERVES_WITHIN`].
+    /// The time within which calls should succeed after the faults end: [`Simulated::SERVES_WITHIN`].
     pub serves_within: Duration,
-    /// The algorithm's [`Simulated::tolerance_under`].
+    /// Says which failures a cluster of this size survives under this workload: [`Simulated::tolerance_under`].
     pub tolerance: fn(&WorkloadParams, u32) -> Tolerance,
     /// Draws the Byzantine nodes of a run, and holds the private functions of the algorithm.
     pub liars: compat::Traits,
     /// Rejects workload parameters that the algorithm does not know.
     pub check_load: fn(&WorkloadParams) -> Result<(), KnobError>,
-    /// The algorithm's [`Simulated::drawn_load`], with drawn thresholds. The result is meant for [`Config::load`].
+    /// Draws a seed's workload parameters ([`Simulated::drawn_load`]), and overrides of the size thresholds in the algorithm's code. The
+    /// result is meant for [`Config::load`].
     pub drawn_load: fn(u32, &mut Draws) -> WorkloadParams,
 
     /// Returns the default node settings for this run.
@@ -89,7 +90,8 @@ pub struct Subject {
     pub shrink_actions: fn(&Counterexample) -> Option<Found>,
     /// Parses the actions of a replay file. An error has the index of the line.
     pub actions: fn(&[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)>,
-    /// Plays the actions of a counterexample, writes every step as a trace, and says what can happen next.
+    /// Plays the actions of a counterexample and then any automatic steps, and writes every step as a trace. The `Scene` says what can
+    /// happen next, and each `Line` is an action in the form of a replay file.
     pub stage: fn(&Counterexample, &AutoSteps, &mut dyn Write) -> (Scene, Vec<Line>),
     /// The names of the properties that are checked in runs of nodes with these settings.
     pub properties: fn(&Json) -> Vec<&'static str>,
@@ -150,6 +152,7 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
     let observers = RefCell::new((observer, safety_checks::<A>()));
     let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
     let (observer, invariants) = observers.into_inner();
+    // This checks the clients' history, and gives each property its verdict.
     let CheckedRun { ended, verdicts, .. } =
         CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
     Ok((ended, verdicts, observer, finished.outcome.liveness))
@@ -189,6 +192,7 @@ pub(crate) fn deviations<A: Simulated>(config: &Config, node_config: &Json) -> O
     // Some boots of the run may get changed node settings.
     let changed_settings = new_config::<A>(config, &node_config).ok()?;
     let (with_deviations, _) = deviations::record_deviations(config, node_config, load, observer, |run| {
+        // The hooks are the algorithm's functions for aiming faults, and for checking liveness and convergence.
         with_hooks::<A>(run).mixed_with(changed_settings)
     })
     .ok()?;

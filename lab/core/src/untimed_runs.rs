@@ -26,7 +26,7 @@ use setup::{Checks, Setup};
 
 mod guided;
 
-/// Returns the violation of this seed's untimed runs, if any.
+/// Returns the violation of this seed's untimed runs, if any. The guided search calls `progress`, and stops if that returns `false`.
 #[inline(never)]
 pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<'_>) -> Option<Violation> {
     first_failure::<A>(config, progress).map(|(found, _)| found.violation)
@@ -35,7 +35,8 @@ pub(crate) fn violation<A: Simulated>(config: &Config, progress: SearchProgress<
 /// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn shrunk_violation<A: Simulated>(config: &Config) -> Option<Found> {
     let (found, node_config) = first_failure::<A>(config, &mut |_| true)?;
-    shrink::<A>(found, Some(config.seed), node_config, &config.liars.plan, SHRINK_BUDGET)
+    let byzantine_plan = &config.liars.plan;
+    shrink::<A>(found, Some(config.seed), node_config, byzantine_plan, SHRINK_BUDGET)
 }
 
 /// A run that ends in a violation, and the settings of its nodes.
@@ -80,7 +81,7 @@ const WALKED_STEPS: u64 = 2_000;
 /// This limit ends the walks of a cluster that takes hardly any steps.
 const MAX_WALKS: u64 = 8;
 
-/// Runs random walks without guidance, and returns the first that fails.
+/// Runs random walks without the guided search's feedback from coverage, and returns the first that fails.
 fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
     let mut steps = 0;
     for nth in 0..MAX_WALKS {
@@ -88,6 +89,7 @@ fn walks<A: Simulated>(config: &Config) -> Option<FailingRun<A>> {
         let setup = Setup::<A>::for_walks(config, draws);
         let invariants = RefCell::new(setup.checker.watch());
         let mut cluster = setup.boot(&invariants);
+        // `blind_walk` draws the parameters of the walk, and the `Walker` picks its actions.
         let actions = setup.walk(&mut cluster, &mut Walker::default(), &WalkSegment::blind_walk(draws));
         steps += cluster.steps();
         // The fault-free phase costs about as much as a short walk, so only the first walk has one.

@@ -79,6 +79,7 @@ impl Simulated for AnyLibrary {
     const FAULTS: &'static [Fault] = &Fault::WITH_DISCONNECT;
     /// A library counts ticks and processes its inputs in batches, so untimed runs must fire these two timers as often as it needs.
     const TICK_AND_FLUSH: Option<[Timer; 2]> = Some([Timer::Tick, Timer::Flush]);
+    /// A clone of a hosted node cannot take steps.
     const CAN_BE_CLONED: bool = false;
 
     /// Chooses random node settings for one seed of a sweep.
@@ -102,6 +103,7 @@ impl Simulated for AnyLibrary {
             (_, None) => Load::new(Self::request),
             (_, Some(name)) => return Err(KnobError::Load { name: name.clone(), known: "none" }),
         };
+        // Calls must succeed within this time after the faults end.
         load.serves_within = Some(cluster_under_test().serves_within());
         Ok(load)
     }
@@ -148,6 +150,7 @@ impl Simulated for AnyLibrary {
             }
             LibraryKind::Membership | LibraryKind::DataType => return Promise::nothing(),
         }
+        // Each key must be linearizable. The closure turns a call into an operation of the history checker.
         Promise::<Hosted>::objects(DataType::KeyValue, |call| {
             let Request::Store(command) = &call.request else { return None };
             let returned = match &call.returned {
@@ -179,6 +182,7 @@ impl Simulated for AnyLibrary {
     /// Requires that a majority of the voters confirms each read that a leader answers without the log.
     fn confirmed_reads() -> Option<ConfirmedReads<Hosted>> {
         let is_read = |request: &Request| matches!(request, Request::Store(command) if synod_kv::Store::is_read_only(command));
+        // `observed` is the simulator's knowledge of the library. A quorum is needed only if the node's latest step answered such a read.
         let majority = |node: &Hosted| {
             let all = || node.observed.voters.iter().map(|id| NodeId(*id as u32)).collect::<Vec<_>>();
             node.observed.answered_as_leader.then(|| Quorum::majority_of(&all()))
@@ -211,6 +215,7 @@ impl Simulated for AnyLibrary {
         node.observed.leads()
     }
 
+    /// Describes an event for diagrams. `routine`, `detail` and `major` set the importance of the note.
     fn describe(event: &Event) -> Note {
         match event {
             Event::Applied { index, call: Some((client, number)), .. } => {
@@ -232,6 +237,7 @@ impl Simulated for AnyLibrary {
             request: |request| Some(format!("{request:?}")),
             response: |response| Some(format!("{response:?}")),
             message: |message| {
+                // `Synced` is no message of the library: a node sends it to itself, to learn when a sync is complete.
                 let look = if matches!(message, Message::Synced { .. }) { Look::Faint } else { Look::Plain };
                 Some((message.kind().to_owned(), look))
             },

@@ -118,10 +118,12 @@ impl Test {
         progress: &(dyn Fn(Counts) + Sync),
     ) -> Result<CheckReport, (Verdict, String)> {
         let start = |is_first| {
+            // `Broken` is the verdict on a program that cannot start, exits, or breaks the protocol.
             start(is_first).map_err(|why| (Verdict::Broken, format!("{} {why}", self.command[0].display())))
         };
         let no_requests =
             || format!("the model checker has no requests for the workload {}", self.workload.name());
+        // `clients` supplies the workload's requests, and collects the findings about their replies.
         let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
         let start_search_process = || start(true);
         let start_replay_process = || start(false);
@@ -140,13 +142,15 @@ impl Test {
         }
         let scripts = scope.scripts.clone();
 
-        SEARCH_CONTEXT.set(Some(SearchContext { steps, clients, verdicts: HashMap::new() }));
+        let verdict_cache = HashMap::new();
+        SEARCH_CONTEXT.set(Some(SearchContext { steps, clients, verdicts: verdict_cache }));
         // This checks the clients' history alone: with an empty list of nodes, `judge` adds no last reads.
         let history_check =
             Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
         let limits = Limits { states: Some(most_states), ..Limits::default() };
         // The search context is thread-local.
         let threads = 1;
+        // `NodeState` wraps the program's state as a node of the model. `Invariants` reports failed steps, and checks the last reads.
         let result = Cluster::<NodeState, Invariants>::new(scope, Some(history_check)).check(
             Engine::Bfs,
             threads,
@@ -173,7 +177,8 @@ impl Test {
         checked.warnings = clients.warnings.iter().map(|(kind, text)| format!("{kind}: {text}")).collect();
         if let Some(counterexample) = &result.counterexample {
             checked.path = display::describe_actions(&steps, &scripts, &counterexample.actions);
-            checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
+            let violation_message = &counterexample.violation.story;
+            checked.ending = violation_message.lines().map(str::to_owned).collect();
         }
         // The violated property is `STEP_FAILS` if the program failed in a step, and `NO_LAST_READ` if a node left its last read
         // unanswered. Any other text is a finding of the workload's checker.

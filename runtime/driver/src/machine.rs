@@ -1,7 +1,7 @@
 //! The type-erased interface between a node and the server around it.
 //!
 //! The server replays the log into an [`Unbooted`] node, and boots it into a [`Machine`], which is a running node. That sends its encoded
-//! outputs, each a [`Parcel`], through the server's [`Wire`].
+//! outputs, each a [`Parcel`], through the server's [`Wire`]. A `Context` identifies a tracing span, as W3C's `traceparent` does.
 use std::{io, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
@@ -29,7 +29,7 @@ pub trait Unbooted: Replay {
         let _ = at_boot;
     }
 
-    /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from.
+    /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from: a random number that tells two replacement disks apart.
     #[doc(hidden)]
     fn set_disk_nonce(&mut self, _nonce: u32) {}
 
@@ -47,7 +47,7 @@ pub trait Unbooted: Replay {
         false
     }
 
-    /// Encodes the replayed state with names, if the node has names and its log lacks some.
+    /// Returns a snapshot of the replayed state with field names, if the node encodes names and its log has data without them.
     #[doc(hidden)]
     fn converted(&self) -> Option<crate::Parts> {
         None
@@ -58,7 +58,7 @@ pub trait Unbooted: Replay {
         Settings::default()
     }
 
-    /// Returns the node's [bound on clocks](Node::clock_bound).
+    /// Returns how far the algorithm allows a clock to be from the true time: its [bound on clocks](Node::clock_bound).
     fn clock_bound(&self) -> Option<Duration> {
         None
     }
@@ -102,7 +102,8 @@ pub trait Machine {
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
 
-    /// Works like [`deliver`](Machine::deliver), but drops a message that the node [fences](Node::fences) because of its sender's disk.
+    /// Works like [`deliver`](Machine::deliver), but lets the node [refuse](Node::fences) the message because of its sender's disk, as when
+    /// a replaced machine has booted again.
     ///
     /// # Errors
     /// The payload is not a message of this algorithm.
@@ -140,7 +141,7 @@ pub trait Machine {
     /// to call it again.
     fn tick(&mut self, now: Time, wire: &mut dyn Wire) -> Option<Time>;
 
-    /// Flushes the recording. Then returns the frames of the records since the last call, and the number of all records.
+    /// Flushes the recording. Then returns the encoded log records since the last call, and the number of all records.
     ///
     /// The server calls this before any output from its [`Wire`] leaves the process. A recording therefore has every step whose effects
     /// were visible outside, even if the process is killed.
@@ -161,7 +162,7 @@ pub trait Machine {
     /// Returns the node's counters, and serialises its view.
     fn status(&self) -> Status;
 
-    /// Returns the algorithm's report, if it declares one.
+    /// Returns the role, term, members and similar facts for probes and metrics, if the algorithm reports them.
     fn report(&self) -> Option<Report> {
         None
     }
@@ -220,7 +221,7 @@ pub fn packet(from: NodeId, incarnation: u64, sequence: u64) -> PacketId {
 /// The state of a running node, for displays and metrics.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Status {
-    /// The result of [`Node::view`], or null if JSON cannot express that.
+    /// The node's summary of its state ([`Node::view`]), or null if JSON cannot express that.
     pub view: Json,
     /// Whether the node believed that it leads after its last step. Several nodes may do so at once.
     pub leads: bool,

@@ -42,12 +42,13 @@ impl<'a> FirstRecords<'a> {
         FirstRecords { records: 0, commit }
     }
 
-    /// Writes a record of a built-in algorithm.
+    /// Writes a record of a built-in algorithm, without the names of its fields.
     pub fn write(&mut self, record: &impl Data) {
         self.append(&|bytes| codec::write_compact(bytes, record));
     }
 
-    /// Writes a record with a user's values. A node refuses to start from one that could not be encoded, so check that before.
+    /// Writes a record with a user's values, with the names of its fields. A record that cannot be encoded is replaced by the reason. A
+    /// node refuses to start from such a log, so check the values before.
     #[doc(hidden)]
     pub fn write_named(&mut self, record: &impl Data) {
         self.append(&|bytes| {
@@ -65,8 +66,10 @@ impl<'a> FirstRecords<'a> {
 
 /// Reads a log as a node with this config would, and passes its durable state to `finish`.
 pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage> {
+    // No node boots, so the test for leadership, the tracer and the deployment are placeholders.
     let setup = Setup::<N> { config, leads: |_| false, tracer: None };
-    Box::new(Salvaging { log: setup.replaying(Default::default()), finish })
+    let deployment = Default::default();
+    Box::new(Salvaging { log: setup.replaying(deployment), finish })
 }
 
 type Finish<N> = fn(<N as Node>::Durable) -> Result<SalvagedData, String>;

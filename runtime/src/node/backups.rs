@@ -60,6 +60,7 @@ impl Service {
                 // The method's name and status code, for the trace.
                 method: ("synod.backup.v1.Backup/Take", |_| "OK"),
                 request,
+                // The answer is not decoded to the algorithm's own type, and the call has no parent span.
                 is_typed: false,
                 parent: None,
                 deadline: None,
@@ -67,13 +68,16 @@ impl Service {
             })
             .await
             .map_err(|_| shut_down_error())?;
-        let is_answered = matches!(answer.await.map_err(|_| shut_down_error())??, (_, Some(Answer::Done(_))));
+        let (_session, answer) = answer.await.map_err(|_| shut_down_error())??;
+        // The other outcomes are a timeout and a redirect.
+        let is_answered = matches!(answer, Some(Answer::Done(_)));
         if is_answered && self.role_and_epoch().await? == before { Ok(()) } else { Err(elsewhere()) }
     }
 
     /// Returns the node's role and epoch, if it belongs to a chain.
     async fn role_and_epoch(&self) -> Result<Option<(Json, Json)>, Status> {
         let status = ask_event_loop(&self.node.control, Control::Status).await.ok_or_else(shut_down_error)?;
+        // The view is the algorithm's own summary of its state.
         let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
         // An algorithm with several kinds of nodes wraps the view of a chain server in the variant `Link`.
         let view = view.get("Link").unwrap_or(&view);
@@ -124,6 +128,7 @@ impl Backup for Service {
     }
 }
 
+/// Reads the backup chunk by chunk from the open data files, sends it, and returns its length in bytes.
 async fn send(mut pieces: Pieces, sender: &mpsc::Sender<Result<Piece, Status>>) -> Result<u64, Status> {
     let mut length = 0;
     loop {

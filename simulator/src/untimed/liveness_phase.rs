@@ -85,11 +85,14 @@ struct LivenessPhase<'a, N: Node, O> {
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     /// Boots all nodes. Each round then delivers all packets, checks for success or a missed deadline, and advances time to the next
     /// timer or the clients' next attempt, whichever comes first.
+    ///
+    /// The verdict lists the healed nodes as its `core`. A run that ends in a violation is `NotJudged`.
     fn run(&mut self) -> Liveness {
         let mut healed = self.cluster.ids();
         // An id beyond the cluster's size is an old disk: a replaced one that has booted again. That is a fault too, so it is switched off.
         for node in healed.split_off(self.cluster.size()) {
-            self.act(Action::Crash { node, lose: 0 });
+            let lost_records = 0;
+            self.act(Action::Crash { node, lose: lost_records });
         }
         let within = self.check.within;
         for &node in &healed {
@@ -172,7 +175,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     /// Describes the work that a node has yet to finish, which includes rejoining after a restart.
     /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other could fail again.
     fn unfinished_work(&self, node: &N) -> Option<String> {
-        let is_recovering = self.cluster.max_down.is_some() && !(self.cluster.has_rejoined)(node);
+        let limits_nodes_down = self.cluster.max_down.is_some();
+        let is_recovering = limits_nodes_down && !(self.cluster.has_rejoined)(node);
         (self.check.unsettled)(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
     }
 
@@ -208,7 +212,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     }
 
     /// Returns the retry with which a client follows this answer, if it is a redirect. Nodes may point at each other, so a client follows
-    /// each node only once in a try.
+    /// each node only once in a try. If the option `follows_redirects` is off, clients wait for their next attempt instead.
     fn retry_after_redirect(&mut self, address: &Address) -> Option<Action<N>> {
         let (Place::Client(client), Content::Answer(caller, Answer::Elsewhere(suggested_node))) =
             (address.to, self.cluster.content(address).filter(|_| self.cluster.follows_redirects)?)
@@ -219,6 +223,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             .redirected_by
             .get_mut(client.0 as usize)
             .filter(|redirectors| !redirectors.contains(&caller.via))?;
+        // `caller.via` is the node that the client had asked. Its redirect is stale if the client has tried another node since.
         redirectors.push(self.cluster.node_of_open_call(client).filter(|via| *via == caller.via)?);
         let next = NodeId(caller.via.0 % self.cluster.size() as u32 + 1);
         Some(Action::Retry { client, via: suggested_node.unwrap_or(next), arrives: true })

@@ -126,6 +126,7 @@ impl Export {
             // `patience.answer` is the timeout of one attempt. These variables can only shorten it.
             target.patience.answer = target.patience.answer.min(limit.unwrap_or(Duration::MAX));
         }
+        // A node exports under several service names, such as its own and its clients'. `resources` has the OTLP attributes of each.
         let resources = Resources::new(resource, &mut variables);
         variables.warn_of_unsupported();
         let (spans, queued_spans) = mpsc::channel();
@@ -150,7 +151,7 @@ impl Export {
         Ok(export)
     }
 
-    /// Makes the sink of a [`NodeSpans`](super::NodeSpans).
+    /// Returns the function to which a [`NodeSpans`](super::NodeSpans), the tracer of a node, passes each batch of encoded spans.
     pub fn sink(&self) -> Box<dyn FnMut(Batch)> {
         let export = self.clone();
         Box::new(move |batch| {
@@ -199,6 +200,7 @@ fn export_spans(
         match job {
             Job::Send(batch) if has_given_up => backlog.remove(&batch, batch.count),
             Job::Send(batch) => {
+                // `send_spans` retries until the collector takes the request, and returns the number of rejected spans, or why it gave up.
                 let rejected =
                     signal_sender.send_spans(|| encode_request(resources, &batch), &backlog.is_stopping);
                 has_given_up = rejected == Err(Unsent::Shutdown);
@@ -238,6 +240,7 @@ fn encode_request(resources: &Resources, batch: &Batch) -> EncodedSpans {
     const SCOPE_VERSION: u32 = 2;
     let encode = |(service, spans): (&Service, &Vec<u8>)| {
         let mut bytes = Vec::with_capacity(spans.len() + 1_000);
+        // `Fields` appends protobuf fields to the buffer.
         let mut resource_spans = Fields(&mut bytes);
         resource_spans.message(RESOURCE, |fields| {
             for (key, value) in resources.of(*service) {

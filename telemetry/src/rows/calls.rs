@@ -36,6 +36,7 @@ pub(super) fn summaries(
 }
 
 fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[SummaryRow]) -> SummaryRow {
+    // `call` is the key by which the call's rounds and tasks are looked up, and `trace` is the index of its message trace.
     let (call, trace) = &message_traces.summary_input.calls[nth];
     // A `SpanIndex` is a trace and a position in it, and the root comes first.
     let root_index = (*trace, 0);
@@ -57,6 +58,7 @@ fn summary(message_traces: &MessageTraces<'_>, nth: usize, leader_changes: &[Sum
     let overlapping_changes =
         leader_changes.iter().enumerate().filter(|(_, it)| it.start < end && root.start < it.end);
     for (nth, change) in overlapping_changes {
+        // Leader changes are the first summaries, so `nth` is also the number from which the ids of that summary are derived.
         row.links.push(link_to_summary(message_traces.ids, nth));
         if row.attributes.iter().all(|attribute| attribute.key != key::CAUSE) {
             row.attributes.push(Attribute::new(key::CAUSE, change.name.clone()));
@@ -120,6 +122,7 @@ fn indirect_work(
     until: Time,
 ) -> Vec<SummaryRow> {
     let mut rows = tasks::of_call(message_traces, call);
+    // A step that a timer has caused is an `Internal` span.
     let is_timer = |index: &SpanIndex| {
         message_traces.span(*index).kind == Kind::Internal && message_traces.span(*index).start < until
     };
@@ -139,6 +142,7 @@ fn indirect_work(
             .flatten()
             .copied();
         let after_timers = timers.into_iter().flat_map(|timer| message_traces.children_of(timer));
+        // Each request among these messages gets a row, and so does each further request that it causes.
         rows = message_traces.rows_of_caused_requests(
             message_traces.children_of(root_index).chain(linked_messages).chain(after_timers),
             NO_REQUESTER,
@@ -197,6 +201,7 @@ fn attempt_row(
             let (why, is_lost) = match (step, lost_answer()) {
                 (None, _) => (message_traces.why_undelivered(request), loss_reason(request).is_some()),
                 (_, Some(why)) => (format!("answer {why}"), true),
+                // The server received the request, and went down before it answered.
                 (Some(step @ Span { error: Some(_), .. }), _) => (why_unanswered(step), false),
                 _ => ("no answer in time".to_owned(), false),
             };

@@ -58,6 +58,7 @@ enum Body {
     Value(Code),
     /// A recursive function, with its values so far within the outermost call. Without them, `fib[40]` would take exponential time.
     Function(Code, RefCell<BTreeMap<Value, Value>>),
+    /// A formula that assigns variables, and may do so in several ways.
     Action(Relation),
 }
 
@@ -99,7 +100,8 @@ impl Compiler {
         let slot = shared.slot;
         let version_slot = slot + 1;
         self.definitions.shared.insert(id, shared);
-        // An action may backtrack, and give a variable another value within the same scope.
+        // An action may backtrack, and give a variable another value within the same scope. The initial predicate assigns unprimed
+        // variables, and an action the primed ones.
         let may_change = self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it));
         self.inputs.extend(inputs);
         Code::new(move |m| match &m.slots[slot] {
@@ -133,7 +135,8 @@ impl Compiler {
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
         let is_outermost = matches!(expr, Expr::Recursive(..));
         let has_enabled = self.definitions.enabled_formulas > enabled_before;
-        // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not at all.
+        // TLC evaluates arguments lazily, so it may evaluate them in another order than this engine, or not at all. `in_uncertain_order`
+        // marks such code, in which a failed `Assert` is no verdict.
         let (arguments, inputs) =
             self.with_inputs(|it| it.in_uncertain_order(|it| it.compile_all(arguments)));
         self.definitions.primed_calls += usize::from(inputs.iter().any(|it| self.is_primed(*it)));
@@ -174,6 +177,7 @@ impl RecursiveCall {
             Body::Value(code) => code.run(m),
             Body::Function(code, memo) if self.is_outermost => {
                 let outer_memo = memo.take();
+                // The memoized values count towards the memory limit only until this call returns.
                 let result = m.with_memory_scope(|m| code.run(m));
                 memo.replace(outer_memo);
                 result
@@ -190,6 +194,7 @@ impl RecursiveCall {
             }
             Body::Action(_) => fail(operator.at.unsupported("a recursive action in the place of a value")),
         })?;
+        // Recursion can nest a value without bound, so one that is too deep is refused.
         check_depth(&value).map(|()| value)
     }
 

@@ -5,8 +5,8 @@
 //! solves. Each bound name is replaced by a `fresh` one, so that inlining a definition cannot capture it.
 //!
 //! `self.at` is the current source location, for errors. `cx` carries the names in scope, whether the expression is under a prime, and its
-//! role, such as a plain value or a part of the next-state relation. `lower` and `formula` keep that role for a subexpression, whereas
-//! `lower_value` makes it a plain value of a given type.
+//! role, such as a plain value or a part of the next-state relation. `lower` and its Boolean form `formula` keep that role for a
+//! subexpression, whereas `lower_value` makes it a plain value of a given type.
 use std::sync::Arc;
 
 use super::{
@@ -50,6 +50,7 @@ impl<'a> Lowering<'a> {
             values.push((Name::from(&**name), value));
             types.push((Literal::Str(Name::from(&**name)), ty));
         }
+        // A record is typed as a function from strings, with a separate type for each field.
         let ty = self.types.fields(Type::TEXT, types);
         Ok(if is_set {
             (self.implicit(ImplicitSet::Records(values)), self.types.set(ty))
@@ -218,6 +219,7 @@ impl<'a> Lowering<'a> {
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
+                // `bounding_set` works like `lower_set`, and may also record `name \in S` for the validation of a log.
                 let (mut set, ty) = self.bounding_set(&name, set, cx)?;
                 let member = substitute(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(member.clone(), ty)];

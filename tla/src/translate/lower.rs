@@ -177,7 +177,8 @@ impl<'a> Lowering<'a> {
                 let mut argument =
                     |node| self.names.add_symbol(Meaning::Argument(node, cx.scope), Vec::new());
                 let arguments: Vec<_> = arguments.iter().map(&mut argument).collect();
-                // An argument is shared, so that it is evaluated at most once. A standard or recursive operator ensures that by itself.
+                // `with_shared_symbols` caches each argument for the length of the call, so that it is evaluated at most once. A recursive
+                // operator, or one of a standard module, ensures that by itself.
                 match self.names.symbols[symbol].meaning {
                     Meaning::Standard(_) | Meaning::Defined { is_recursive: true, .. } => {
                         self.call(symbol, &arguments, cx)?
@@ -261,13 +262,15 @@ impl<'a> Lowering<'a> {
                 Form::Call(path, _) if !arguments.is_empty() => {
                     self.call(self.names.resolve(&node.at, scope, path)?, arguments, cx)
                 }
+                // `lower_shared` lowers the node, or reuses its translation from the cache `self.shared`.
                 _ => self.lower_shared(symbol, node, cx.within(scope)),
             },
             Meaning::Defined { definition, scope, is_recursive } => {
                 let (expr, ty) = match &definition.body.form {
                     // A recursive `f[x \in S] == …` that is used as a whole becomes `[x \in S |-> f[x]]`.
                     Form::Binding(_, binders, _) if definition.is_recursive_function => {
-                        let (name, domain, key_type, _) = self.as_one_binder(binders, cx.within(scope))?;
+                        let (name, domain, key_type, _body_scope) =
+                            self.as_one_binder(binders, cx.within(scope))?;
                         let (body, value_type) =
                             self.apply_recursive_function(symbol, (Expr::Var(name.clone()), key_type), cx)?;
                         (
@@ -300,6 +303,8 @@ impl<'a> Lowering<'a> {
                     _ => Ok((expr, ty)),
                 }
             }
+            // These are a name that `RECURSIVE` has only declared, a parameter of a definition that is only being checked, and the `I` of
+            // `I == INSTANCE M`.
             Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
                 Err(self.at.unsupported("a name without a value"))
             }
@@ -371,6 +376,7 @@ impl<'a> Lowering<'a> {
     /// the equation is marked as `non_assigning`, so that it only compares.
     pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: &Expr, before: &Expr) -> Expr {
+            // `unshared` strips the wrappers that only cache a value.
             match (after.unshared(), before.unshared()) {
                 (Expr::TupleLit(after), Expr::TupleLit(before)) => {
                     and(iter::zip(after, before).map(|(a, b)| equal(a, b)))

@@ -4,7 +4,8 @@
 //! deviations (its calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless
 //! Byzantine behaviour. Functions that are not generic reach the algorithm through the function pointers of its `Subject`.
 //!
-//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent.
+//! The result is a `Found`: the shrunk counterexample, its length `before` shrinking, and the effort spent. A counterexample keeps the
+//! nodes' settings in `node`, and its actions or timed configuration in `course`.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -147,17 +148,19 @@ fn shrink_list<A: Simulated>(
     recorded_violation: Option<Violation>,
     seed: Option<u64>,
 ) -> Option<Found> {
+    // The checker boots clusters and judges their runs. For a property about time, such as liveness, it appends a fault-free phase.
     let has_liveness_phase = recorded_violation.as_ref().is_some_and(verdict::is_about_time);
     let checker = UntimedChecker::<A> {
         nodes,
         config: node_config.clone(),
         has_liveness_phase,
         // A stored plan holds no code, so it gets the function that corrupts this algorithm's messages here.
+        // `untimed` drops the parts of the plan that need a clock.
         liars: byzantine::with_mutator::<A>(liars.untimed()),
     };
     // A failed assertion leaves no last step, and is found again while shrinking.
-    let replayed = play(&checker, nodes, &actions, ()).0;
-    let violation = replayed.or(recorded_violation)?;
+    let (replayed_violation, ()) = play(&checker, nodes, &actions, ());
+    let violation = replayed_violation.or(recorded_violation)?;
     shrink::<A>(
         untimed::Counterexample { nodes, actions, violation },
         seed,
@@ -185,9 +188,9 @@ pub(crate) fn shrink<A: Simulated>(
     };
     let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
     let untimed::Counterexample { nodes, actions, violation } = list;
+    let resized_node_config = untimed::Judge::config(&checker, nodes);
     // A list of actions stores its Byzantine plan with the settings of the nodes.
-    let node_config =
-        byzantine::with_plan(to_json(&untimed::Judge::config(&checker, nodes)).ok()?, &checker.liars);
+    let node_config = byzantine::with_plan(to_json(&resized_node_config).ok()?, &checker.liars);
     let schedule = Schedule::Actions(actions::to_lines(&actions));
     let counterexample = Counterexample { seed, nodes, node: node_config, violation, course: schedule };
     Some(Found { counterexample, before, effort: Effort { tries, is_cut_short } })
@@ -217,6 +220,7 @@ fn shrink_mixed(subject: &Subject, config: &Config, node_config: &Json, violatio
     while let Counterexample { course: Schedule::Timed(config), node: node_config, violation, .. } =
         &found.counterexample
     {
+        // `simpler_mixes` lists the runs with fewer changed settings, or with fewer boots that get them.
         let (simpler, violation, _) =
             simplify_greedily(subject, config, node_config, violation, &simpler_mixes);
         if simpler == **config {

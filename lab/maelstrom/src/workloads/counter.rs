@@ -1,8 +1,8 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
 //! Other reads may be stale, so they only have to lie within the sums that the adds so far can give.
 //!
-//! Final reads come after all faults are healed. `violate` fails the test; `warn` and `warn_of_schema` do not, unless the test is
-//! strict.
+//! Final reads come after all faults are healed. `violate` and `malformed` fail the test; `warn` and `warn_of_schema` do not, unless the
+//! test is strict. A reason in `findings.unknown` makes the test inconclusive.
 use std::time::Duration;
 
 use serde_json::json;
@@ -103,6 +103,7 @@ impl Workload for Counter {
                 findings.warn(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
             }
         }
+        // A node that answered none of its final reads makes the test inconclusive.
         check_final_reads(calls, findings);
     }
 }
