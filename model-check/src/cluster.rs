@@ -1,7 +1,7 @@
 //! [`Cluster`] is the model: the enabled actions of each state, and their successors.
 //!
 //! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`] checks the clients' history.
-//! Numbered rules are those of the contract in [`synod_protocol`].
+//! A `Server` is a node with its disk and timers. Numbered rules are those of the contract in [`synod_protocol`].
 use std::{
     hash::{Hash, Hasher},
     sync::{
@@ -56,6 +56,7 @@ pub(crate) mod goal {
 pub struct Cluster<N: Node, W> {
     pub(crate) scope: Scope<N>,
     pub(crate) promise: Option<Promise<N>>,
+    /// Says which nodes may crash or lose their disks, and how many may be down at once.
     pub(crate) faults: FaultModel<N>,
     /// The actions of the opening: the scripted steps, such as a first election, that lead to the initial state.
     pub(crate) opening: Vec<Action<N>>,
@@ -90,7 +91,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         scope.nodes = scope.liars.nodes_and_twins(scope.nodes);
         silence_node_panics();
         let placeholder_disk = Shared::new(N::Durable::default());
-        let server = || Shared::new(Server::down(placeholder_disk.clone(), 0));
+        let disks_lost = 0;
+        let server = || Shared::new(Server::down(placeholder_disk.clone(), disks_lost));
         let clients = vec![Client { id: None, calls_made: 0, is_open: false }; scope.scripts.len()];
         let start = State {
             servers: (0..scope.nodes).map(|_| server()).collect(),
@@ -104,7 +106,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             choosing: None,
         };
         let has_clients = !scope.scripts.is_empty();
-        // Without clients, there is no consistency guarantee to check.
+        // The properties are the consistency guarantee, if there are clients, the invariants, and the coverage goals (`W::SOMETIMES`).
         let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
         let invariant_names = W::always(&scope.config);
         let has_clocks = N::clock_bound(&scope.config).is_some();
@@ -358,6 +360,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 state.reached_goals |= goal::RETRIED;
                 self.send_current_request(&mut state, script, via)
             }
+            // `lose` counts the disk records that are lost, and `unsent` the outputs that never leave.
             Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
             Action::Boot { node } => {
                 state.reached_goals |= goal::RESTARTED;
@@ -396,15 +399,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// The network and the clients.
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
-    /// Takes a packet from the network. This means that it has left its sender: the records that it waited for are
-    /// durable, and all outputs before it have left, too.
+    /// Takes a packet from the network. This means that it has left its sender: the disk records that it waited for (`awaited_records`)
+    /// are durable, and all outputs with a lower `send_order` have left, too. Both fields are 0 for a packet that has already left.
     fn take_packet(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<InFlight<N>> {
         let flight = state.network.take(packet)?;
         if let Place::Node(sender) = packet.from {
             state.network.mark_sent(sender, flight.awaited_records, flight.send_order);
             if flight.awaited_records > 0 {
                 let server = &mut state.servers[sender.0 as usize - 1];
-                let mut cache_key = Digest::new(7);
+                let hash_seed = 7;
+                let mut cache_key = Digest::new(hash_seed);
                 (&*server, flight.awaited_records).hash(&mut cache_key);
                 let synced = self.synced.get_or_insert_with(cache_key.finish(), || {
                     let mut synced = Server::clone(server);

@@ -370,6 +370,8 @@ impl Connections {
                 }
             }
 
+            // `Reason` is the machine-readable cause in a status, whereas `reason` gives its text. A follower says `LeaderOverloaded`
+            // if the leader has refused a call that it forwarded.
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
             let details = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
@@ -421,7 +423,8 @@ fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
         (_, Some(SessionOutdated)) => unknown(),
-        // A node gives these refusals without knowing the result of an earlier attempt. The store's own refusals are that result.
+        // A node gives these refusals without knowing the result of an earlier attempt. For example, it has dropped the session
+        // (`SessionExpired`), or applies its own size limit (`StoreLimit`). The store's refusals, such as `StoreFull`, are that result.
         (Code::Unimplemented, _)
         | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
             if may_have_written =>

@@ -2,6 +2,9 @@
 //!
 //! The module `injection` calls `crash_now` or `crash_soon`, and only during `Phase::Safety`, the part of a run with faults.
 //! A crash carries the schedule or rule that caused it, its `FaultSource`, which plans its next fault once the victims have restarted.
+//!
+//! A node's `incarnation` changes with each restart, so that events from before can be ignored. A run that is being shrunk records its
+//! crashes in `deviation_log`.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -111,9 +114,10 @@ impl Engine<'_> {
     #[cold]
     pub(crate) fn draw_for_crash(&mut self, id: NodeId, purpose: CrashDraw, max: u64) -> u64 {
         let incarnation = self.servers[node_index(id)].incarnation;
+        // The key selects a random stream for this node and incarnation, in which each purpose has its own position.
         let bits = DrawKey::new(self.config.seed, Site::Crash, id.0.into(), incarnation).bits(purpose as u64);
         let drawn = DrawRange::of(0, max + 1).at(bits);
-        // A run that is being shrunk has a log, which records the draw under this key, or replaces it in a replay.
+        // The log records the draw under this key, or replaces it in a replay.
         let log_key = DrawId::of_node(id, incarnation, purpose as u64);
         self.deviation_log.as_mut().map_or(drawn, |log| log.crash(log_key, drawn, max))
     }
@@ -161,7 +165,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Crashes a node that is in a crash loop.
+    /// Crashes a node that is in a crash loop, the fault in which it goes down again soon after each restart.
     pub(crate) fn crash_again(&mut self, id: NodeId) {
         let server = &mut self.servers[node_index(id)];
         let Some(draws) = server.crash_loop.as_mut() else { return };

@@ -281,6 +281,7 @@ impl Engine<'_> {
             let route = Route::Message { from: from.0.into(), to: to.0.into() };
             // The log identifies a message by its link, and by its number among the messages sent on that link.
             let log_key = DrawId::of_packet(route, self.links.lanes[link].sent() - 1);
+            // The delay of a waiting packet is known only at its release. For any other, a replay may replace the drawn delivery.
             match (is_held, is_pooled) {
                 (true, _) => log.hold(packet.id, log_key, now),
                 (false, true) => log.hold_for_priority(packet.id, log_key, now, delivery),
@@ -294,7 +295,7 @@ impl Engine<'_> {
         match (&mut traffic.pool, delivery) {
             (Some(pool), Delivery::Carried { duplicate_after, .. }) => {
                 pool.add(link, event);
-                // Each delivery schedules the next one, so only the first waiting message has to start them.
+                // `Event::Deliver` calls `deliver`, which schedules the next one. So only the first waiting message has to start them.
                 if pool.waiting == 1 {
                     self.queue.push(pool.next_delivery_time(now), Event::Deliver);
                 }
@@ -343,7 +344,8 @@ impl Engine<'_> {
         let Some(mut traffic) = self.traffic.take() else { return };
         std::mem::take(&mut traffic.held).into_iter().for_each(|held| self.release(held));
         for event in traffic.pool.into_iter().flat_map(|pool| pool.links).flatten() {
-            let at = self.now.after(self.config.network.to_self);
+            let loopback_delay = self.config.network.to_self;
+            let at = self.now.after(loopback_delay);
             if let (Some(log), Some(packet)) = (&mut self.deviation_log, event.packet()) {
                 log.release_by_priority(packet.id, at);
             }

@@ -18,6 +18,7 @@ use crate::simulated::{Byzantine, Simulated};
 
 mod compat;
 mod mutate;
+// These functions read, add and remove the plan that a counterexample stores with the nodes' settings.
 pub(crate) use compat::{plan_in, with_plan, without_plan};
 
 /// The prefix of the settings for Byzantine nodes.
@@ -84,9 +85,10 @@ impl ByzantineModel {
         if liars == 0 {
             return;
         }
-        let nodes_needed = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
+        let nodes_needed_to_serve = *config.tolerance.needed.get_or_insert(majority(nodes as usize) as u32);
         // A node that loses its disk is as faulty as a liar, so both come out of one budget.
-        config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed + liars));
+        config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(nodes_needed_to_serve + liars));
+        // A wipe replaces a disk by an empty one. Runs with liars schedule none.
         let fault_schedules = &mut config.nemesis.strikes;
         fault_schedules.remove(&Fault::Wipe);
         // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned off.
@@ -160,6 +162,7 @@ impl ByzantineModel {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
         // This change takes its data from the liar's earlier messages, of which it remembers this many.
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
+        // `Silence` withholds the message. The others edit a part of it: a number, a flag (`Flip`), or a collection (`Drop`, `Repeat`).
         let changes =
             [Silence, Increment, Increment, Decrement, Decrement, Flip, Drop, Repeat, earlier, earlier];
         let mut to: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();

@@ -65,7 +65,7 @@ pub struct Rows {
     pub(crate) is_stalled: bool,
     /// The node whose replaced disk boots again beside its replacement. That old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
-    /// This field is no part of the diagram. Only `data::compat` uses it, for `Replayed::verdicts`.
+    /// Each property's verdict in a replay. The verdicts are not drawn, and are kept here because `Replayed` cannot gain a field.
     pub(crate) replay_verdicts: Verdicts,
 }
 
@@ -123,6 +123,7 @@ impl<A: Simulated> Diagram<A> {
         for effect in what.effects() {
             match effect {
                 Effect::Persist(_) => records += 1,
+                // The algorithm puts the events that are worth showing into words, such as "would vote for n1".
                 Effect::Event(event) => captions.extend(A::caption(event)),
                 _ => {}
             }
@@ -132,6 +133,7 @@ impl<A: Simulated> Diagram<A> {
             StepKind::Booted { records, .. } => NodeStep::Boot { kept_records: *records },
             StepKind::Handled { input, .. } => match &**input {
                 Input::Timer(timer) => {
+                    // The first word of the formatted timer is its kind.
                     let timer = crate::readable(timer);
                     let kind = timer.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
                     let is_new = self.rows.is_new(id, kind);
@@ -207,7 +209,8 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
                 if let Answer::Done(response) = &**answer {
                     self.rows.is_answered = true;
                     let text = format!("{client} receives: {}", A::format_response(response));
-                    self.rows.add_row(Some(caller.via), None, "◀", text);
+                    let called_node = caller.via;
+                    self.rows.add_row(Some(called_node), None, "◀", text);
                 }
             }
             _ if let Some(event) = step.fault_event(nodes) => self.rows.add_fault(&event),
@@ -289,6 +292,7 @@ impl Rows {
             };
         }
         let is_up = |id: NodeId| (1..).zip(&self.is_up).any(|(node, is_up)| node == id.0 && *is_up);
+        // Nodes that are down are not listed as cut off, because the diagram already shows their crashes.
         let text = match without_down_nodes(event, &is_up) {
             // Without the name of the phase there is room for all nodes.
             FaultEvent::Phase(phase) => phase.to_string(),

@@ -103,6 +103,7 @@ pub fn record<A: Simulated>(
             error: None,
         };
         // If the invariants or the linearizability monitor ended the first run, they must end this one at the same step.
+        // `A::promise()` is the consistency guarantee that the algorithm gives its clients.
         let checkers =
             is_violated.then(|| (safety_checks::<A>(), LinearizabilityMonitor::of(A::promise(), config)));
         let observers = RefCell::new((recorder, checkers));
@@ -150,8 +151,9 @@ impl Write for BoundedBuffer {
 
 struct Recorder<'a, N: Node> {
     writer: Writer<&'a mut dyn Write>,
+    /// Builds the spans, if they are wanted. The algorithm's `Narrator` supplies their names.
     span_builder: Option<SpanBuilder<N, Box<dyn Narrator<N>>>>,
-    /// `None`: every step is kept.
+    /// Selects the steps to keep, within a budget from which `wrote` deducts their bytes. With `None`, every step is kept.
     excerpt: Option<Excerpt>,
     /// How many steps were left out since the last one that was kept.
     left_out: u64,

@@ -46,9 +46,11 @@ impl Settings {
     /// Fails if a setting is unknown, has an invalid value, or does not fit the others.
     pub fn resolve(&self, algorithm: &Subject, seed: u64) -> Result<(Config, Json), String> {
         let mut config = self.merge(algorithm, seed)?;
+        // The numbers of nodes and clients and the durations are validated first, because other settings derive from them.
         check_size(algorithm, &config)?;
         self.derive_pace(&mut config);
         let node_overrides = node_knobs::node_overrides(self.active_scenario(), &self.set);
+        // This builds the nodes' configuration, and stores the algorithm's fault tolerance in `config`.
         let node_config = configure(algorithm, &mut config, &node_overrides)?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
@@ -99,13 +101,15 @@ impl Settings {
     fn derive_pace(&self, config: &mut Config) {
         if !self.is_given("client.think") {
             let mut paced = config.clone();
-            // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop has no limit.
+            // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop, in which calls arrive
+            // at `client.rate`, has no limit.
             if config.operations == u64::MAX || config.is_open_loop() {
                 let RunDefaults { clients, operations, sim_time, .. } = self.usual;
                 paced.clients = clients;
                 paced.operations = operations;
                 paced.safety = sim_time;
             }
+            // This sets a think time with which the calls fill most of the phase with faults.
             spread_calls(&mut paced);
             config.client.think = paced.client.think;
         }
@@ -141,7 +145,8 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
             ));
         }
     }
-    if config.liveness.within < time_for_liveness(config) / 2 {
+    let total_think_time = time_for_liveness(config) / 2;
+    if config.liveness.within < total_think_time {
         let within = format_duration(config.liveness.within);
         let think = format_duration(config.client.think.end);
         warnings.push(format!(

@@ -202,6 +202,7 @@ fn run_seed(
     let trace_hash = result.trace_hash;
     let virtual_ns = result.end.0;
     let mut violation = result.violation;
+    // A run is undecided if a check reached no verdict, for example because the history was too hard to check.
     let mut is_undecided = result.is_undecided;
     // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if determinism::is_run_twice(seed, options.seeds)
@@ -212,6 +213,7 @@ fn run_seed(
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
+        // This adds a guided search's statistics to `counts`, and fails only if that search is interrupted.
         let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });
@@ -221,6 +223,7 @@ fn run_seed(
     if violation.is_none()
         && let Some(mixed) = options.mixed_config(subject, &config)
     {
+        // A mixed run starts with the timed run's node settings, and gives nodes new values as it goes.
         let old_node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
         let TimedRun { ended: result, .. } =
             logged(Some(seed), "mixed", || subject.timed_run(&mixed, Some(&old_node_config)))?;
@@ -275,6 +278,7 @@ pub fn reports(
     let mut reported_kinds = BTreeSet::new();
     for violated in violated {
         let seed = violated.seed;
+        // The kind is the property and, for a panic, its source line.
         let kind = violated.kind();
         if reported_kinds.contains(&kind) || reported_kinds.len() == MAX_REPORTS {
             continue;
@@ -339,7 +343,7 @@ impl Report {
         } else {
             lines
                 .push("  found in an untimed run of this seed, which `run --swarm` does not make".to_owned());
-            // The stored settings may include the plan of the Byzantine nodes, which is not a setting.
+            // `counterexample.node` has the nodes' settings. They may include the plan of the Byzantine nodes, which is not a setting.
             format!(
                 "nodes = {}\n{}",
                 counterexample.nodes,

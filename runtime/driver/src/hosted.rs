@@ -58,7 +58,7 @@ pub(crate) trait Hosted {
     fn leads(&self) -> bool;
     /// Returns the algorithm's status for operators, such as its leader and members, if it offers one.
     fn report(&self) -> Option<Report>;
-    /// Returns the node's view as JSON.
+    /// Returns the node's view, the summary of its state that traces show, as JSON.
     fn view(&self) -> serde_json::Result<Vec<u8>>;
     /// Returns a function that encodes the durable state.
     fn snapshot(&self) -> Encode;
@@ -170,6 +170,7 @@ pub(crate) struct TypedNode<N: Node, E> {
     leads: fn(&N) -> bool,
     /// The hooks that the node's type brings (`Node::default_deployment`), whatever the algorithm declares.
     default_deployment: Deployment<N>,
+    /// The buffer that the node's handlers fill. Its methods `boot` and `step` call those handlers.
     effects: protocol::Effects<N>,
     /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
     snapshot_worker: SnapshotWorker<N::Durable>,
@@ -223,6 +224,7 @@ impl<N: Node, E: Encoding> TypedNode<N, E> {
             ..
         } = replaying;
         let mut effects = protocol::Effects::default();
+        // The nonce tells apart two disks that were given the same number.
         effects.set_disk_id(DiskId::new(disk).with_nonce(disk_nonce));
         if let Some(keys) = signing_keys {
             effects.set_keys(keys);
@@ -332,6 +334,7 @@ impl<N: Node, E: Encoding> Hosted for TypedNode<N, E> {
             }
         }
         drop(is_early);
+        // The garbage is the values that the handler has discarded, which the worker frees.
         self.snapshot_worker.end_step(self.effects.take_garbage());
     }
 

@@ -78,6 +78,7 @@ impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
         }
         let pinned_node = None;
         let mut connections = Connections::to(config, pinned_node)?;
+        // This flag asks the nodes for answers that decode to the exact Rust value, even where JSON cannot express it.
         connections.metadata.is_typed = true;
         let shared = Shared { connections: connections.into(), open_calls: Semaphore::new(MAX_OPEN_CALLS) };
         Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, algorithm: PhantomData })
@@ -128,11 +129,13 @@ impl Shared {
         let mut connections = self.connections().clone();
         let attempt =
             |channel, session| attempt_once(channel, Some(session), Operation::Call(request.clone()));
+        // All attempts that may take effect share one session (a client id and a call number), so the cluster recognises retries.
         let outcome = connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
         *self.connections() = connections;
         match outcome {
             Ok(Outcome::Json(response)) => Ok(response),
             Ok(other) => Err(CommandError::OutcomeUnknown(format!("{other:?}"))),
+            // The call was sent, and has no answer. `failures` has a line for each node that was tried.
             Err(CallError::Unknown(failures)) => {
                 let why = format!("the cluster has not answered{failures}");
                 Err(if may_write {
@@ -141,6 +144,7 @@ impl Shared {
                     CommandError::NotExecuted(why)
                 })
             }
+            // The call was never sent, perhaps because the wait for a permit used up its time.
             Err(CallError::Unreachable(failures)) if has_to_wait => {
                 Err(CommandError::NotExecuted(busy() + &failures))
             }

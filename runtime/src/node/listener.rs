@@ -63,7 +63,7 @@ pub(super) struct ServerHandle {
     pub(super) accepting: watch::Sender<()>,
 }
 
-/// Serves peers and clients in tasks of their own.
+/// Serves peers and clients in tasks of their own. A `Router` passes each call to its service, and `shedder` refuses calls under overload.
 pub(super) fn serve(
     listener: TcpListener,
     peers: inbound::Service,
@@ -116,6 +116,7 @@ async fn serve_connection(connection: Connection, router: Arc<Router>, mut stopp
 }
 
 /// The pages have their own connection limit, so their clients cannot use up the node's file descriptors.
+/// They ask the event loop for the node's state through `control`.
 pub(super) fn serve_pages(listener: TcpListener, control: mpsc::UnboundedSender<Control>) {
     let (connections, incoming) = mpsc::channel(16);
     // This port reserves no slots for peers, and has no TLS.
@@ -156,6 +157,7 @@ async fn accept(
                 continue;
             }
         };
+        // Every connection gets a `Slot` as its handle, but stays a guest unless it can claim one of the limited places.
         let (slot, mut closed) = slots.admit();
         let tls = tls();
         let connections = connections.clone();

@@ -47,6 +47,7 @@ type RpcResult<T> = Result<Response<T>, Status>;
 /// Implements the gRPC services `Kv`, `Admin` and `Calls`.
 #[derive(Clone)]
 pub(super) struct Services {
+    /// The node's id, algorithm, current config and first members.
     pub(super) info: Arc<NodeInfo>,
     /// The queue of clients' calls to the event loop.
     pub(super) call_queue: mpsc::Sender<QueuedCall>,
@@ -57,7 +58,9 @@ pub(super) struct Services {
 
 /// The state that all clones of `Services` share.
 pub(super) struct Shared {
+    /// The node's record of its peers, including which of them run the first release.
     peer_table: PeerTable,
+    /// The outgoing connections to the peers.
     links: Arc<Links>,
     forwarder: Forwarder,
     /// The algorithm took its last translated request inside `{"Command":…}`, so that form is tried first.
@@ -175,6 +178,7 @@ impl Services {
         let answer = self
             .call_with_kv_request((&path[1..], codes::code_name_of_answer), &rpc, request(rpc.get_ref()))
             .await;
+        // A response of the wrong kind means that the client has reused a session, and got the answer of that earlier call.
         let read = |json: String| {
             Ok(response(kv_json::Response::read(&json)?).ok_or_else(kv_json::reused_session_error)?)
         };
@@ -219,7 +223,7 @@ impl Services {
         if outdated_ids.is_empty() {
             return Ok(());
         }
-        // A node that Raft has removed may stay in the config, and may never start again.
+        // A node that Raft has removed may stay in the config, and may never start again. The report has the current members.
         let (report, _) = ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
         if self.info.algorithm == "raft" && report.voters.iter().ne(&self.info.members.ids) {
             outdated_ids.retain(|id| report.voters.iter().chain(&report.learners).any(|it| it.0 == *id));
@@ -297,6 +301,7 @@ fn get_response(response: kv_json::Response) -> Option<proto::GetResponse> {
 }
 
 fn list_response(response: kv_json::Response) -> Option<proto::ListResponse> {
+    // `unnamed` counts the keys that cannot be listed, because the first release stored only their numbers.
     let kv_json::Response::Page { names, more, unnamed } = response else { return None };
     Some(proto::ListResponse { keys: names, more, unnamed })
 }
@@ -410,6 +415,7 @@ impl Admin for Services {
     }
 
     async fn snapshot(&self, _: Request<proto::SnapshotRequest>) -> RpcResult<proto::SnapshotResponse> {
+        // Raft first compacts its replicated log. The event loop then writes a snapshot of the node's durable state.
         self.compact_log().await?;
         ask_event_loop(&self.control, Control::Snapshot)
             .await

@@ -42,6 +42,7 @@ pub(super) struct Startup<'a> {
     pub(super) segment_bytes: usize,
     pub(super) members: &'a FirstMembers,
     pub(super) greet: Greet<'a>,
+    /// This node's record of its peers' disks and folders, against which it checks their greetings and answers.
     pub(super) peer_table: &'a PeerTable,
     /// The operator has passed `--replaced-disk` without a number.
     pub(super) has_lost_disk: bool,
@@ -105,6 +106,7 @@ impl Startup<'_> {
         let existing_folder = self.read_folder(self.data, id.0).transpose()?;
         self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = existing_folder else {
+            // This is `None` for an original disk. A node that has lost its folder, or joins later, may get a higher number.
             let new_disk_number = self.disk_of_empty_folder()?;
             return self.join(new_disk_number, replay);
         };
@@ -121,7 +123,7 @@ impl Startup<'_> {
         }
         // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the wrong one.
         self.review_refusal(&identity, &mut meta)?;
-        // This is `None` if the existing log stays in use.
+        // A damaged or refused log is set aside if the operator has declared it lost. This is `None` if the existing log stays in use.
         let new_disk_number = self.replace_if_unsound(&identity, meta)?;
         self.join(new_disk_number, replay)
     }
@@ -148,6 +150,7 @@ impl Startup<'_> {
                 }
             }
         };
+        // `bound_to` returns the stored first members, or else those that a restore from a backup has set.
         if let Some(stored) = own_meta.and_then(Meta::bound_to) {
             return check(self.data, stored);
         }
@@ -166,7 +169,8 @@ impl Startup<'_> {
         let is_unbound = data_folder.meta.first_members.is_none();
         let is_empty = data_folder.opened.log.records() == 0;
         let replicates_membership = || self.members.changes_are_in_log();
-        // The operator must add a node that is not among the first members. One with `--replaced-disk` may be a member already.
+        // A newcomer is not among the first members, so the operator must add it. One that `--replaced-disk` declares lost may be a
+        // member already.
         if is_empty && self.is_newcomer() && !self.is_declared_lost() {
             tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
         } else if is_empty

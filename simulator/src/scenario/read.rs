@@ -126,6 +126,7 @@ impl Reader<'_> {
             let is_node_setting = full_name.starts_with(super::NODE_PREFIX);
             let validation =
                 if is_node_setting { Ok(()) } else { Config::new(0).set_knob(&full_name, &text) };
+            // An error about an unknown setting or a workload parameter (`Load`) points to the name, and any other to the value.
             validation.map_err(|error| match error {
                 KnobError::Unknown { .. } | KnobError::Load { .. } => {
                     self.error(name.span(), error.to_string())
@@ -235,6 +236,7 @@ impl Reader<'_> {
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
+    /// Parses a fault that strikes at a moment, such as a crash. The other classes change links, disks or clocks all the time.
     fn injectable_fault(&self, value: Value<'_>) -> Parsed<Fault> {
         self.reject_setting_only_fault(value)?;
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
@@ -254,6 +256,7 @@ impl Reader<'_> {
         ))
     }
 
+    /// Parses the shape of a partition, which decides the links that it cuts.
     fn shape(&self, value: Value<'_>) -> Parsed<Shape> {
         self.one_of(value, "shape", Shape::ALL.map(|shape| (shape.name(), shape)))
     }
@@ -297,6 +300,7 @@ impl Reader<'_> {
         }
         let words = [
             ("any", Who::Any),
+            // The favourite is a node at which the algorithm wants faults to be aimed, usually its leader.
             ("favourite", Who::Favourite),
             ("leader", Who::Favourite),
             ("it", Who::It),

@@ -59,6 +59,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let reused = reused_responses(judge, failing.nodes, actions);
     // `repeats` is the algorithm's function, if any, that copies an earlier response, such as a lock's token, into a request.
     let (interner, actions) = Interner::intern(actions, judge.repeats(), &reused);
+    // The runner executes the candidate lists, and fills its two cells from the original list.
     let runner =
         TypedRunner { judge, interner, original_requests: OnceCell::new(), reused_call: OnceCell::new() };
     let mut shrinker = Shrinker::new(&runner, wanted, budget);
@@ -92,6 +93,7 @@ fn reused_responses<N: Node, J: Judge<N>>(
     for action in actions {
         reused.push(match action {
             Action::Request { request, .. } => {
+                // Each variant is this request with one earlier response copied into it, the latest response first.
                 let variants = with_each_response(insert_response, request, cluster.calls());
                 variants.iter().position(|variant| variant == request)
             }
@@ -151,6 +153,7 @@ fn run_passes(
         let before = (nodes, actions.len());
         shrinker.shorten(nodes, &mut actions, &|list, trial| remove_chunks(list, trial));
         simplify::merge_each_request_delivery(shrinker, nodes, &mut actions);
+        // A request and its retry become one request.
         simplify::merge_retries(shrinker, nodes, &mut actions);
         // Name packets by their position on the link instead of their content, as replay files do.
         shrinker.runner.address_by_age(nodes, &mut actions);
@@ -171,6 +174,7 @@ fn run_passes(
         // A message or a timer can often stand in for a crash and its restart.
         simplify::replace_crashes(shrinker, nodes, &mut actions);
         simplify::simplify_actions(shrinker, nodes, &mut actions);
+        // For easier reading, deliveries move close to their sends, and nodes and clients are numbered as they first appear.
         simplify::deliver_early(shrinker, nodes, &mut actions);
         simplify::renumber(shrinker, nodes, &mut actions);
         if before == (nodes, actions.len()) || shrinker.is_budget_spent() {

@@ -21,7 +21,7 @@ pub(super) struct Location<'a> {
 }
 
 pub(super) struct Transition<'a> {
-    /// The atoms that the step must satisfy.
+    /// The atoms (formulas without a temporal operator) that the step must satisfy.
     pub guard: Vec<&'a Formula>,
     pub target: usize,
 }
@@ -38,6 +38,7 @@ struct Branch<'a> {
 
 impl<'a> Tableau<'a> {
     /// Builds the tableau of a formula in which only atoms are negated.
+    /// `meter` charges the work (`tick`) and the memory (`bytes`, `push`) to the check's budget, and fails once that is spent.
     pub(super) fn new<B: Budget>(formula: &'a Formula, meter: &mut Meter<'_, B>) -> Result<Self, B::Error> {
         let obligations: BTreeSet<_> =
             if let And(parts) = formula { parts.iter().collect() } else { [formula].into() };

@@ -43,8 +43,9 @@ impl Walk<'_, '_> {
     /// Shortens and describes the path that has just failed.
     pub(super) fn mismatch(&mut self, deviation: Deviation) -> Result<Mismatch, TestError> {
         let mut shortest = Failure { path: self.path.clone(), deviation };
+        let replays_given_path = self.test.replay.is_some();
         // An error on another path, such as the memory limit, must not hide the failure.
-        let mut is_shortest = self.test.replay.is_none() && self.shrink(&mut shortest).unwrap_or(false);
+        let mut is_shortest = !replays_given_path && self.shrink(&mut shortest).unwrap_or(false);
         let reproduces = self.replay_edges(&shortest.planned_edges())?.is_some();
         let (mut path, mut changes, mut previous_state) = (Vec::new(), Vec::new(), Vec::new());
         for step in shortest.path.iter().map(|it| self.graph.step(it.taken)) {
@@ -88,9 +89,10 @@ impl Walk<'_, '_> {
         let result = self.run_path(|walk| {
             for &planned_edge in planned_edges {
                 // After a removal, the planned edge may start elsewhere. An edge with the same action and arguments then replaces it,
-                // preferably one with the same target.
+                // preferably one with the same target. `allowed_edges` has a range of such edges for each state of the current node.
                 let Some(allowed_edges) = walk.edges_with_same_label(planned_edge)? else { break };
                 let edges = &walk.graph.edges;
+                // An edge that violates the cfg's constraints is outside the model, and is never planned.
                 let closest_edge = || {
                     let within_constraints =
                         allowed_edges.iter().cloned().flatten().filter(|it| edges[*it].is_within_constraints);
@@ -110,7 +112,7 @@ impl Walk<'_, '_> {
         }
     }
 
-    /// Removes ever smaller chunks of the path while it still fails, until the budget is spent.
+    /// Removes ever smaller chunks of the path while it still fails, until the budget is spent. `coverage.steps` counts all steps so far.
     fn remove_chunks(&mut self, shortest: &mut Failure, step_budget: usize) -> Result<(), TestError> {
         let step_limit = self.coverage.steps.saturating_add(step_budget);
         let mut chunk_len = shortest.path.len() / 2;

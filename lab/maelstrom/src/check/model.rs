@@ -41,6 +41,7 @@ thread_local! {
 /// Everything that a search needs besides its states.
 pub(super) struct SearchContext {
     pub(super) steps: StepCache,
+    /// The workload's side of the check, including its setup request and its last read.
     pub(super) clients: Clients,
     /// Caches the results of `judge`, by its arguments.
     pub(super) verdicts: HashMap<(Vec<Operation>, Vec<NodeState>), Result<(), Violation>>,
@@ -83,6 +84,7 @@ impl NodeState {
     ) -> Option<Rc<StepOutcome>> {
         let input = Input { node: self.index, state: self.state, message, boot };
         let outcome = steps.take_step(input);
+        // The cache keeps the first step in which the program failed, with its input.
         self.has_failed |= steps.failure.as_ref().is_some_and(|failure| failure.input == input);
         let outcome = outcome?;
         self.state = outcome.state;
@@ -99,7 +101,8 @@ impl NodeState {
     pub(super) fn expire(&mut self, steps: &mut StepCache, timer: TextId) -> TextId {
         self.timers.retain(|other| *other != timer);
         let body = json!({"type": "timer", "name": steps.text(timer)});
-        steps.message("synod", &body)
+        let sender = "synod";
+        steps.message(sender, &body)
     }
 
     pub(super) fn verdict(&self) -> Result<(), Violation> {
@@ -233,6 +236,7 @@ impl Node for NodeState {
 pub(super) struct Invariants;
 
 impl Watch<NodeState> for Invariants {
+    // This watch has one invariant (`ALWAYS`), and no coverage goals (`SOMETIMES`).
     const ALWAYS: &'static [&'static str] = &[STEP_FAILS];
     const SOMETIMES: &'static [&'static str] = &[];
     const JUDGES_QUIET_STATES: bool = true;

@@ -6,6 +6,9 @@
 //!    call both sides. The sides change a few times.
 //!
 //! A random walk may follow, in which the messages of both processes mix.
+//!
+//! `RunGenerator` drives the cluster. Its `collect_sent` queues the new messages for delivery. A method that takes a group of nodes,
+//! such as `fire_timers`, delivers only the messages within that group. The others are lost.
 use synod_protocol::{Node, NodeId, Observer, majority};
 
 use super::{LostDisks, RunGenerator, without};
@@ -49,7 +52,8 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
         generator.split(old_process, new_process);
     }
     if generator.draws.chance(0.4) {
-        Walker::default().walk_in(generator.cluster, &WalkSegment::blind_walk(&mut generator.draws));
+        let random_walk = WalkSegment::blind_walk(&mut generator.draws);
+        Walker::default().walk_in(generator.cluster, &random_walk);
     }
 }
 
@@ -63,10 +67,12 @@ impl RunGenerator<'_> {
         let max_calls = 3;
         self.make_calls(&all_nodes, &all_nodes, max_calls);
         let mut victims = wanted.map_or(all_nodes.clone(), |node| vec![node]);
+        // A spared node must never crash. `may_wipe` says whether the algorithm must survive the loss of this disk now.
         victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
         if victims.is_empty() {
             return None;
         }
+        // The algorithm names preferred targets for faults, such as its leader.
         let chance_of_preferred_target = 0.3;
         let victim = self.pick_node(&victims, chance_of_preferred_target);
         let wipes = true;
@@ -80,7 +86,7 @@ impl RunGenerator<'_> {
             self.wait_until_joined(victim, &connected);
             self.wait_until_joined(victim, &connected);
         } else {
-            // The protocol that admits the new disk may stop at any message.
+            // The protocol that admits the new disk may stop at any message. A hop delivers the queued messages, but not their replies.
             for _ in 0..self.draws.below(8) {
                 self.cluster.fire_next(&connected);
                 self.collect_sent();
@@ -108,6 +114,7 @@ impl RunGenerator<'_> {
                 self.restart(node, wipes);
             }
             if self.draws.chance(0.4) {
+                // The side hears nothing for so long that all its timers fire, and then recovers.
                 self.expire_timeouts(side);
             }
             let timers_per_node = self.one_of(&[0, 2, 4]);

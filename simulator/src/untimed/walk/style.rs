@@ -95,6 +95,7 @@ pub(super) struct Style {
 
 impl Style {
     pub(super) fn of(seed: u64) -> Style {
+        // The style has its own random stream, apart from that of the moves.
         let draws = &mut Purpose::WalkStyle.draws(seed);
         let base = Style::base(seed, draws);
         let styles =
@@ -162,6 +163,7 @@ impl Style {
         if self.slow_kinds == 0.0 {
             return 0.0;
         }
+        // The arguments only select a random stream. Each kind has its own, and so gets the same answer throughout the walk.
         let draws = &mut Draws::new(self.seed, Site::Strike, kind, 1);
         if draws.chance(self.slow_kinds) { one_of(draws, &[0.3, 0.9]) } else { 0.0 }
     }
