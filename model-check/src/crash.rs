@@ -21,6 +21,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         server: &Server<N>,
         actions: &mut Vec<Action<N>>,
     ) {
+        // A crash may also lose the whole disk, if the fault model allows another such loss, and all other nodes are up and have rejoined.
         if self.may_wipe(state, node) {
             actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
         }
@@ -55,10 +56,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return false;
         };
         let Some(crashes_left) = state.budget_left.crashes.checked_sub(1) else { return false };
-        let mut crashed = Server::down(server.disk.clone(), server.wipes);
+        let disks_lost_so_far = server.wipes;
+        let mut crashed = Server::down(server.disk.clone(), disks_lost_so_far);
         crashed.unsynced = server.unsynced[..kept_records as usize].to_vec();
         crashed.sync(kept_records as usize);
         state.servers[index] = Shared::new(crashed);
+        // An output is in the network as soon as its step ends, so the crash removes those that never left. `awaited_records` counts the
+        // unsynced records before an output, and `send_order` is its position among the node's pending outputs, or 0 if it has left.
         let is_from_node = |flight: &InFlight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == CrashModel::Records {
             state.network.retain(|flight| !is_from_node(flight) || flight.awaited_records <= kept_records);
@@ -73,6 +77,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let all_outputs = u32::MAX;
         state.network.mark_sent(node, all_records, all_outputs);
         state.budget_left.crashes = crashes_left;
+        // The bits record which coverage goals this step has reached.
         state.reached_goals |= goal::CRASHED | if lose > 0 { goal::LOST_A_RECORD } else { 0 };
         if crashes_left == 0 {
             self.discard_disks(state);

@@ -43,6 +43,7 @@ impl Engine<'_> {
         }
         // If the run limits the length of outages, this checks that limit a last time.
         self.end_requirements();
+        // The clients' outages are measured only up to here, because the liveness phase may itself cut off the leader.
         self.availability.faults_ended = Some(self.now);
         let skips_liveness_check = self.config.liveness.operations == 0;
         if skips_liveness_check {
@@ -58,7 +59,8 @@ impl Engine<'_> {
             has_lost_disk || has_yet_to_join || self.is_recovering(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(has_lost_state).collect();
-        // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently.
+        // The choice avoids the lost nodes, and includes those that the algorithm assumes never to fail permanently. Each of the `groups`,
+        // such as a shard, needs some of its own members.
         let (healed, mut others) =
             choose_healed_nodes(&self.config, &self.nemesis.groups, self.always_restarts, &lost);
         // Byzantine nodes stay connected and keep misbehaving if the seed is odd. Otherwise they are cut off.
@@ -69,20 +71,23 @@ impl Engine<'_> {
         }
         // The scenario's rules stop waiting for their triggers, so none injects another fault.
         self.nemesis.waiting_rules = 0;
+        // This call enters `Phase::Liveness`, and schedules its deadline.
         self.begin_liveness(healed.clone());
         self.links.model = LinkModel::fault_free(&self.config);
         // The network releases the messages that it has held back, as under a bandwidth limit.
         self.end_traffic_shaping();
         self.links.cuts = Cuts::isolating(&others, self.config.nodes);
+        // Injected crashes that still wait for their moment are cancelled, and so are crash loops.
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
         self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
         // Check again, because a node that has just booted may have found its disk damaged.
         if !self.end_if_too_few_are_left(&healed) {
+            // The clients that had stopped at the safety phase's limit on calls begin again.
             self.wake_idle_clients();
         }
     }
 
-    /// Ends all faults of these nodes, announces that, and boots those that are down.
+    /// Ends all faults of these nodes, announces the new `phase` to the observers, and boots those that are down.
     fn heal_nodes(&mut self, ids: &[NodeId], phase: fault::Phase) {
         ids.iter().for_each(|&id| self.recover(id));
         self.announce(FaultEvent::Phase(phase));

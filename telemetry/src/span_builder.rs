@@ -107,6 +107,7 @@ pub struct SpanBuilder<N, R> {
     summary_input: SummaryInput,
     /// The first step after those that were left out. What began before it may be unknown.
     resumed_at_step: Option<u64>,
+    /// Whether the previous step was left out, and so got no span.
     is_skipping: bool,
     node: PhantomData<fn() -> N>,
 }
@@ -149,6 +150,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     ) -> Result<(), BuildSpansError> {
         self.number = step.number;
         self.now = step.at;
+        // The narrator may keep state, so it sees each step before it is asked about that step.
         self.narrator.watch(step);
         if std::mem::take(&mut self.is_skipping) {
             self.resumed_at_step = Some(step.number);
@@ -163,6 +165,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             }
             StepKind::Handled { packet, input, effects, view, .. } => {
                 let node = node_of(step)?;
+                // Each handler adds the span of this step to a trace, and returns its position.
                 let step_span = match (&**input, packet) {
                     (Input::Timer(timer), _) => self.on_timer(node, *timer, effects, view),
                     (input, Some(packet)) => {
@@ -172,6 +175,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
                     (Input::Message(peer, notice), None) => self.on_reconnected(node, *peer, notice),
                     (_, None) => return Err(BuildSpansError::NoPacket { step: step.number }),
                 };
+                // The step's events go on its span, and its messages and replies wait in `outputs` until they are sent.
                 self.record_effects(node, step_span, effects);
                 // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
                 for round in self.narrator.rounds() {
@@ -212,6 +216,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
     /// Ends the run, and with it every span that has not ended. Returns all spans.
     pub fn finish(mut self) -> Spans {
         let end = self.now;
+        // The spans of packets in flight, of steps with unsent outputs, and of running nodes are lengthened to the end of the run.
         for Packet { producer: packet_span, .. } in self.packets.into_values() {
             self.traces.extend(packet_span, end);
             self.traces.span_mut(packet_span).attributes.push(Attribute::new(key::FATE, "in_flight"));
@@ -224,7 +229,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             self.traces.extend(SpanIndex::root_of(trace), end);
         }
         let ids = self.traces.ids;
-        let (mut services, mut traces, trace_index) = self.traces.close();
+        let (mut services, mut traces, index_by_trace_key) = self.traces.close();
         let Header { algorithm, seed, .. } = self.header;
         // This derives the summary traces of leader changes and calls from the message traces.
         rows::prepend_summaries(
@@ -232,7 +237,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             &mut services,
             &mut traces,
             &self.summary_input,
-            &trace_index,
+            &index_by_trace_key,
             ids,
             end,
         );

@@ -107,7 +107,8 @@ impl Counterexample {
     /// crash lost a disk write that they relied on.
     #[doc(hidden)]
     pub fn replayed_headline(&self, subject: &Subject, unshrunk_len: Option<usize>) -> Vec<String> {
-        let replayed = subject.replay_until(self, replay::Until::default()).ok();
+        let end_of_run = replay::Until::default();
+        let replayed = subject.replay_until(self, end_of_run).ok();
         // The replay of code that has changed says nothing about the recorded violation.
         let rows = replayed.filter(|it| it.violation.is_some()).map(|it| it.rows);
         self.describe(unshrunk_len, rows.as_ref()).lines()
@@ -125,6 +126,7 @@ impl Counterexample {
         let Violation { property, story: message } = &self.violation;
         // A run that violates nothing is stored in this type too. Only such a run has an origin, such as "directed by hand".
         let violation = match self.origin() {
+            // `{BAD}` switches the terminal to the style of errors, and `{BAD:#}` switches back.
             None => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
             Some(origin) => format!("  {origin}; nothing was violated"),
         };
@@ -160,9 +162,11 @@ impl Counterexample {
             .chain(listed)
             .chain(rest);
         let notes = [
+            // These notes point out disk writes that a crash lost.
             self.lost_record_notes(rows),
             self.cut_off_note(),
             self.liveness_note(),
+            // These two notes say how an algorithm declares that it need not survive mixed settings or an old disk.
             self.mixed_note(),
             self.old_disk_note(),
         ]
@@ -189,8 +193,8 @@ impl Counterexample {
         parts.extend(self.cut_off_nodes().map(|nodes| format!("{nodes} cut off")));
         if parts.is_empty() {
             // Any property may fail during the liveness phase, whose partition is a fault too.
-            let needed = config.tolerance.needed.unwrap_or(majority(self.nodes as usize) as u32);
-            let may_cut_off = config.liveness.operations > 0 && needed < self.nodes;
+            let healed_count = config.tolerance.needed.unwrap_or(majority(self.nodes as usize) as u32);
+            let may_cut_off = config.liveness.operations > 0 && healed_count < self.nodes;
             parts.push(match may_cut_off {
                 true => "no faults until the liveness phase, which may cut off nodes".to_owned(),
                 false => "no injected faults".to_owned(),
@@ -207,8 +211,8 @@ impl Counterexample {
     /// Names the correct nodes that the liveness phase cut off, if the others then failed to make progress.
     fn cut_off_nodes(&self) -> Option<String> {
         let ViolationKind::Stalled { healed, .. } = self.violation.kind() else { return None };
-        let liars = self.liars();
-        let correct = (1..=self.nodes).map(NodeId).filter(|id| !liars.is_liar(*id));
+        let byzantine_nodes = self.liars();
+        let correct = (1..=self.nodes).map(NodeId).filter(|id| !byzantine_nodes.is_liar(*id));
         let others: Vec<String> =
             correct.filter(|id| !healed.contains(id)).map(|id| id.to_string()).collect();
         (self.needs_timing() && !others.is_empty()).then(|| others.join(" "))
@@ -260,7 +264,8 @@ impl Counterexample {
         subject: &Subject,
         max: usize,
     ) -> (Vec<String>, usize, Option<NodeId>) {
-        match subject.replay_until(self, replay::Until::default()) {
+        let end_of_run = replay::Until::default();
+        match subject.replay_until(self, end_of_run) {
             Ok(replay::Replayed { rows, .. }) => {
                 // A timed run is full of heartbeats, so only its significant rows are shown.
                 let lines =

@@ -7,6 +7,8 @@
 //! `Draws::new(seed, site, key, …)` is a random stream of its own for each key, so one choice does not shift the others. A run has a
 //! `safety` phase with faults, and then a liveness phase without new ones. The nemesis injects the faults (`Strikes`), and aims the
 //! share `at_favourite` of them at the leader. Clients `think` between calls.
+//!
+//! The `Subject` is the algorithm under test without its type, and `subject.table()` has its functions. A knob is a setting by name.
 use std::{hash::Hasher, ops::Range, path::PathBuf, time::Duration};
 
 use serde_json::Value as Json;
@@ -94,8 +96,10 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     // Nothing can be derived from an invalid size. `try_draw` reports it.
     let has_valid_size = check_size(subject, &config).is_ok();
     if has_valid_size {
+        // The tolerance limits the faults: it says how many nodes must be up for progress, and which never fail or lose their disks.
         config.tolerance = subject.fault_tolerance(&config.workload(), config.nodes);
     }
+    // A node may lose its disk only if the algorithm lists that among the faults that it survives.
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
     if has_valid_size
@@ -106,7 +110,8 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
             .nodes_needed_to_serve(&node_config.unwrap_or_else(|| subject.random_node_settings(&config)));
     }
     if has_valid_size {
-        // The seed may add Byzantine nodes of its own accord only if the user has not changed the algorithm's list of faults.
+        // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord only if the user has not
+        // changed the algorithm's list of faults.
         subject.table().byzantine.plan(&mut config, faults == subject.faults);
     }
     config
@@ -187,6 +192,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
         clients: one_of(&mut draws, &[1, 2, 4, 8]),
         operations: one_of(&mut draws, &[20, 60, 150, 400]),
         safety: MS(one_of(&mut draws, &[3_000, 6_000, 12_000])),
+        // After the faults, five calls must succeed within the time that the algorithm declares.
         liveness: LivenessGoal { operations: 5, within: subject.serves_within },
         client: Client {
             think: MS(0)..MS(one_of(&mut draws, &[2, 50, 400])),
@@ -246,7 +252,8 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
             MS(one_of(&mut Draws::new(seed, Site::Swarm, CLIENT_DEADLINE_KEY, 0), &[120, 400, 1_500]));
     }
     // A drawn workload may tighten the liveness check, so that the algorithm must keep up with it. Once the user changes the load, the
-    // algorithm's usual check applies again. Only the settings with these prefixes leave the load unchanged.
+    // algorithm's usual check applies again. Only the settings with these prefixes leave the load unchanged. They configure Byzantine
+    // nodes, the guided search, nodes with different settings, and replaced disks that boot again.
     if overrides.settings().any(|(name, _)| {
         ![byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
             .iter()
@@ -254,6 +261,7 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
     }) {
         reset_liveness_promise(&mut config);
     }
+    // If the user has set a long `network.delay`, the clients' times, the phases and the faults are stretched to fit it.
     slow_network::slow_down(&mut config, overrides.slowdown());
     if let Some((_, scenario)) = &overrides.scenario {
         // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after a number of calls, unless the
@@ -281,7 +289,8 @@ pub(crate) fn draw_settings(subject: &Subject, seed: u64, faults: &[Fault], over
 fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     const MAX_NODES: u32 = 99;
     for call in config.clone().with_scenario(scenario.clone()).scripted_calls() {
-        config.nodes = config.nodes.max(call.via.0.min(MAX_NODES));
+        let called_node = call.via;
+        config.nodes = config.nodes.max(called_node.0.min(MAX_NODES));
         let at = Duration::from_nanos(call.at.0);
         if at >= config.safety {
             config.safety += at;
@@ -298,6 +307,7 @@ fn fit_to_scenario(subject: &Subject, config: &mut Config, scenario: &Scenario) 
             Err(ConfigError::NeverFails { .. }) if same_nodes && config.nodes < MAX_NODES => {
                 config.nodes += 1
             }
+            // The scenario injects a fault, or heals, after the end of the safety phase.
             Err(ConfigError::StrikesTooLate { at, .. } | ConfigError::HealsTooLate { at, .. })
                 if same_time && at >= config.safety =>
             {

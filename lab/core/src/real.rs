@@ -24,7 +24,7 @@ pub struct Real {
     /// The settings of simulated runs, whose limits are small enough that a short run reaches them.
     pub node_for_tests: fn(u32) -> Json,
     /// Prepares a node that has yet to read its log and boot, with validated settings, and with spans if they are wanted.
-    /// OpenTelemetry's variables give the [`Rules`] for the spans.
+    /// OpenTelemetry's environment variables give the [`Rules`]: how the node treats a client's trace context, and how often it exports.
     pub unbooted: fn(&Json, Option<spans::Settings>) -> Box<dyn Unbooted>,
     /// Whether the nodes need keys to sign with.
     pub signs: bool,
@@ -83,14 +83,17 @@ pub(crate) fn unbooted<A: Simulated>(
     // The node that fault injection prefers (`is_favourite`) counts as the leader.
     let setup =
         Setup::<A::Node> { config: node_config_from_json::<A>(node_config), leads: A::is_favourite, tracer };
+    // A deployment tells the runtime which settings may change, and when the node is ready. If the algorithm declares none, that of its
+    // node type applies.
     let deployment = A::deployment().or(A::Node::default_deployment());
-    // Both calls erase the node's type. A built-in algorithm gets the compact encoding, and a user's gets the one with field names.
+    // Both calls erase the node's type. Synod's own algorithms get the compact encoding, and a user's gets the one with field names.
     if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }
 }
 
 #[inline(never)]
 pub(crate) fn request<A: Simulated>(seed: u64, client: ClientId, nth: u64) -> String {
-    let request = A::request(client, nth, &mut Draws::new(seed, Site::Workload, client.0.into(), nth));
+    let mut rng_of_call = Draws::new(seed, Site::Workload, client.0.into(), nth);
+    let request = A::request(client, nth, &mut rng_of_call);
     serde_json::to_string(&request).unwrap_or_default()
 }
 
@@ -118,7 +121,8 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
             reached: true,
         });
     }
-    A::promise().history(&parsed)
+    let consistency_guarantee = A::promise();
+    consistency_guarantee.history(&parsed)
 }
 
 /// Connects the runtime to the span builder, since neither depends on the other.
@@ -127,6 +131,8 @@ struct SpanTracer<N>(NodeSpans<N>);
 impl<N: Node> Tracer<N> for SpanTracer<N> {
     /// Passes a step to the span builder, and converts the trace context and its headers between the two crates' equivalent types.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
+        // A `Context` is only W3C's `traceparent`. The process keeps the span's other `Headers` in a cache: W3C's `tracestate` and
+        // `baggage`, and a `note` from the sender's tracer to the receiver's.
         let headers = parent.and_then(Context::headers);
         let headers =
             headers.map(|Headers { tracestate, baggage, note }| spans::Headers { tracestate, baggage, note });
@@ -141,6 +147,7 @@ impl<N: Node> Tracer<N> for SpanTracer<N> {
         Some(context)
     }
 
+    /// Tells the span builder the gRPC method of the next request.
     fn set_method(&mut self, method: spans::Method) {
         self.0.set_method(method);
     }

@@ -152,6 +152,7 @@ impl Node for Hosted {
                 Message::Reconnected => adapter.library().reconnected(from.0.into(), io),
                 // The node has sent this message to itself. Messages wait for earlier writes, so its `nth` fsync is now complete.
                 Message::Synced { life: incarnation, nth } => {
+                    // The library learns of each completed sync once and in order, even if this message is late or repeated.
                     while let Some(library_sync_id) = io.next_synced(*incarnation, *nth) {
                         adapter.library().synced(library_sync_id, io);
                     }
@@ -190,11 +191,13 @@ impl Node for Hosted {
             io.note_call(from);
             match (adapter, request, &observed.view) {
                 (AnyAdapter::Log(log), Request::Store(command), _) => {
+                    // A key-value store runs on the log. A read uses the library's own reads if it can. All else is proposed as an entry.
                     io.read_or_propose(&mut **log, from, command)
                 }
                 (AnyAdapter::Service(service), Request::Own(request_json), _) => {
                     service.call_with(request_json, io)
                 }
+                // `Shows` carries the node's members or value as text, both in a response and in an event.
                 (_, Request::Members, View::Membership { members }) => {
                     io.answer(from, Response::Shows(node_names(members)));
                 }
@@ -219,6 +222,7 @@ impl Node for Hosted {
                     } else if raised.is_empty() {
                         Response::Shows(value)
                     } else {
+                        // The sweep tells the user if this flag is never set, because lost edits could then not be detected.
                         cluster.has_tracked_an_edit.store(true, Relaxed);
                         Response::Edited { value, node: io.id, raised }
                     };
@@ -235,6 +239,7 @@ impl Node for Hosted {
         self.observed.view.clone()
     }
 
+    /// Asks the simulator for TCP-like links, by returning the message with which it reports a new connection.
     fn reconnected(settings: &Settings) -> Option<Message> {
         (settings.get(TCP) != 0).then_some(Message::Reconnected)
     }

@@ -37,12 +37,15 @@ use crate::{
 // These are the keys of the gRPC metadata in which a peer describes itself.
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
+/// The value of this key is the address at which the peer can be reached.
 pub(super) const ADDRESS: &str = "synod-address";
 /// A peer sets this key to announce that it will report its `Standing`.
 pub(super) const SENDS_REPORTS: &str = "synod-reports";
+/// The value of this key is the size of the peer's key-value store.
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
 /// A peer that does not set this key must be sent the compact encoding, without the names of fields and variants.
 pub(super) const READS_FIELD_NAMES: &str = "synod-names";
+/// A peer sets this key while it handles no messages, so that the others do not count it as reachable.
 pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 
@@ -72,7 +75,8 @@ pub(super) struct Service {
     pub(super) to_node: mpsc::Sender<InboundMessage>,
     /// The peers' data folders as last seen, by which the node refuses a peer that has lost data.
     pub(super) peer_table: PeerTable,
-    /// Whether a peer with a replaced disk is admitted even while some node runs the first release.
+    /// Whether a peer with a replaced disk is safe to admit while some node runs Synod's first release, which can mistake that disk for the
+    /// peer's original one.
     pub(super) takes_replaced_disks: bool,
     pub(super) links: Arc<Links>,
 }
@@ -117,7 +121,7 @@ impl Service {
         // The peer must agree on the cluster's first members, and on the settings that cannot change.
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
-        // A peer may announce its address only if the members are replicated, that is, kept in the algorithm's log.
+        // An announced address counts only if the algorithm's log manages membership, and if a config file could have that address too.
         let announced_address =
             address.filter(|it| members.changes_are_in_log() && self.info.check_address(from, it).is_ok());
         if from == *id || announced_address.is_none() && live_config.get().config.member(from).is_none() {
@@ -125,8 +129,9 @@ impl Service {
         }
         // The profile describes the peer's data folder. The peer table compares the handshake with what it last saw of that peer.
         let profile = DiskProfile::read(request.metadata());
-        let handshake =
-            PeerHandshake { hello, origin, profile, reported_records, reads_addresses: address.is_some() };
+        // A peer that sends its address runs a release that can also read members' addresses in the replicated log.
+        let reads_addresses = address.is_some();
+        let handshake = PeerHandshake { hello, origin, profile, reported_records, reads_addresses };
         self.check_address_of_new_disk(&handshake).await?;
         let admitted = self.peer_table.admit(&handshake, self.takes_replaced_disks).await;
         // Even a refusal describes this node's data folder to the peer.
@@ -182,9 +187,11 @@ impl Progress for Service {
         let (request, Synced { records, standing }) = split(request);
         let handshake = self.admit(&request, records).await?;
         if let Some(link) = self.link_to(&handshake) {
+            // The link stores the peer's standing, and what `PAUSED`, `STORE_BYTES` and `READS_FIELD_NAMES` say.
             link.note_peer_report(standing, request.metadata());
         }
         let mut response = self.response_with_profile(&handshake, Nothing {});
+        // The response carries this node's time, from which the peer estimates the offset between their clocks.
         response.metadata_mut().insert(CLOCK, self.info.clock.read().into());
         Ok(response)
     }
@@ -259,9 +266,11 @@ async fn read_envelopes(
             return Err(Status::permission_denied(why));
         }
         let Ok(permit) = byte_budget.clone().acquire_many_owned(payload.len() as u32).await else { break };
+        // The disk's number grows with each replacement, so the incarnation grows even when the count of boots starts again.
         let sender_incarnation = incarnation(hello.disk, hello.boots);
-        let context = Context::from_envelope(&traceparent);
-        let parcel = Parcel { life: sender_incarnation, sequence, kind: kind.into(), context, payload };
+        let trace_context = Context::from_envelope(&traceparent);
+        let parcel =
+            Parcel { life: sender_incarnation, sequence, kind: kind.into(), context: trace_context, payload };
         if to_node.send(InboundMessage { stream: stream.clone(), parcel, permit }).await.is_err() {
             break;
         }

@@ -128,11 +128,15 @@ pub(super) struct Nemesis<'a> {
     plan: &'a Plan,
     /// The command that starts a node.
     launch: Launch,
+    /// The nodes' processes on this machine.
     processes: Local,
     links: Links,
+    /// A client's connections to the nodes, for status queries and an operator's calls.
     connections: &'a Connections,
     /// The ports for the extra processes that some mistakes start.
     spare_ports: Option<Range<u16>>,
+    /// The state of `Fault::Members`. `begin` requests a change of one node's role, `finish` awaits and checks its outcome, and `restore`
+    /// makes all nodes voters again.
     member_changes: MemberChanges<'a>,
     /// The alternative settings through which `Fault::Settings` cycles.
     settings: &'a [Settings],
@@ -299,7 +303,8 @@ impl<'a> Nemesis<'a> {
         let description = match fault {
             Fault::AddedNodes => injector.add_nodes(self.spare_ports.clone()).await?,
             Fault::OldDisk => {
-                // A trace has one process for each node, so no message of the old one may arrive in a recorded run.
+                // With `plan.record`, the nodes write their steps to a trace. A trace has one process for each node, so no message of the
+                // old process may arrive then.
                 let may_partition = self.plan.record.is_none();
                 injector.boot_old_disk(&self.links, self.spare_ports.clone(), may_partition).await?
             }

@@ -23,8 +23,11 @@ impl Config {
         let text = |name: &str| self.load.get(name).map(String::as_str);
         ExtraSettings {
             max_steps: text(MAX_STEPS).and_then(|steps| steps.parse().ok()),
+            // This setting overrides which calls the algorithm must answer after the faults.
             liveness_promise: text(PROMISE).and_then(LivenessPromise::parse),
+            // A cluster that has missed the liveness deadline may make no progress for this long.
             overtime: text(OVERTIME).and_then(parse_duration),
+            // These two requirements limit the time in which no call succeeds, and forbid a change of leader.
             max_outage: text(MAX_OUTAGE).and_then(parse_duration),
             stable_leader: text(STABLE_LEADER) == Some("true"),
             clients_keep_ids: self.clients_keep_ids(),
@@ -62,7 +65,8 @@ impl Config {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| parse_call(text));
         let to_call = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
             client: ClientId(self.clients.saturating_add(nth)),
-            // A longer run is invalid, and a share of its length could overflow before the check says so.
+            // A `Moment` is a time, or a share of `safety`, the length of the phase with faults. A phase of more than a year is invalid,
+            // and a share of it could overflow before the check says so.
             at: Time::ZERO.after(at.of(self.safety.min(A_YEAR))),
             via,
             request: request.to_owned(),
@@ -83,7 +87,8 @@ impl Config {
     fn action_targets(&self) -> BTreeMap<(usize, usize), Target> {
         let mut targets = BTreeMap::new();
         for (rule, number) in self.scenario.iter().flat_map(|scenario| &scenario.rules).zip(1..) {
-            for action in 1..=rule.pick.len() {
+            let alternative_actions = &rule.pick;
+            for action in 1..=alternative_actions.len() {
                 if let Some(target) = self.target_text(number, action).and_then(Target::parse) {
                     targets.insert((number, action), target);
                 }
@@ -92,7 +97,7 @@ impl Config {
         targets
     }
 
-    /// Returns the text of the target that replaces the `who` of an action. Rules and their actions count from 1.
+    /// Returns the text of the target that replaces an action's own victims (`who`). Rules and their actions count from 1.
     #[doc(hidden)]
     pub fn target_text(&self, rule: usize, action: usize) -> Option<&str> {
         self.load.get(&names::target(rule, action)).map(String::as_str)

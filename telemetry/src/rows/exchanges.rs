@@ -69,6 +69,7 @@ impl<'a> MessageTraces<'a> {
         let sender = self.service(message);
         let mut row =
             SummaryRow::new(to, "arrived", message.start, message.end).with_request_kind(request_kind);
+        // The row links to the packet's span in the detailed trace.
         row.links.push(self.link(index));
         let Some(request_step) = self.receiving_step(index) else {
             row.name = self.why_undelivered(message);
@@ -82,6 +83,7 @@ impl<'a> MessageTraces<'a> {
         let reply_label = self.summary_input.reply_labels.get(&step.id);
         if let Some(reply_label) = reply_label {
             row.name = reply_label.text.to_string();
+            // The algorithm may name the trace that caused this reply, such as that of the call that holds a lock.
             if let Some(trace_key) = &reply_label.cause {
                 row.links.extend(self.link_to_call(trace_key));
                 row.attributes.push(Attribute::new(key::CAUSE, trace_key.title().into_owned()));
@@ -144,6 +146,7 @@ impl<'a> MessageTraces<'a> {
                     end,
                 )
             };
+            // Each voter gets a child row, which ends with its vote, or with the round if no vote came in time.
             let mut round_row = row(*node, &round.name(), *end);
             round_row.children.extend(
                 round
@@ -212,7 +215,8 @@ pub(super) fn why_unanswered(step: &Span) -> String {
 
 /// Returns why a packet did not arrive: `lost by the link`, `lost: receiver down`.
 pub(super) fn loss_reason(packet: &Span) -> Option<String> {
-    let name = text_attribute(packet, key::ERROR_TYPE).filter(|_| packet.kind == Kind::Producer)?;
+    let is_packet_span = packet.kind == Kind::Producer;
+    let name = text_attribute(packet, key::ERROR_TYPE).filter(|_| is_packet_span)?;
     let loss =
         [Loss::Lost, Loss::Partitioned, Loss::Down].into_iter().find(|loss| loss_name(*loss) == name)?;
     Some(if loss == Loss::Lost { loss.to_string() } else { format!("lost: {loss}") })

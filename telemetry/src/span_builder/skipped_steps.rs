@@ -30,10 +30,12 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
             step.what.effects().iter().for_each(|effect| {
                 if let Effect::Event(event) = effect {
                     let step_span = None;
+                    // The overview traces need the event if it changes the node's role, or reports progress of a task, as in MapReduce.
                     self.record_roles_and_tasks(node, step_span, event);
                 }
             });
         }
+        // A call that already has a trace still gets its answer there. Any answer but a redirect ends that trace.
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Some(trace) = self.traces.find(&TraceKey::call(caller.client, caller.number))
         {
@@ -89,6 +91,7 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
 
     /// Returns a placeholder for a message or response that a skipped step produced, and that leaves its node only now.
     pub(super) fn placeholder_output(&mut self) -> Option<Output> {
+        // The cause of an output is normally the span of the step that produced it.
         let cause = self.skipped_steps_root()?;
         Some(Output {
             trace: cause.trace,

@@ -81,12 +81,14 @@ impl Compiler {
                 Box::new(move |m| {
                     let part = part.run(m)?;
                     let whole = whole.run(m)?;
+                    // The meter counts work, so that a long evaluation still notices the limits of the check.
                     m.meter.spend(part.items().len())?;
                     elements(&part)?.iter().try_fold(true, |all, it| Ok(m.order.contains(&whole, it)? && all))
                 })
             }
             Expr::Exists(..) | Expr::Forall(..) => self.quantifier(expr, None),
             Expr::StrictQuantifier(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
+            // `in_uncertain_order` compiles code that TLC may evaluate in another order, or not at all.
             Expr::Enabled(action) => self.in_uncertain_order(|it| it.enabled(action)),
             Expr::BoxAction(parts) | Expr::DiamondAction(parts) => {
                 let may_stutter = matches!(expr, Expr::BoxAction(..));
@@ -126,7 +128,8 @@ impl Compiler {
 
     fn membership(&mut self, element: &Expr, set: &Expr) -> Predicate {
         let element = self.compile_value(element);
-        // `x \in DOMAIN f` is a lookup. After a miss, the domain is built only to detect a type error.
+        // `x \in DOMAIN f` is a lookup, unless `f` without its wrappers is a constructor `[y \in S |-> e]`, which a lookup would have to
+        // evaluate. After a miss, the domain is built only to detect a type error.
         if let Expr::Domain(function) = set
             && !matches!(function.unshared(), Expr::FnDef(..))
         {
@@ -175,6 +178,7 @@ impl Compiler {
                 (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
                 (Shape::Record(_), _) => return Ok(false),
             };
+            // The value has another type. The result is false, or an error where TLC would refuse the comparison.
             m.order.check_comparable_with_type(&value, expected_type).map(|()| false)
         })
     }
@@ -253,6 +257,7 @@ impl Compiler {
                 None => {
                     match &set.filtered(slot, &search.body, m).map_err(|stop| stop.into_unsupported())?[..] {
                         [] => None,
+                        // TLC takes the least candidate, which may be certain although the order of the whole set is not.
                         all => Some(
                             m.order.least(all).map_or_else(|| fail(at.unsupported(UNCERTAIN_CHOICE)), Ok)?,
                         ),
@@ -297,13 +302,14 @@ impl ElementSearch {
 
     /// Fails only if TLC meets an error before the deciding element. Sorting is slow, so TLC's order is used only after an error.
     fn any_as_in_tlc(&self, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
+        // Unless the set is known to be in TLC's order (`is_sorted`), the later elements are evaluated too, to find their errors.
         let result = self.first(set, m).and_then(|found| match found {
             Some(index) if !m.order.is_sorted(set) => self.any_from(index + 1, set, m).map(|_| true),
             _ => Ok(found.is_some()),
         });
         match result {
             Err(stop) if !matches!(*stop, Stop::Limit(_)) && !m.order.is_sorted(set) => {
-                // Within a recursion, a second try at each level would take exponential time.
+                // Within a recursive call (`depth` > 0), a second try at each level would take exponential time.
                 let sorted =
                     m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.into_unsupported())?;
                 Ok(self.first(&sorted, m)?.is_some())

@@ -115,6 +115,7 @@ impl Validation<'_> {
         Ok(None)
     }
 
+    /// Returns the name of the next-state relation, usually `Next`, if that relation is a named action.
     fn name_of_next(&self) -> Option<String> {
         let Expr::Action(label, _) = self.model.spec.next.as_ref()? else { return None };
         self.model.actions[label.action].qualified_name()
@@ -128,6 +129,8 @@ impl Validation<'_> {
     ) -> Result<RejectedLine, LogError> {
         let model_with_source_text =
             translate(&self.module.tla, &self.module.cfg, Purpose::Log { keeps_source_text: true })?;
+        // The stepper goes on after an action fails to evaluate, and keeps the line and text of the latest such error. `blame` writes the
+        // explanation: of the violated property if states are left, and otherwise of why the spec does not allow the line.
         Ok(match self.stepper.evaluation_error.clone() {
             _ if !self.possible_states.is_empty() => blame::explain_violation(
                 &mut self.stepper,
@@ -211,6 +214,7 @@ impl Validation<'_> {
 
     /// Returns the verdict on one property. A property counts as violated only if every behaviour that fits the log violates it.
     fn status_of(&self, property: &Name, log_status: &Status, misfit: Option<&RejectedLine>) -> Status {
+        // `properties` lists the conjuncts of the safety properties. A state's `violations` are keyed by indices into that list.
         let names: Vec<&Name> = properties(&self.model.spec).into_iter().map(|(name, ..)| name).collect();
         let line_of_violation = |state: &PossibleState| {
             let (_, violation) = state.violations.iter().find(|(index, _)| names[**index] == property)?;
@@ -226,8 +230,8 @@ impl Validation<'_> {
             "the log constrains nothing".into()
         } else if let Some(line) = lines.iter().min() {
             format!("some behaviours that fit the log violate it at line {line}; log more variables")
-        } else if let Some(reason) = self.stepper.unchecked.get(property) {
-            reason.clone()
+        } else if let Some(why_not_evaluated) = self.stepper.unchecked.get(property) {
+            why_not_evaluated.clone()
         } else if self.model.spec.liveness.iter().any(|(name, _)| name == property) {
             "only invariants and action properties are checked on a log".into()
         } else if let Some((line, _)) = &self.stepper.evaluation_error {

@@ -41,7 +41,8 @@ pub(super) struct TraceWriter<'a> {
 
 impl<'a> TraceWriter<'a> {
     pub(super) fn new(folder: &'a Path, graph: &Graph<'_>, test: &SpecTest) -> Result<Self, TestError> {
-        let kind = if test.replay.is_some() { ".counterexample" } else { "" };
+        let follows_counterexample = test.replay.is_some();
+        let kind = if follows_counterexample { ".counterexample" } else { "" };
         let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
         fs::create_dir_all(folder).map_err(file_error(folder))?;
         let old_files = old_traces(folder, &prefix)?;
@@ -92,6 +93,7 @@ impl SystemUnderTest for TraceWriter<'_> {
         state[ARGUMENTS] = arguments;
         iter::zip(&step.vars, &step.state).for_each(|(name, value)| state[&**name] = to_itf(value));
         self.states.push(state.to_string());
+        // The result lists the edges that the system may have taken, and says whether it has looked at the planned edge's target state.
         Ok(MatchingEdges { edges: vec![planned_edge], has_read_target: true })
     }
 

@@ -119,6 +119,7 @@ impl TypeTable {
     }
 }
 
+/// `Lowering` converts the syntax tree to the evaluator's expressions, and infers their types in its table `types` as it goes.
 impl Lowering<'_> {
     /// Returns the type of a value in the cfg.
     pub(super) fn type_of(&mut self, value: &Literal) -> Result<Type, SpecError> {
@@ -140,8 +141,8 @@ impl Lowering<'_> {
         })
     }
 
-    /// Unifies two types, and turns the run-time checks on if they conflict. Trace validation needs none, nor does a line of the bundled
-    /// specs, which TLC is known to accept.
+    /// Unifies two types. A conflict sets `mixes_types`, so that the search checks each comparison. Only a model check needs that, and not
+    /// for a line of the specs that ship with Synod, which TLC is known to accept.
     pub(super) fn unify(&mut self, one: Type, other: Type) {
         if !self.types.unify(one, other) && self.purpose.is_model_check() && !self.mixes_types {
             self.mixes_types = !self.is_bundled_line();

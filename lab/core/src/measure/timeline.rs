@@ -37,7 +37,7 @@ pub struct Timeline {
     pub undecided: Vec<u64>,
 }
 
-/// Makes the run of each seed of a plan, whose setting is not used. `progress` is called after each.
+/// Makes the run of each seed of a plan, and calls `progress` after each. The setting that the plan would vary is ignored.
 ///
 /// # Errors
 /// Fails if there are no seeds or too many, a seed's configuration is invalid, or the runs differ too much in length to share rows.
@@ -78,10 +78,12 @@ fn sample_of(run: Run) -> Sample {
     let (_guarantee_name, consistency) = &run.promise;
     let broken = match consistency {
         Judged::Broken(message) => {
-            Some(Violation::new(run.property, message.lines().next().unwrap_or_default()))
+            let consistency_property = run.property;
+            Some(Violation::new(consistency_property, message.lines().next().unwrap_or_default()))
         }
         _ => None,
     };
+    // Liveness has no verdict if so many nodes have failed permanently that the rest cannot serve.
     let is_undecided = matches!(consistency, Judged::Undecided(_))
         || matches!(run.liveness, Liveness::TooFewLeft { .. })
         || run.reached_step_limit();
@@ -90,6 +92,7 @@ fn sample_of(run: Run) -> Sample {
 }
 
 impl Timeline {
+    /// Records the verdict of a run, and adds its counts to the averages. A run with a violation adds them only if `keeps_violated`.
     fn add(&mut self, seed: u64, sample: Sample, keeps_violated: bool) -> Result<(), String> {
         let Sample { series, violation, is_undecided } = sample;
         // All runs need rows of the same length. The length is 0 until the first run is merged.

@@ -73,6 +73,7 @@ impl RunSummary {
         }
         let note = describe();
         // The summary already has the major events, and an event that diagrams or timelines hide is not worth a line.
+        // `Line::of` skips minor notes, so `detail` raises this one to the importance of lines that only a verbose summary shows.
         if note.shown == Shown::Everywhere
             && note.importance != Importance::Major
             && let Some(line) = Line::of(node, note.detail())

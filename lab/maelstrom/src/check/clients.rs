@@ -24,7 +24,8 @@ pub(super) struct Clients {
     pub(super) warnings: Vec<(String, String)>,
     /// The message of each violation that was found, with its property.
     pub(super) violations: Vec<(String, String)>,
-    /// The types of the requests in all histories, and whether one of each type was served.
+    /// The types of the requests in all histories, and whether one of each type was served: it succeeded, or a key-value store reported a
+    /// missing key or a failed comparison.
     request_types: Vec<(String, bool)>,
     /// The reason why the latest history proves too little, until one proves enough.
     inconclusive: Option<String>,
@@ -129,11 +130,12 @@ fn calls(steps: &StepCache, history: &[Operation]) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
     for (index, operation) in history.iter().enumerate() {
         let reply = operation.returned.map(|(_, body)| steps.text(body));
-        // A client goes on under a new number after a call with an unknown outcome.
+        // A client goes on under a new `process` number after a call with an unknown outcome.
         let earlier = history[..index].iter().rposition(|other| other.client == operation.client);
         let earlier = earlier.map(|index| &calls[index]).filter(|call| call.outcome != Outcome::Unknown);
         calls.push(Call {
             process: earlier.map_or(index as u64, |call| call.process),
+            // `last_read_of` is the node of a last read. The history does not keep the nodes of other calls.
             node: operation.last_read_of.unwrap_or(0),
             node_name: operation.last_read_of.map_or("a node", |node| &steps.names[node]).into(),
             request: steps.value(operation.request),

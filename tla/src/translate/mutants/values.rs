@@ -48,6 +48,7 @@ impl<'a> AssignedValue<'a> {
             Form::Builtin("(" | "{" | "<<" | r"\cup", items) => items.iter().map(same_target).collect(),
             Form::Builtin("IF", parts) => parts[1..].iter().map(branch).collect(),
             Form::Builtin("CASE", arms) => arms.chunks(2).filter_map(<[_]>::last).map(branch).collect(),
+            // These bindings are `[x \in S |-> body]` and `{body : x \in S}`.
             Form::Let(_, body) | Form::Binding("function" | "map", _, body) => vec![same_target(body)],
             Form::Record(is_set, fields) if !*is_set => {
                 fields.iter().map(|(name, value)| field(name, value)).collect()
@@ -74,6 +75,7 @@ impl<'a> AssignedValue<'a> {
 
 /// Returns `role` for `role'`, `role[s]` and `node.role`.
 pub(super) fn name_of(place: &Node) -> &str {
+    // `"apply"` is `f[x]`, and `Text` is a string literal or the name of a field.
     match &place.form {
         Form::Builtin(".", operands) => name_of(&operands[1]),
         Form::Builtin("'" | "apply", operands) => name_of(&operands[0]),
@@ -93,6 +95,7 @@ pub(super) struct EnumValues<'a> {
 
 impl<'a> EnumValues<'a> {
     pub(super) fn of(modules: &'a Modules, module: &str) -> Self {
+        // A unit is one declaration or definition, in a module or in a `LET`.
         let names = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
             UnitKind::Constant(it) => Some(&*it.name),
             UnitKind::Definition(it) if matches!(it.body.form, Form::Text(_)) => Some(&*it.name),
@@ -125,7 +128,7 @@ impl<'a> EnumValues<'a> {
                 self.collect_uses(&it.body, &it.name);
             }
         }
-        node.parts().into_iter().for_each(|part| self.collect_uses(part, ""));
+        node.parts().into_iter().for_each(|operand| self.collect_uses(operand, ""));
     }
 
     fn is_enum_value(&self, node: &Node) -> bool {
