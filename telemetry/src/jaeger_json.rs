@@ -66,6 +66,7 @@ struct Process<'a> {
     tags: Tags<'a>,
 }
 
+/// A span in Jaeger's format. The wrapper `Text` serialises an id as a string.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct JaegerSpan<'a> {
@@ -193,7 +194,7 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// Returns the date at which a trace's times start.
+/// Returns the date at which a trace's times start. `Epoch::FILE` is 2000-01-01, a fixed date that keeps files reproducible.
 fn shifted_start_date(trace: &Trace) -> Epoch {
     match (trace.is_summary(), trace.is_call()) {
         (true, false) => Epoch::FILE.days_later(2),

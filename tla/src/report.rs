@@ -14,7 +14,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Report {
-    /// The overall verdict with its counterexample, and the size of the search.
+    /// The overall verdict with its counterexample, and the size of the search, such as the number of `distinct` states.
     pub outcome: Outcome,
     /// The engine that has given the verdict, which is TLC if that took over.
     pub engine: Engine,
@@ -146,7 +146,8 @@ impl Report {
                 "values": state.iter().map(|(name, text)| (name, value(text))).collect::<Json>(),
             })
         };
-        Some(violation.story.iter().enumerate().map(entry).collect())
+        let counterexample_states = &violation.story;
+        Some(counterexample_states.iter().enumerate().map(entry).collect())
     }
 
     pub(crate) fn new(engine: Engine, outcome: Outcome) -> Report {

@@ -234,6 +234,7 @@ impl<N: Node> Promise<N> {
             }
             _ => self.raw_history(calls)?,
         };
+        // This check counts the expected anomalies, and finds the promise broken only if there is another one.
         Ok(anomalies::judge(&history, self.property(), self.expected_anomalies, max_search_steps))
     }
 
@@ -249,6 +250,7 @@ impl<N: Node> Promise<N> {
         }
         let (verdict, _) =
             anomalies::judge(&history, self.property(), self.expected_anomalies, CHECKER_STEPS);
+        // The history carries this verdict along, because `History::judge` does not know which anomalies are expected.
         anomalies::with_verdict(&history, verdict)
     }
 

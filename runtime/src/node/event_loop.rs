@@ -76,7 +76,8 @@ pub(super) struct Outputs {
     pub(super) long_answers: LongAnswerBudget,
 }
 
-/// Both methods only fill queues. Other tasks of this thread empty them, and so nothing leaves before the loop awaits something.
+/// The algorithm's messages and answers leave through this trait. `send` and `answer` only fill queues. Other tasks of this thread empty
+/// them, and so nothing leaves before the loop awaits something.
 impl Wire for Outputs {
     fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {
         self.peers.send(to, parcel)
@@ -247,6 +248,7 @@ impl EventLoop {
         let next = |checks: u32, waits: bool| if waits { checks.saturating_add(1) } else { 0 };
         self.log_stalled_checks = next(self.log_stalled_checks, self.disk.unsynced_bytes > 0);
         self.peer_table_stalled_checks = next(self.peer_table_stalled_checks, self.peer_table.is_writing());
+        // The gRPC service for peers reads this flag when it answers a probe.
         self.info.is_disk_slow.store(self.log_stalled_checks >= HUNG_AFTER_CHECKS / 10, Relaxed);
     }
 
@@ -257,6 +259,7 @@ impl EventLoop {
     /// Takes the algorithm's report, and connects to the members that it names.
     fn update_report(&mut self) {
         let report = self.report();
+        // The algorithm may replicate its members' addresses, which add to those of the config file.
         if report.addresses != self.last_report.addresses {
             self.info
                 .live_config
@@ -282,6 +285,7 @@ impl EventLoop {
         let NodeInfo { id, members, live_config, .. } = &*self.info;
         let current = live_config.get();
         let missing = voters.iter().find(|voter| current.addresses.file().member(**voter).is_none());
+        // The risk exists only if the algorithm replicates its membership, and this node is one of the first members (`members.ids`).
         if let Some(missing) = missing.filter(|_| members.changes_are_in_log() && members.ids.contains(id)) {
             warn(&format!(
                 "the config of {id} lacks the voter {missing}. Add it, or always start {id} with --join, so that {id} cannot begin a \
@@ -373,6 +377,7 @@ impl EventLoop {
             }
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.shutdown_deadline.get_or_insert(Instant::now() + DRAIN_TIMEOUT)),
+            // The node stores the refusal for its next start, and exits.
             Control::FolderRefused(refusal) => return Err(self.meta.refuse(refusal)),
         }
         Ok(())
@@ -457,6 +462,7 @@ impl EventLoop {
         if let Some(refusal) = pause_refusal.or_else(|| self.check_store_limit(&request).err()) {
             return drop(reply.send(Err(refusal)));
         }
+        // `admit` itself replies to a call that has expired, has an unusable session, or would overload the node.
         let Some(caller) = self.outputs.calls.admit(session, deadline, reply, Instant::now()) else { return };
         if is_typed {
             self.outputs.calls.set_typed(caller);

@@ -138,7 +138,8 @@ impl Link {
         self.state.lock().expect("one thread has the lock")
     }
 
-    /// Stores what the peer has reported about itself.
+    /// Stores what the peer has reported about itself. Three keys of the gRPC metadata say whether it has stopped taking steps, whether it
+    /// decodes messages with field names, and how large its key-value store is.
     pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let state = &mut *self.state();
         state.peer_standing = standing;
@@ -197,6 +198,7 @@ impl Links {
         // The limit on inbound connections must leave room for every peer.
         slots.reserve_for(current.config.nodes.len() - 1);
         for peer in current.config.nodes.iter().map(|node| node.id) {
+            // `for_peer` addresses the greeting to the peer, and returns `None` for this node itself.
             if !open.contains_key(&peer)
                 && let Some((greeting, endpoint)) =
                     greeting.for_peer(peer, &current.config, current.tls.as_ref()).transpose()?
@@ -348,6 +350,7 @@ async fn keep_open(
             return;
         }
         link.state().is_other_cluster = greeting.peer_table.is_from_other_cluster(&status);
+        // If the peer has several known addresses, the next attempt takes the next one.
         live_config.edit_addresses(|addresses| addresses.note_failure(peer, &address));
         // Nodes that start together do not all listen at once.
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
@@ -449,6 +452,7 @@ async fn report_progress(link: &Link, channel: Channel, greeting: &Greeting) -> 
                 Err(_) => return Ok(()),
             };
             greeting.peer_table.check_answer(greeting.hello.to, answer.metadata())?;
+            // The metadata `CLOCK` has the peer's time. An earlier release sends none, and gets the offset NaN.
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
             link.state().clock_offset =
                 Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));

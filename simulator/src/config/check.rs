@@ -27,9 +27,11 @@ impl Config {
             return Err(ConfigError::TooLong { knob });
         }
         if let Some(call_rate) = &extra.rate {
+            // The rate must not add up to too many calls within the phase that injects faults.
             let fault_phase_limit = self.safety;
             call_rate.check(fault_phase_limit)?;
         }
+        // Each setting that is stored as text must parse.
         self.check_extra_syntax()?;
         extra.scripted_calls.iter().try_for_each(|call| self.check_scripted_call(call))?;
         self.check_reconfigured_nodes(extra)?;
@@ -101,6 +103,7 @@ impl Config {
             ("network.duplication", self.network.duplication),
             ("network.delay.far_probability", self.network.delay.far_probability()),
             ("disk.torn", self.disk.torn),
+            // This is the probability that a fault aims at a preferred node, such as the leader.
             ("nemesis.at_favourite", self.nemesis.at_favourite),
         ] {
             if !(0.0..=1.0).contains(&value) {
@@ -189,6 +192,7 @@ impl Config {
         );
         let fault_times = extra.schedules.values().flat_map(|schedule| [&schedule.pause, &schedule.lasts]);
         longest.extend(fault_times.map(|range| ("nemesis.strikes", upper_bound(range))));
+        // A rule injects one of the faults in `pick`. If it repeats, periodically or whenever a predicate holds, it pauses in between.
         for rule in self.scenario.iter().flat_map(|scenario| &scenario.rules) {
             longest.extend(
                 rule.pick.iter().map(|action| ("the length of a rule's fault", upper_bound(&action.lasts))),

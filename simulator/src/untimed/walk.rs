@@ -115,6 +115,7 @@ impl Walker {
         for segment in segments {
             let last_step = cluster.steps() + MAX_STEPS;
             self.features.begin_segment(cluster, &all_nodes);
+            // `Purpose` salts the seed, so that other users of the same seed get other random numbers.
             let draws = Purpose::Walk.draws(segment.seed);
             let style = Style::of(segment.style);
             let mut walk = Walk {
@@ -152,8 +153,8 @@ impl Walk<'_> {
     fn make_move(&mut self) {
         // Each move gets a fresh budget of the crashes and stale replies that steps may trigger.
         self.pending = network::PendingFaults::of_a_move();
-        // A burst repeats the last stimulus at the same node. Bursts build what single stimuli rarely do: a long tail of uncommitted
-        // entries, or a jump over several terms.
+        // A burst repeats the last stimulus at the same node, if that was a call or fired timers. Bursts build what single stimuli rarely
+        // do: a long tail of uncommitted entries, or a jump over several terms.
         let burst =
             self.walker.last.filter(|(it, _)| it.comes_in_bursts() && self.draws.chance(self.style.burst));
         if self.walker.side.is_empty() || (burst.is_none() && self.draws.chance(self.style.repartition)) {
@@ -174,6 +175,7 @@ impl Walk<'_> {
         let mut side = self.all_nodes.to_vec();
         self.draws.shuffle(&mut side);
         if self.draws.chance(self.style.isolate_leader) {
+            // The algorithm names the nodes at which faults should aim (`preferred_targets`), which are usually its leaders.
             let leader = self.draws.pick(&self.cluster.preferred_targets()).copied();
             side.sort_by_key(|id| Some(*id) == leader);
         }
@@ -227,6 +229,7 @@ impl Walk<'_> {
             Stimulus::Timer => {
                 let timers = self.cluster.timers(node);
                 let kinds = timers.iter().map(|timer| timer.kind);
+                // The choice is random, but each style favours some kinds of timer.
                 let timer = timers[self.style.choose(kinds, &mut self.draws)?];
                 self.cluster.fire(node, &|it| it == timer);
                 self.after_step(node, &timer.kind);
@@ -319,6 +322,7 @@ impl Walk<'_> {
             self.cluster.wipe(node);
         }
         self.cluster.boot(node);
+        // The coverage of a guided search takes boots and lost disks into account.
         self.walker.features.restarted(node, wipes);
 
         // A node that is stuck in its recovery would block all further faults, so most styles leave the recovery alone.
@@ -334,6 +338,7 @@ impl Walk<'_> {
         };
         self.deliver_within(&group);
         for _ in 0..MAX_RECOVERY_TIMERS {
+            // A node has joined once it is up, and has recovered the data of any lost disk.
             if !is_network_healthy || self.cluster.has_joined(node) {
                 break;
             }

@@ -10,7 +10,7 @@
 //! ```
 //!
 //! No node sees the whole run, so each candidate writes the rows of its own campaigns. Nodes exchange the rest in an [`ElectionNote`] on
-//! a packet: a voter sends its reason, and the winner sends the losers the trace that their rows belong to.
+//! a packet: a request's id (`Asks`), a voter's reason (`Answers`), and the winner's trace, to which the losers add rows (`Leads`).
 use std::mem;
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -172,8 +172,8 @@ impl Elections {
     pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
         let began = epoch + round.began.0;
         let phase = round.phase;
-        let vote = |&(to, at): &(NodeId, Option<Time>)| {
-            let status = at.map_or(RequestStatus::Pending, |at| {
+        let vote = |&(to, voted_at): &(NodeId, Option<Time>)| {
+            let status = voted_at.map_or(RequestStatus::Pending, |at| {
                 RequestStatus::Answered(epoch + at.0, Some(Verdict::yes()))
             });
             VoteRequest { id: 0, to, phase, start: began, packet: None, status }

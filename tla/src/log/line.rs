@@ -51,7 +51,7 @@ pub(super) struct Vocabulary<'a> {
 }
 
 impl<'a> Vocabulary<'a> {
-    /// Collects the actions that the model's next-state relation calls.
+    /// Collects the actions that the model's next-state relation calls, under their full names, such as `Instance!Send`.
     pub(super) fn of(model: &'a TranslatedModel) -> Self {
         let mut actions = BTreeMap::<_, Vec<_>>::new();
         let mut unvisited: Vec<_> = model.spec.next.iter().collect();
@@ -105,6 +105,7 @@ impl<'a> Vocabulary<'a> {
                 ));
             }
         };
+        // All logged JSON must stand for TLA+ values. `invalid_part` finds the first piece that does not.
         if let Some((part, why)) = arguments.iter().flatten().chain(state.values()).find_map(invalid_part) {
             return Err(format!("{} {why}", abbreviated(part)));
         }

@@ -215,6 +215,7 @@ impl<'a> Lowering<'a> {
                 };
                 let test = match operator {
                     "=" if assigns => return Ok(binary_op(Expr::Eq, left, non_assigning(right))),
+                    // `x' \in S` assigns each element of `S` in turn. If `x'` has a value already, the engine evaluates `test` instead.
                     r"\in" if assigns => {
                         let test = self.membership(left.clone(), right.clone());
                         return Ok(Expr::AssignFromSet([left, right, test].into()));
@@ -247,7 +248,10 @@ impl<'a> Lowering<'a> {
                 let action = self.formula(action, cx)?;
                 and([action, unary_op(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?)])
             }
-            ("ENABLED", [action]) if !cx.is_primed => self.enabled(action, None, cx)?,
+            ("ENABLED", [action]) if !cx.is_primed => {
+                let subscript = None;
+                self.enabled(action, subscript, cx)?
+            }
             _ => {
                 let formula = self.lower_temporal(operator, operands, cx)?;
                 self.level = Level::Temporal;
@@ -270,6 +274,7 @@ impl<'a> Lowering<'a> {
             // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
             ("[]", _, Some(("[A]_v", [action, subscript]))) => {
                 let role = if cx.role == Role::Init { Role::Next } else { Role::Value };
+                // `subscripted` translates the three parts `A`, `v` and `v'`.
                 Ok(Expr::BoxAction(self.subscripted(action, subscript, cx.with(role))?))
             }
             ("<>", _, Some(("<<A>>_v", [action, subscript]))) => {
@@ -356,6 +361,7 @@ impl<'a> Lowering<'a> {
             // The second argument is an operator. Applying it to a fresh variable gives the test for each item.
             let bound = self.fresh("item");
             let term = Term { expr: Expr::Var(bound.clone()), ty: item, level: Level::Constant };
+            // The flag of a bound symbol records whether its value was computed under a prime.
             let item = self.names.add_symbol(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
             let (test, _) = self.call(arguments[1], &[item], cx)?;
             return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
@@ -364,6 +370,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Builds the expression for a standard operator from its translated arguments. The last two arms are for `Assert`.
+    /// `guarded(condition, value, error)` evaluates to the value if the condition holds, and otherwise ends the check with the error.
     fn build_standard(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
         let mut next = || values.next().unwrap_or(truth(false));

@@ -94,7 +94,8 @@ fn replay_actions<A: Simulated>(
         let drawn = &mut observers.borrow_mut().0.rows;
         if drawn.len() == rows_before {
             drawn.add_extra(extra_row, is_failure);
-            // A message that makes its receiver panic has arrived, although no step reports that.
+            // A message that makes its receiver panic has arrived, although no step reports that. `unsynced` needs the arrival, to point
+            // out a message that outlived a record which its sender lost in a crash.
             if is_failure && let Some(packet) = packet {
                 drawn.unsynced.arrived(packet, rows_before);
             }
@@ -157,8 +158,10 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
         Action::Fire { node, timer } => row_at(node, format!("{} fires", crate::readable(timer))),
         Action::Boot { node } => row_at(node, "boots".to_owned()),
         Action::Request { client, via, request, arrives } => {
+            // A client gets a new id when it abandons a call, and the row shows the current one.
             let client = cluster.caller(*client);
             let asked = A::format_request(request);
+            // The request either reaches the node `via` at once, or stays in flight.
             match arrives {
                 true => row_at(via, format!("{client} asks: {asked}")),
                 false => ExtraRow { text: format!("{client} calls {via}: {asked}"), ..ExtraRow::default() },

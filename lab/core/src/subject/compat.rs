@@ -87,7 +87,7 @@ impl Subject {
         self.liars.only_timed
     }
 
-    /// Turns the untimed runs off. Sweeps report the reason.
+    /// Turns the untimed runs (`moves`) and their shrinking off. Sweeps report the reason.
     #[doc(hidden)]
     #[must_use]
     pub fn without_untimed_runs(mut self, reason: &'static str) -> Subject {
@@ -145,7 +145,8 @@ impl Subject {
         violation
     }
 
-    /// Converts the first steps of a timed run to actions.
+    /// Converts the first steps of a timed run to actions. `run.course` is its schedule, and `run.node` has the settings of its nodes.
+    /// A node has `diverged` if the actions leave it in another state than the timed run does.
     #[doc(hidden)]
     pub fn convert_steps(&self, run: &Counterexample, steps: u64) -> ConvertedSteps {
         if let Schedule::Timed(config) = &run.course
@@ -153,7 +154,7 @@ impl Subject {
         {
             return (self.table().convert_steps)(config, &run.node, steps);
         }
-        // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a violation's message.
+        // The released signature carries the step count in `most`, and the diverged node, such as `n2`, as a violation's message (`story`).
         let first_steps = AutoSteps { most: steps as usize, ..AutoSteps::default() };
         let (scene, actions) = (self.stage)(run, &first_steps, &mut io::sink());
         let diverged = scene.violation.and_then(|it| it.story.strip_prefix('n')?.parse().ok()).map(NodeId);

@@ -112,6 +112,7 @@ impl Leaders {
             return note.text_with_reason().filter(|_| note.shown == Shown::Everywhere);
         };
         let text = note.text_with_reason().unwrap_or_else(|| (*why).to_owned());
+        // A text with a reason has the form `what: reason`.
         Some(match split_reason(&text) {
             Some((what, reason)) => format!("{what} and STOPS LEADING: {reason}"),
             None if *why != text && lacks_reason(&note) => format!("{text} and STOPS LEADING: it {why}"),
@@ -119,7 +120,7 @@ impl Leaders {
         })
     }
 
-    /// Returns the role of a node that is a candidate or a leader.
+    /// Returns the role of a node that is a candidate or a leader. The `Rank` selects its band in the timeline: hatched or full.
     pub(crate) fn role(&self, node: NodeId) -> Option<Role> {
         Some(match self.roles.get(&node)? {
             ElectionRole::Candidate { term, .. } => Role::new("candidate", Rank::Tries).of(term),
@@ -141,6 +142,7 @@ impl Leaders {
     pub fn to_json(&self) -> Value {
         let entry = |Elected { at, node, term }: &Elected| {
             let number = term.number.parse::<u64>().map_or_else(|_| json!(term.number), Value::from);
+            // `term.unit` is the algorithm's word for a term, such as `ballot`.
             json!({ "at": at, (term.unit): number, "leader": node.to_string() })
         };
         self.elected.iter().map(entry).collect()

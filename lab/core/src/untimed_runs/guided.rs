@@ -35,6 +35,7 @@ pub(super) fn search<A: Simulated>(config: &Config, progress: SearchProgress<'_>
     let step_budget =
         settings.search_steps.or(default_nodes.map(|_| DEFAULT_STEPS)).filter(|steps| *steps > 0)?;
     let memory_bytes = settings.search_memory_mib.unwrap_or(DEFAULT_MEMORY_MIB).saturating_mul(1 << 20);
+    // The search draws its cluster and workload from a random stream of its own, which `Site::Swarm` and `SEARCH_KEY` select.
     let setup = Setup::<A>::for_search(
         config,
         default_nodes,
@@ -78,6 +79,7 @@ fn walk_branches<A: Simulated>(
         // Only a new state is worth the cost of the liveness check.
         let found_new_state = guide.learn(start, *branch, &walker);
         let checks = if found_new_state { Checks::SafetyAndLiveness } else { Checks::Safety };
+        // The list of actions stays empty here, because `walk_from_boot` records it after a failure.
         let fails = setup.check(&mut cluster, Vec::new(), checks).is_some();
         guide.spend(cluster.steps() - steps_after_branch);
         if fails {

@@ -40,7 +40,9 @@ pub(super) enum Checks {
 pub(super) struct Setup<A: Simulated> {
     /// Holds the cluster's size, its node settings and its Byzantine nodes (`liars`), and checks a finished run.
     pub(super) checker: UntimedChecker<A>,
+    /// How many nodes must stay up, and which must never crash (`spared`) or lose their disks.
     tolerance: Tolerance,
+    /// Generates the clients' requests.
     load: Load<A::Node>,
     loses_disks: bool,
     checks_liveness: bool,
@@ -121,6 +123,7 @@ impl<A: Simulated> Setup<A> {
         // The drawn parameters may include settings of the simulator, which `workload` filters out.
         let mut params =
             Config { load: A::drawn_load(nodes, draws), ..Config::new(timed_config.seed) }.workload();
+        // A drawn workload may ask for a cluster size of its own.
         let size_for_workload = take_size(&mut params);
         let nodes = size_for_workload.filter(|_| !has_fixed_size).unwrap_or(nodes);
         let mut tolerance = A::tolerance_under(&params, nodes);
@@ -131,6 +134,7 @@ impl<A: Simulated> Setup<A> {
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::drawn_config(nodes, draws);
+        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks are exact.
         let no_drift = Some(0);
         let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
@@ -161,6 +165,7 @@ impl<A: Simulated> Setup<A> {
         walker: &mut Walker,
         segments: &[WalkSegment],
     ) -> Vec<Action<A::Node>> {
+        // An algorithm may build a client's request from an earlier response. `A::repeats` returns the function that does so.
         let reuse_response = A::repeats();
         self.run_scheduler(&mut |options, lost_disks| {
             walker.walk(cluster, segments, options, reuse_response, lost_disks)
@@ -210,6 +215,7 @@ impl<A: Simulated> Setup<A> {
             clients: CLIENTS,
             spared,
             request: self.load.generator(),
+            // Faults aim at the nodes for which this is true, usually the leaders.
             is_favourite: &A::is_favourite,
         };
         scheduler(&options, self.loses_disks.then_some(&lost_disks))
@@ -223,6 +229,7 @@ impl<A: Simulated> Setup<A> {
         checks: Checks,
     ) -> Option<FailingRun<A>> {
         let checker = &self.checker;
+        // `end` returns a violated invariant, or else checks the clients' history.
         let safety_violation = checker.end(cluster);
         let violation = safety_violation.or_else(|| {
             // With more Byzantine nodes than the algorithm tolerates, it owes no progress.

@@ -4,8 +4,9 @@
 //! only if the operator declares it lost with `--replaced-disk`, and it is indeed empty, damaged or refused by a peer. Peers recognise a
 //! folder by its `Identity`, which has that `disk` number, a random `folder` id, and a count of `boots`.
 //!
-//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk and what it knows of this node
-//! (`your_last_disk`, `you_are_member`). A peer refuses a folder if it knows the node with a different or newer one.
+//! At startup the node greets its peers. Each replies with a `DiskProfile`, which describes its own disk, and has the highest disk
+//! number that it knows of this node (`your_last_disk`). The profile also says whether the peer's log lists the peer (`is_member`) and
+//! this node (`you_are_member`) as members. A peer refuses a folder if it knows the node with a different or newer one.
 //! The node stores such a `Refusal` in the folder's metadata file (`Meta`), so that it outlasts a restart.
 use std::{fs, io, path::Path};
 
@@ -38,6 +39,7 @@ impl Startup<'_> {
     /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have had its id, so
     /// even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
+        // `members.ids` are the first members. An algorithm either replicates later changes in its log, or takes them from the config.
         self.members.changes_are_in_log() && !self.members.ids.contains(&self.options.id)
     }
 
@@ -57,7 +59,6 @@ impl Startup<'_> {
     /// that those are out of use. Peers that know an earlier disk then refuse the node.
     fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given_disk) = (self.options.id, &self.options.config, self.options.replaced_disk);
-        // An algorithm either replicates its members in its log, as Raft does, or takes them from the config file.
         let has_fixed_members = !self.members.changes_are_in_log();
         if let Some(disk) = given_disk.filter(|_| has_fixed_members) {
             return Ok(Some(disk));
@@ -92,6 +93,7 @@ impl Startup<'_> {
                 last_disk.unwrap_or(0)
             )));
         }
+        // `next_disk` exceeds every number that the data folders on this machine record for the node.
         let next_by_local_folders = next_disk(config, id);
         let next_by_peers = last_disk.unwrap_or(0).saturating_add(1);
         Ok(Some(next_by_local_folders.max(next_by_peers)).max(given_disk))
@@ -109,6 +111,7 @@ impl Startup<'_> {
         let &Identity { disk, folder, boots, .. } = identity;
         let greeting =
             self.greeting(Hello { disk, folder, boots, ..Hello::default() }, meta, refusal.records);
+        // The peer must now run on another folder, which is not a later replacement, and which knows this node.
         let lifts_refusal = |(peer, answer): &GreetingReply| {
             let Ok(Some(profile)) = answer else { return false };
             *peer == refusal.peer

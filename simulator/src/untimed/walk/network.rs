@@ -155,7 +155,7 @@ impl Walk<'_> {
     }
 
     /// Holds some of the deliverable messages from index `first_new` on, if they are a broadcast. A paused broadcast reaches less
-    /// than a majority, until a later move resumes it.
+    /// than a majority, until a later move resumes it. Any other may be cut to the smallest majority (`style.bare_majority`).
     fn limit_broadcast(&mut self, sender: NodeId, first_new: usize, pause_probability: f64) {
         if pause_probability == 0.0 && self.style.bare_majority == 0.0 {
             return;
@@ -201,6 +201,7 @@ impl Walk<'_> {
                     self.hold(packet);
                 }
             }
+            // The node crashes, perhaps loses its disk, and boots. The other messages stay aside during its recovery.
             let may_wipe = true;
             self.restart(node, may_wipe);
             self.walker.deliverable.extend(set_aside);
@@ -264,6 +265,7 @@ impl Walk<'_> {
         if self.pending.is_network_healthy || packet.receiver().is_none() {
             return false;
         }
+        // While a message that waits for its sender's fsync is held, a crash can still lose the unsynced records.
         let waits_for_disk = self.style.slow_disks > 0.0 && self.cluster.waits_for_disk(&packet.address);
         self.draws.chance(if waits_for_disk {
             self.style.slow_disks
@@ -292,6 +294,7 @@ impl Walk<'_> {
             return self.deliver(&packet, leaves_copy);
         }
         let held = self.walker.held.of_kind(packet.kind).len() as f64;
+        // Both the style of this walk and the fault model must allow duplicates.
         let may_duplicate = self.style.copies && self.cluster.can_duplicate();
         let leaves_copy = may_duplicate && self.draws.chance((ENOUGH_COPIES / (held + 1.0)).min(1.0));
         self.deliver(&packet, leaves_copy);

@@ -17,10 +17,12 @@ use crate::{narrator::Verdict, real::elections::mark_lost};
 impl OpenSpans {
     /// Remembers the trace of a call whose root is at another node.
     pub(in crate::real) fn join_remote_call(&mut self, call: TraceKey, packet_scope: &SpanScope) {
+        // A packet names the root span of its trace, unless its sender runs an earlier release.
         let Some(span) = packet_scope.root else { return };
         let scope = SpanScope { context: Context { span, ..packet_scope.context }, ..packet_scope.clone() };
         let parent = None;
         let name = String::new();
+        // A `Plain` root has no outcome, and is not written when it ends. This one only lets later rounds find the trace.
         let root = self.open_root(&scope, parent, TraceKind::Plain, name);
         self.open_roots.entry(call.id).or_insert(root);
     }
@@ -39,6 +41,7 @@ impl OpenSpans {
         let sampled_calls: Vec<_> =
             roots.filter(|it| it.scope.context.is_sampled).map(|it| (it.scope.clone(), it.start)).collect();
         let is_proposal = round.votes.is_empty();
+        // `root` makes only the ids of the batch's root span. Below, `open_root` builds that span, and `write_root` queues it for export.
         let batch_root = is_proposal.then(|| {
             let trace_id = self.new_trace(TraceKind::Plain).context.trace;
             let is_sampled = !sampled_calls.is_empty();
@@ -59,7 +62,7 @@ impl OpenSpans {
         for (call, call_start) in sampled_calls {
             // The span of a proposal shows how long its call has waited here.
             let began = if is_proposal { call_start } else { epoch + round.began.0 };
-            // `row` writes a child of the given span, with this start and end.
+            // `row` writes a child of the given span, with this start and end. Its `Service` is the node under which viewers show it.
             let round_span =
                 writer.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
             for (voter, vote, wait_end) in round.vote_rows(synod_protocol::Time(now - epoch)) {
@@ -90,7 +93,8 @@ impl OpenSpans {
         }
     }
 
-    /// Writes the summary span of the receiver of a dropped message, if that is an announcement.
+    /// Writes the summary span of the receiver of a dropped message, if that is an announcement. Only then does `output.announces`
+    /// have the kind of the message.
     pub(super) fn announcement_lost(&mut self, output: &PendingOutput, why: Loss) {
         if let (Some(message_kind), Some(ElectionNote::Announces(parent_span, sent_at))) =
             (output.announces, &output.note)

@@ -1,7 +1,7 @@
 //! Emulates `timerfd` in virtual time, for a program whose system calls the ptrace driver intercepts.
 //!
 //! A real timerfd would fire in real time. The program gets a pipe instead, and the driver writes the number of expirations into it. Reads
-//! and polls then need no special case.
+//! and polls then need no special case. A handler returns `Decision::Answer` with the result that the program gets for its system call.
 use std::{
     fs::{self, File},
     io::{self, Read, Write},
@@ -74,6 +74,7 @@ impl TracedProgram {
     pub(super) fn set_or_get_timer(&mut self, call: &mut Syscall) -> TraceResult<Decision> {
         let [_, flags, new_address, old_address, ..] = call.arguments;
         let memory = &call.memory;
+        // The path is `/proc/PID/fd/N`, where N is the call's first argument.
         let descriptor_path = self.path_in_proc(call, "fd");
         let Ok(file) = fs::metadata(descriptor_path) else {
             // The kernel executes the call, and reports the invalid descriptor itself.
@@ -85,6 +86,7 @@ impl TracedProgram {
         let old_address =
             if call.number == libc::SYS_timerfd_gettime { call.arguments[1] } else { old_address };
         if call.number == libc::SYS_timerfd_settime {
+            // `time` reads a `timespec`, whose fraction is in `NANOS`, from the program's memory. A null address gives `None`.
             let interval = memory.time(new_address, NANOS)?.ok_or(Errno::EFAULT)?;
             let value = memory.time(new_address + OFFSET_OF_VALUE, NANOS)?.filter(|&value| value != 0);
             let is_absolute = flags as i32 & libc::TFD_TIMER_ABSTIME != 0;
