@@ -3,6 +3,8 @@
 //! Such a checker, a [`PathChecker`], sees every step of a run. Its memory cannot be compared, so it cannot be part of the state. Instead,
 //! it replays the first path on which the search reached each state (a shortest one), or each random walk. The search merges paths that
 //! end in the same state, so the checker misses a violation that only another path to that state would show.
+//!
+//! The parameter `W: Watch` stands for the ordinary invariants, whose memory is part of the state.
 use std::{ops::Range, sync::Arc};
 
 use synod_protocol::{Node, Violation};
@@ -59,6 +61,7 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
 ) -> (SearchResult, Option<ViolatingPath<N>>) {
     if let Engine::Simulation { seed } = engine {
         let mut violating_path = None;
+        // This engine makes random walks over type-erased states. The closure checks each walk, and returns whether to go on.
         let start = AnyState::new(cluster, cluster.start.clone());
         let searched = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
             let (mut actions, _) = cluster.replay(action_indices);
@@ -71,8 +74,9 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     }
     let visited = bfs::Visited::new(limits, progress);
     let searched = bfs::explore(cluster, threads, &visited);
+    let found_no_violation = searched.path.is_none();
     let violating_path =
-        if searched.path.is_none() { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
+        if found_no_violation { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
     (searched, violating_path)
 }
 

@@ -3,6 +3,8 @@
 //! After the faults, the whole cluster is killed at once and started again, so that only its disks can have kept anything. Then every node
 //! must be back, calls must be answered, and every put of the *witness* must be there: that client puts each of its keys once, so no later
 //! write can hide a loss.
+//!
+//! `Local` runs the nodes as child processes, with the command in `Launch`. `Connections` has the test's gRPC channels to them.
 use std::{
     collections::BTreeMap,
     ops::Range,

@@ -45,6 +45,7 @@ impl<'a> Engine<'a> {
         if self.stalls.is_any() && self.must_queue(to) {
             return self.hold(to, Event::Request(packet, caller));
         }
+        // The client's open call has one request less in flight, and may take effect from now on if the node is up.
         self.count_request_arrival(caller, self.is_up(to));
         if !self.is_up(to) {
             return self.drop_packet(packet, Loss::Down);
@@ -107,7 +108,8 @@ impl<'a> Engine<'a> {
         // Some runs give a node other settings than its peers, as during a rolling restart.
         let has_changed_settings = self.extra.mixed.has_new_values(id, incarnation - 1);
         let (cluster, context) = self.context(id, clock);
-        if !cluster.boot(context, disk_replacements, has_changed_settings) {
+        let has_panicked = !cluster.boot(context, disk_replacements, has_changed_settings);
+        if has_panicked {
             return;
         }
         if self.connections.is_some() && incarnation > 1 {
@@ -126,7 +128,8 @@ impl<'a> Engine<'a> {
     /// Executes the effects of the step with the number `cause`, in order. `clock` is the node's own time.
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
         let crash_after_outputs = self.outputs_before_crash_in_step(id);
-        // Outputs leave in order, so once one waits, all later ones do. Those after a crash point wait too, and the crash discards them.
+        // An output must wait behind an unsynced record or another waiting output. Those after a crash point wait too, and the crash
+        // discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
         let mut outputs = 0;
         let mut effect_index = 0;
@@ -170,6 +173,7 @@ impl<'a> Engine<'a> {
                 Effect::CancelTimer(timer) => {
                     self.servers[node_index(id)].timers.cancel(timer, &mut self.queue)
                 }
+                // This stands for an event, or for the cancellation of a timer that was never set.
                 Effect::Nothing => {}
             }
             effect_index += 1;
@@ -223,6 +227,7 @@ impl<'a> Engine<'a> {
             return None;
         }
         let outputs = self.cluster.outputs_if_it_writes()?;
+        // The count is drawn from 0 to `outputs`.
         Some(self.draw_for_crash(id, CrashDraw::OutputsOfStep, outputs))
     }
 

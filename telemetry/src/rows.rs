@@ -76,15 +76,16 @@ impl SummaryInput {
             Task::Begins { title, node, part_of } => {
                 self.tasks.push(RecordedTask { title, node, part_of, began: at, ended: None });
             }
-            Task::Ends { title, how, is_failure } => {
+            Task::Ends { title, how: outcome, is_failure } => {
                 let current = self.tasks.iter_mut().rfind(|task| task.title == title && task.ended.is_none());
                 if let Some(task) = current {
-                    task.ended = Some((at, how, is_failure));
+                    task.ended = Some((at, outcome, is_failure));
                 }
             }
         }
     }
 
+    /// Files a round, in which a node waited for a quorum's votes, under each call that it served, or else under the elections.
     pub(crate) fn record_round(&mut self, at: Time, node: NodeId, step: SpanIndex, round: Round) {
         let keys = round.calls.iter().map(|call| call.key().into_owned());
         for key in keys.chain(round.calls.is_empty().then(|| ELECTIONS.to_owned())) {
@@ -180,6 +181,7 @@ struct MessageTraces<'a> {
     call_index: HashMap<&'a str, usize>,
     /// The number of leader changes. Their summaries are numbered first, and the calls follow.
     leader_change_count: usize,
+    /// Derives ids from keys and numbers, so that a link can refer to a summary that is not built yet.
     ids: Ids,
     end: Time,
 }

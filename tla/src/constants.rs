@@ -136,6 +136,7 @@ fn is_enough(
         }
         View::Bool(is_set) => seen.contains(&Value::bool(!is_set)),
         View::Str(_) => allowed_strings.len() >= 2 && allowed_strings.iter().all(|mode| seen.contains(mode)),
+        // A single model value, such as `s1`, is enough only if the constant names one node.
         View::Model(name) => name == constant || node_names.iter().any(|it| it == constant),
     })
 }
@@ -148,6 +149,7 @@ fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<Str
         return BTreeMap::new();
     }
     let files = specs.module(model);
+    // Only a translation for trace validation takes further definitions, by which the constants can be evaluated.
     let purpose =
         Purpose::Trace { supplied_constants: &[], extra_definitions: wanted, keeps_source_text: false };
     let translated = translate(&files.tla, &files.cfg, purpose).expect(&model.cfg);

@@ -110,9 +110,11 @@ fn search<B: Budget>(
     wants_cycle: bool,
     meter: &mut Meter<'_, B>,
 ) -> Result<Option<Lasso>, B::Error> {
+    // A case is a temporal formula, and conditions of the form `[]<>p => []<>q`, such as fairness, which need no tableau.
     let tableau = Tableau::new(&case.formula, meter)?;
     let product = Product::new(graph, tables, &tableau, &case.conditions);
     let bfs_tree = product.explore(meter)?;
+    // The exploration stops early at a node where stuttering for ever is a counterexample.
     if let Some(end) = bfs_tree.stutters_at {
         let states = product.path(&bfs_tree, end);
         return Ok(Some(Lasso { repeats_from: states.len() - 1, states }));
@@ -120,6 +122,7 @@ fn search<B: Budget>(
     if !wants_cycle {
         return Ok(None);
     }
+    // `entry` is the index in the tree of the component's node that is nearest to an initial state.
     let Some((entry, component)) = components::nearest_fair(&product, &bfs_tree, meter)? else {
         return Ok(None);
     };

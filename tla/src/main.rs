@@ -37,6 +37,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<u8, TlaError> {
     let arguments: Vec<_> = env::args().skip(1).collect();
+    // This closure checks that TLC and the built-in engine agree on this many randomly generated specs.
     let compare = |seeds| generated::compare(seeds).map(|is_same| if is_same { 0 } else { EXIT_DIFFERS });
     if let [option, seeds] = &arguments[..]
         && option == "--generated"
@@ -120,6 +121,7 @@ fn is_smallest_of_its_module(model: &Model, all: &[Check<'_>]) -> bool {
     });
     models
         .filter(|other| other.module() == model.module() && other.when == When::Ci)
+        // `distinct` is the expected number of states, which a model that must fail does not have.
         .filter(|other| other.distinct.is_some_and(|states| states <= SMALL_STATES))
         .min_by_key(|other| other.distinct)
         .is_some_and(|smallest| smallest.cfg == model.cfg)

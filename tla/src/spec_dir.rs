@@ -184,6 +184,7 @@ impl SpecDir {
     /// # Errors
     /// There is no verdict.
     pub fn check(&self, model: &Model, options: &Options) -> Result<Report, TlaError> {
+        // The closure runs the built-in engine. The module adds what does not depend on the engine, such as warnings about PlusCal.
         self.module(model).run_and_complete_report(self.checks_deadlock(model), || {
             checker::check_in_spec_dir(self, model, options)
         })
@@ -201,6 +202,7 @@ impl SpecDir {
 
     /// Returns whether a cfg such as `raft/MCRaft.small` and all its modules are those that this program was built with.
     pub fn is_built_in(&self, cfg: &str) -> bool {
+        // Only the cfg's name is needed to find the files, so the other fields are placeholders.
         let model = Model {
             cfg: cfg.to_owned(),
             breaks: None,

@@ -156,8 +156,10 @@ impl SpecTest {
             let mut system = DrivenSystem::new(new_driver, &graph.model.spec.vars);
             let mut walk = Walk::new(graph, &mut system, self);
             match walk.run() {
+                // The result also lists the spec's variables that the driver did not always report, and that were then not compared.
                 Ok(coverage) => Ok(system.with_unobserved_variables(coverage)),
                 Err(Halt::Error(error)) => Err(error),
+                // The code has departed from the model. `mismatch` shrinks the failing path, and describes it.
                 Err(Halt::Deviation(deviation)) => Err(TestError::Mismatch(walk.mismatch(deviation)?.into())),
             }
         })
@@ -188,6 +190,7 @@ impl SpecTest {
     ) -> Result<T, TestError> {
         let module = Module::find(&self.tla, self.cfg.as_deref())?;
         with_a_deep_stack(&module.tla, || {
+            // The spec is translated as for a model check. The `Store` interns the values of the graph's states.
             let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
             work(Graph::new(&model, &Store::new(), &module, self)?)
         })

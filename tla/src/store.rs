@@ -158,6 +158,7 @@ impl<'a> Codec<'a> {
             value.stored_as().inspect(|it| it.set(Some(number)));
             return Ok(number);
         }
+        // Encoding is recursive, so a value that is nested too deeply is refused.
         check_depth(value)?;
         let start = self.stack.len();
         self.push_entry(value)?;
@@ -192,6 +193,7 @@ impl<'a> Codec<'a> {
                 self.stack.extend([FUNCTION, keys]);
             }
         }
+        // The items are a set's elements, or the values of a tuple or function. Other values have none.
         for item in value.items() {
             let number = self.encode(item)?;
             self.stack.push(number);
@@ -232,6 +234,7 @@ impl<'a> Codec<'a> {
     }
 
     fn cache(&mut self, number: u32, value: &Value) {
+        // Only a value on the heap has this cell. `node_bytes` is the size of its allocation, without nested values.
         let Some(stored_as) = value.stored_as() else { return };
         stored_as.set(Some(number));
         self.cached_bytes += value.node_bytes() + 2 * ENTRY_BYTES;

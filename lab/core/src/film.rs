@@ -36,6 +36,7 @@ const MAX_CAPTIONS: usize = 3;
 
 /// The functions that map a step to the actions of a spec.
 struct SpecMapping<N: Node> {
+    /// Returns the TLA+ module that defines the action of this name.
     module_of: fn(&str) -> &'static str,
     /// Returns a step's actions as JSON, each with the index of the effect at which it begins.
     actions: fn(&Done<'_, N>) -> Vec<(usize, Json)>,
@@ -106,6 +107,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
             return Interpretation::default();
         }
         let actions = self.actions(id, &step);
+        // The algorithm may relabel the step's events, by pairs of an old name and a new one.
         let event_labels = A::renamed(&step.what);
         if let Some(captions) = &mut self.captions {
             // The captions observe the step first, because their wording may depend on earlier steps.
@@ -118,6 +120,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         let mut sentence_parts = Vec::new();
         for effect in step.what.effects() {
             if let Effect::Event(event) = effect {
+                // A `Note` has an event's text and its effect on leadership. The default note means that the algorithm gives none.
                 let description = A::describe(event);
                 let is_described = description != Note::default();
                 let caption_from_description = self.leaders.caption(step.at, id, description);
@@ -174,7 +177,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
     }
 
-    /// Finds the nodes' contents at steps that the trace alone cannot reconstruct, by simulating the run again.
+    /// Simulates the run again, to find the contents that the trace alone cannot reconstruct. Each `Moment` names a node and a step.
     fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
         if let (Some(replicas), Ok(mut config)) = (self.replicas.take(), from_json::<Config>(&self.config)) {
             // A trace cannot store the function that mutates Byzantine nodes' messages, so `with_mutator` restores it.
@@ -204,7 +207,8 @@ impl<A: Simulated> TypedInterpreter<A> {
     fn new(header: &Header, spec: Option<SpecMapping<A::Node>>) -> Self {
         let replicas = A::holds().and_then(|state_renderer| {
             let config = from_json(&header.node_config).ok()?;
-            A::validate(&config, header.members()).ok()?;
+            let cluster_size = header.members();
+            A::validate(&config, cluster_size).ok()?;
             let run = from_json::<Config>(&header.config).ok();
             // In a mixed run, as in a rolling upgrade, some nodes boot with new settings.
             let mixed = run.and_then(|run| Some((new_config::<A>(&run, &config).ok()??, run)));
@@ -266,7 +270,7 @@ fn qualified_names(
 }
 
 impl Counterexample {
-    /// Returns the timeline as a self-contained HTML page, which opens at the violation.
+    /// Returns the timeline as a self-contained HTML page, which opens at the violation. `subject` is the type-erased algorithm.
     pub fn film(&self, subject: &Subject) -> String {
         to_html(self.timeline(subject))
     }
@@ -285,10 +289,8 @@ impl Counterexample {
     /// Returns the verdicts for the property indicators of the timeline or of the debugger.
     #[doc(hidden)]
     pub fn lights(&self, subject: &Subject) -> Verdicts {
-        subject
-            .replay_until(self, Until::default())
-            .map(|replayed| replayed.verdicts().clone())
-            .unwrap_or_default()
+        let end_of_run = Until::default();
+        subject.replay_until(self, end_of_run).map(|replayed| replayed.verdicts().clone()).unwrap_or_default()
     }
 
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
@@ -298,6 +300,7 @@ impl Counterexample {
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
         let verdicts = self.lights(subject);
         let replay_file = self.recording(subject);
+        // The page embeds the replay file, so that the debugger can continue from any step.
         let film = film.with_verdicts(&verdicts).with_origin(replay_file);
         // A run from the debugger may violate nothing. A timed run is not checked again, and keeps its original violation.
         let violation =

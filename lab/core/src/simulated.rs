@@ -51,7 +51,7 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 ///
 /// | member | what it says | default |
 /// |---|---|---|
-/// | [`request`](Self::request) | what clients request | required |
+/// | [`request`](Self::request) | what clients request, given the seeded random numbers `Draws` | required |
 /// | [`promise`](Self::promise) | the consistency model that clients rely on, such as linearizability | none |
 /// | [`invariants`](Self::invariants) | what must hold after every step | none |
 /// | [`tolerance`](Self::tolerance) | how many nodes must be up for progress | a majority |
@@ -182,7 +182,7 @@ pub trait Simulated: Algorithm {
     #[doc(hidden)]
     const TICK_AND_FLUSH: Option<[<Self::Node as Node>::Timer; 2]> = None;
 
-    /// Whether a clone of a node can take steps. Only a hosted library's cannot.
+    /// Whether a clone of a node can take steps. Only that of a node which wraps a third-party library cannot.
     #[doc(hidden)]
     const CAN_BE_CLONED: bool = true;
 
@@ -277,7 +277,7 @@ pub trait Simulated: Algorithm {
     }
 
     /// Tells real nodes which settings may change, when a node is ready, and what its status shows. Sweeps give the nodes of some runs
-    /// different values of the free settings.
+    /// different values of the free settings, which are those that may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::new()
     }

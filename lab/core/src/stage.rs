@@ -4,6 +4,9 @@
 //! like anything that a sweep finds.
 //!
 //! Playing the list yields a [`Scene`]: the violation, if any, and the enabled actions, each as a [`Choice`].
+//!
+//! A `Line` is an action without its types, as JSON and as text. A request or retry with `arrives` set reaches its node at once, without
+//! a separate delivery.
 use std::{cell::RefCell, io::Write, mem};
 
 use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
@@ -167,8 +170,8 @@ fn requests<A: Simulated, O: Observer<A::Node>>(
     for _ in 0..REQUEST_SAMPLES {
         let mut request = A::request(client, nth, &mut draws);
         // Some requests quote an earlier response, such as a fencing token.
-        if let Some(repeat) = A::repeats() {
-            request = repeating(repeat, request, client, calls, &mut draws);
+        if let Some(insert_response) = A::repeats() {
+            request = repeating(insert_response, request, client, calls, &mut draws);
         }
         let kind = mem::discriminant(&request);
         // If all requests are of one kind, such as transactions, up to four of them are offered.

@@ -44,6 +44,7 @@ pub const OVERLOADED: &str = "overloaded_after_the_heal";
 
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show the violation.
 pub(crate) fn is_about_time(violation: &Violation) -> bool {
+    // The last four are violated by endless zero-length timers, endless messages, too long an outage, and a forbidden change of leader.
     [LIVENESS, TERMINATION, CONVERGENCE, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
         .contains(&&*violation.property)
 }
@@ -84,7 +85,8 @@ pub(crate) struct CheckedRun {
 }
 
 impl CheckedRun {
-    /// Checks what the observers of a run have not: the clients' history, and liveness.
+    /// Checks what the observers of a run have not: the clients' history, and liveness. `properties` lists all that get a verdict, and
+    /// `why_not_checked` asks the observers why they skipped one.
     pub(crate) fn of<A: Simulated>(
         config: &Config,
         properties: &Properties,
@@ -138,7 +140,7 @@ impl HistoryVerdict {
         match self {
             HistoryVerdict::Consistent => Judged::Kept(String::new()),
             HistoryVerdict::Undecided => Judged::Undecided("the history is too hard to check".to_owned()),
-            HistoryVerdict::Violated(violation) => Judged::Broken(violation.story.clone()),
+            HistoryVerdict::Violated(Violation { story: message, .. }) => Judged::Broken(message.clone()),
         }
     }
 }
@@ -160,7 +162,7 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
     match result {
         Err(error) => HistoryVerdict::Violated(Violation::new("Clients call in order", error)),
         Ok(Judged::Broken(message)) => {
-            // The first line of the message says what is wrong. The others illustrate it.
+            // The first line of the message says what is wrong. Its line number and times refer to a history file, and are removed.
             let first = message.lines().next().unwrap_or_default();
             HistoryVerdict::Violated(Violation::new(
                 guarantee.property(),
@@ -179,6 +181,7 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
         return config.clone();
     }
     let resized = A::resized(config, to);
+    // `losing_disks` adapts settings to the loss of disks, so those that it leaves unchanged tolerate that already.
     let tolerates_lost_disks = A::losing_disks(config.clone()) == *config;
     if tolerates_lost_disks { A::losing_disks(resized) } else { resized }
 }
@@ -194,6 +197,8 @@ pub(crate) fn tolerance_allows_wipe(tolerance: &Tolerance, nodes: u32, node: Nod
 pub(crate) fn algorithm_survives_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
     let already_lost = [];
     let is_irreplaceable = || A::comes_back(node);
+    // Enough nodes must remain for progress by three measures: the node settings (`needed`), the default workload's fault tolerance, and
+    // each group with a quorum of its own, such as a shard.
     A::FAULTS.contains(&Fault::Wipe)
         && !is_irreplaceable()
         && A::needed(config).is_none_or(|needed| needed < nodes)
@@ -270,6 +275,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         let config = self.config(nodes);
         let max_down = A::max_down(&config);
         let mut cluster = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
+        // These say which calls must be answered, how many nodes may be down at once, and when a node has recovered its data.
         cluster.promise = A::liveness();
         cluster.max_down = max_down;
         cluster.has_rejoined = A::has_rejoined;

@@ -5,6 +5,8 @@
 //!
 //! A library may also persist its whole storage with `Disk::save`, which keeps a numbered clone in memory. `Io` frees old clones once a
 //! newer one is durable.
+//!
+//! `Hosted` is the simulated node that runs the library. `Boot` has what it starts with, including `life`, the number of its incarnation.
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,

@@ -1,6 +1,8 @@
 //! Libraries with requests and a model of their own, and the answers that a node can give to a call.
 //!
 //! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON. `Judged` is the verdict on a history.
+//!
+//! `Hosted` is the simulated node that runs the library. That node holds the user's code in an `AnyAdapter`, which erases its type.
 use std::{any::Any, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -111,7 +113,8 @@ where
         Ok(match lin::check_model(model, &history, &options).map_err(|why| why.to_string())? {
             Verdict::Linearizable { .. } => Judged::Kept("an order of the calls explains every reply".into()),
             Verdict::NotLinearizable(violation) => {
-                Judged::Broken(describe_unexplained_call(calls[violation.stuck]))
+                let unexplained_call = calls[violation.stuck];
+                Judged::Broken(describe_unexplained_call(unexplained_call))
             }
             _ => Judged::Undecided("the history is too hard to check".into()),
         })
@@ -142,6 +145,7 @@ impl Cluster {
         cluster
     }
 
+    /// Returns the service's request generator and history checker.
     pub(crate) fn clients(&self) -> &dyn ServiceWorkload {
         self.clients.as_deref().expect("a service has its clients")
     }

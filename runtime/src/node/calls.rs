@@ -63,6 +63,7 @@ pub(super) struct Calls {
     waiting: HashMap<Caller, WaitingCall>,
     /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
     latest_write: HashMap<ClientId, u64>,
+    /// The calls that the algorithm has taken and not answered. Unlike `waiting`, this keeps those whose clients have gone.
     backlog: Backlog,
     /// Lets the gRPC server refuse calls by itself while the node is full.
     pub(super) shedder: Arc<Shedder>,
@@ -84,7 +85,8 @@ struct WaitingCall {
 pub(super) fn overloaded(id: NodeId, why: &str, expected_wait: Option<Duration>) -> Status {
     let why = format!("this node is overloaded: {why}. This try has not taken effect; try again later");
     let wait = expected_wait.map(|wait| (EXPECTED_WAIT, wait.as_millis().to_string()));
-    let status = Reason::Overloaded.status(why, wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]));
+    let metadata = wait.into_iter().chain([(REFUSED_BY, id.0.to_string())]);
+    let status = Reason::Overloaded.status(why, metadata);
     with_pushback(status, expected_wait)
 }
 
@@ -228,7 +230,7 @@ impl Calls {
         self.refused += 1;
         self.backlog.on_refusal();
         let refusal = overloaded(self.id, &why, expected_wait);
-        // Only this refusal holds for every call, whatever its session and its deadline.
+        // Only this refusal holds for every call, whatever its session and its deadline, so the gRPC server may repeat it by itself.
         if is_full {
             self.shedder.cache_refusal(&refusal, expected_wait);
         }

@@ -118,12 +118,14 @@ const FORMATS: [SettingFormat; 16] = [
         syntax: "a time of at most a year, such as 200s, or default",
         validate: validate_duration,
     },
+    // This setting limits the time in which no call succeeds.
     SettingFormat {
         name: MAX_OUTAGE,
         unset_word: "none",
         syntax: "a time of at most a year, such as 1500ms, or none",
         validate: validate_duration,
     },
+    // This setting makes a change of leader a violation.
     SettingFormat {
         name: STABLE_LEADER,
         unset_word: "false",
@@ -172,13 +174,14 @@ const FORMATS: [SettingFormat; 16] = [
     },
     // This setting lets a client keep its id after it gives up a call.
     SettingFormat { name: KEEPS_ID, unset_word: "false", syntax: "true or false", validate: validate_flag },
+    // This setting gives one scripted call of a scenario.
     SettingFormat {
         name: CALL,
         unset_word: "none",
         syntax: "a time, a node and a request: \"2s n5 leave\"",
         validate: |it| parse_call(it).map(|_| it.to_owned()),
     },
-    // This setting gives one of the node's size thresholds.
+    // This setting overrides a size at which a node takes another path, such as sending its state in pieces.
     SettingFormat {
         name: THRESHOLD,
         unset_word: "default",

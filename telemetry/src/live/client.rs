@@ -1,4 +1,5 @@
-//! A blocking client that makes one attempt at a request, over gRPC or HTTP. Its callers decide whether to retry.
+//! A blocking client that makes one attempt at an export to an OpenTelemetry collector (the `Target`), over gRPC or HTTP. Its callers
+//! decide whether to retry.
 use std::{io, time::Duration};
 
 use hyper_util::rt::TokioIo;
@@ -93,6 +94,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 /// Opens a TCP connection, with TLS if the endpoint asks for it.
 pub(super) async fn socket(target: Target) -> Result<TokioIo<Box<dyn Stream>>, FailedAttempt> {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
+    // Only a `broken` connection is worth a retry. Other errors, such as a bad certificate or host name, last until someone fixes them.
     stream(&target).await.map(TokioIo::new).map_err(|error| match error.kind() {
         ConnectionRefused | ConnectionReset | ConnectionAborted => FailedAttempt::broken(with_causes(&error)),
         _ => FailedAttempt::needs_operator(with_causes(&error)),

@@ -6,6 +6,10 @@
 //!
 //! The algorithm's `Narrator` names the spans, and assigns them to traces. It also reports what a message requests (`question`), the
 //! reply (`verdict`), changes of role (`turn`), and events for a trace's root (`milestones`). `OpenSpans` holds the unfinished spans.
+//!
+//! A packet carries a `Context`, which has the ids of its trace and span. Its optional `Headers` have W3C's `tracestate` and `baggage`,
+//! and an `ElectionNote`. The tracker that `OpenSpans::elections` returns builds each election's trace from those notes and the role
+//! changes.
 use serde::Serialize;
 use synod_protocol::{
     Answer, Caller, Effect, Event as _, Input, Message as _, Node, NodeId, Step, StepKind, Time,
@@ -151,6 +155,8 @@ impl<N: Node> NodeSpans<N> {
                     }
                 }
                 let (elections, mut writer) = self.open_spans.elections();
+                // If this node leads or has just heard from its leader, its open campaigns end, and `writer` gets their spans. Otherwise
+                // the tracker only remembers the leader, so that a later victory can name its predecessor.
                 match self.narrator.leader(view) {
                     Some(leader) if leader == node || Some(leader) == sender => {
                         elections.note_leader_contact(leader, note, &mut writer)
@@ -224,7 +230,8 @@ impl<N: Node> NodeSpans<N> {
             .filter_map(|round| open_spans.write_round_and_begin_batch(&round, scope.context));
         let proposal_root = proposal_roots.collect::<Vec<_>>().pop();
 
-        // Only a step that handles a vote request grants or refuses anything, and asking the narrator about that may be slow.
+        // A message is a vote request if the narrator or the sender's note says so. Only a step that handles one grants or refuses
+        // anything, and asking the narrator about that may be slow.
         let is_vote_request = matches!(
             &cause,
             Cause::Message { question: Some(_), .. }
@@ -271,7 +278,8 @@ impl<N: Node> NodeSpans<N> {
                 Effect::Send(to, message) => {
                     // A yes or no in the message itself overrides the one from the events.
                     grant_or_refusal = narrator.answer(message).or(grant_or_refusal);
-                    // A reply to a vote request carries the verdict. For any other message, the tracker of elections decides on the note.
+                    // The note of a reply to a vote request has the verdict. The tracker gives a candidate's vote request its id, and
+                    // lets a new leader's other messages point to the trace of its victory.
                     let note = match &cause {
                         Cause::Message { from, note: Some(ElectionNote::Asks(id)), .. } if from == to => {
                             Some(ElectionNote::Answers(*id, grant_or_refusal.clone()))
@@ -281,6 +289,7 @@ impl<N: Node> NodeSpans<N> {
                             elections.note_for_message(*to, now, &|| narrator.question(message))
                         }
                     };
+                    // The message's span goes into the first of these traces that is open here, or else into that of `scope`.
                     let trace_keys = narrator.message_stories(node, *to, message);
                     let (scope, trace_keys) = match &proposal_root {
                         Some(proposal_root) if !trace_keys.is_empty() => (proposal_root, Vec::new()),
@@ -303,6 +312,7 @@ impl<N: Node> NodeSpans<N> {
                     }
                 }
                 Effect::Reply(caller, _) => {
+                    // A reply gets a span of its own only if it travels through another node.
                     open_spans.record_reply((step_number, effect_index), &scope, *caller)
                 }
                 _ => {}
@@ -313,6 +323,7 @@ impl<N: Node> NodeSpans<N> {
             return;
         }
         let (name, kind) = match (&cause, &grant_or_refusal) {
+            // The step that receives a request has no span, so its events go to the call's span.
             (Cause::Request(caller), _) => return open_spans.set_call_events(*caller, events),
             (Cause::Local { name_parts: [first, second], .. }, _) => {
                 ([*first, *second, "", ""], Kind::Internal)
@@ -325,7 +336,7 @@ impl<N: Node> NodeSpans<N> {
         let context = scope.context;
         let tracestate = scope.tracestate();
         let parent = parent.map(|it| it.context.span);
-        let head = Head {
+        let span_header = Head {
             service: Service::Node,
             context,
             tracestate,
@@ -335,7 +346,7 @@ impl<N: Node> NodeSpans<N> {
             start: now,
             end: now,
         };
-        open_spans.batch.add(&head, |span| {
+        open_spans.batch.add(&span_header, |span| {
             if records_written > 0 {
                 span.attributes(&[Attribute::new(key::RECORDS, records_written)]);
             }

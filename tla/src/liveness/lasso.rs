@@ -9,7 +9,8 @@ use super::components::Component;
 use super::product::{Cursor, Move, Product};
 use super::{Budget, Lasso, Meter};
 
-/// Lists the states of a fair cycle that starts at the node `entry`.
+/// Lists the states of a fair cycle that starts at the node `entry`. A move's `state` is the spec's state that it leaves, and its
+/// `target` is the product's node at which it arrives.
 pub(super) fn cycle<B: Budget>(
     product: &Product<'_>,
     component: &Component<'_>,
@@ -64,9 +65,9 @@ fn shortest_path_to_goal<B: Budget>(
     let (mut node, mut parent) = (start, None);
     loop {
         meter.tick(1)?;
-        let mut cursor = Cursor::default();
+        let mut from_first_move = Cursor::default();
         // A move that satisfies a formula in `banned` is not part of the component.
-        let mut steps: Vec<_> = product.moves(node, &component.banned, &mut cursor).collect();
+        let mut steps: Vec<_> = product.moves(node, &component.banned, &mut from_first_move).collect();
         // Stuttering comes first, because it adds no state to the counterexample.
         steps.sort_by_key(|step| step.target != node);
         for step in steps {

@@ -83,7 +83,8 @@ pub(super) fn explain_violation(
     states: &[PossibleState],
 ) -> RejectedLine {
     let formulas = properties(&model.spec);
-    // A property may have several conjuncts, and the states need not violate the same one.
+    // Each entry is one conjunct with its property's name, and its index is the key in a state's `violations`. The states need not
+    // violate the same conjunct of a property.
     let property_name = |index: usize| formulas[index].0;
     let is_violated_in_all = |index: usize| {
         states
@@ -344,11 +345,13 @@ impl<'a, 'm> Search<'a, 'm> {
 
     /// Describes a quantifier that has no value for its name.
     fn explain_empty_bound(&mut self, name: &Name, set: &'a Expr) -> Vec<String> {
+        // For `name \in S`, the bound has the source text of `S`, and says whether `S` is the same in every state.
         let Some(bound) = self.model.bounds.get(name) else { return Vec::new() };
         let Some(Quote { text, place, .. }) = &bound.quote else { return Vec::new() };
         let name = source_name(name);
         let (logged, set) = self.logged_and_original(set);
         let set = match set.unshared() {
+            // A set that is given by a rule, such as `Nat` or `SUBSET S`, may be too large to print.
             Expr::Implicit(..) => None,
             _ => self.value_text(set),
         };
@@ -418,6 +421,7 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
         return None;
     }
     let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
+    // If the JSON is a function with the same keys, the two are compared key by key.
     let mut parts = iter::zip(entries(json, &keys).unwrap_or_default(), value.pairs());
     let inner =
         parts.find_map(|(json, (key, it))| difference(&format!("{path}[{}]", abbreviated(&key)), json, it));
@@ -428,6 +432,7 @@ fn difference(path: &str, json: &Json, value: &Value) -> Option<String> {
                 "; null stands only for Nil, None or Null, so leave an unknown variable out".into()
             }
             (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
+                // The result has the logged partner, if any, of each of the spec's elements. The error is a logged element without one.
                 match match_elements(&all.iter().collect::<Vec<_>>(), elements) {
                     Err(extra) => format!("; the log has an extra {}", abbreviated(extra)),
                     Ok(found) => format!(

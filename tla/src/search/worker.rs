@@ -25,7 +25,7 @@ const BYTES_PER_WORK_UNIT: usize = 32;
 
 type NamedPredicates = Vec<(Name, Predicate)>;
 
-/// The compiled formulas of a model.
+/// The compiled formulas of a model. A `Relation` enumerates the states that satisfy its formula, whereas a `Predicate` only tests.
 pub(super) struct Formulas {
     init: Relation,
     pub(super) next: Relation,
@@ -37,6 +37,7 @@ pub(super) struct Formulas {
 }
 
 pub(super) struct Worker<'a> {
+    /// The model, the known states and the limits, which all threads share.
     pub(super) shared: &'a SharedSearch<'a>,
     pub(super) evaluator: Evaluator<'a>,
     pub(super) codec: Codec<'a>,
@@ -102,6 +103,7 @@ impl<'a> Worker<'a> {
             // A module with only assumptions has no state.
             let never = Expr::Lit(Literal::Bool(false));
             let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
+            // `Top` says that the formula is the next-state relation itself, and not a conjunct within it.
             let next = compiler.relation(model.spec.next.as_ref().unwrap_or(&never), Position::Top);
             let mut checks = |all: &NamedFormulas| {
                 all.iter().map(|(name, it)| (name.clone(), compiler.compile_predicate(it))).collect()
@@ -178,6 +180,7 @@ impl<'a> Worker<'a> {
         let variable_count = shared.model.spec.vars.len();
         let mut count = 0;
         successors.clear();
+        // The closure runs for each successor. `generated` then has its values, and `entered` the action sites that led to it.
         evaluator.machine.generate(
             if from.is_some() { &formulas.next } else { &formulas.init },
             from,
@@ -274,6 +277,7 @@ impl<'a> Worker<'a> {
             Target::Known(number) => states.get(number as usize),
             Target::New(number) => chunk.new.get(number as usize),
         };
+        // The check is needed only if the translation has found that the model may compare values of different types.
         for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_types) {
             let values = targets.iter().map(|it| self.codec.decode(row(it)[variable])).filter(|it| it != own);
             self.evaluator.machine.comparable(&values.chain([own.clone()]).collect::<Vec<_>>())?;

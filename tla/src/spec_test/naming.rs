@@ -54,6 +54,8 @@ impl Naming {
     /// Sorts the definitions in this formula into `dispatchers` and `alternatives`, and returns whether it found any. `is_in_branch` says
     /// whether a disjunction, `IF`, `CASE` or `\E` encloses the formula.
     fn find_dispatchers(&mut self, expr: &Expr, is_in_branch: bool) -> bool {
+        // An `Action` wraps the call of a definition (`is_named`) or an unnamed disjunct, and `label.action` is its index in `names`.
+        // A `Scope` only delimits cached values.
         match expr {
             Expr::Action(label, body) if label.is_named => {
                 // Within a branch, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
@@ -83,6 +85,8 @@ impl Naming {
 
     /// Returns the call that names this step. An action that the user has listed comes first.
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
+        // The calls are in the order in which they were entered. A top-level call is one that only disjunctions, `\E` and definitions
+        // enclose. The last resort, `step.call()`, is the last such call, or else the first call of all.
         let tlc_choice =
             step.calls.iter().rfind(|it| it.is_top_level).filter(|it| !self.dispatchers.contains(&it.action));
         let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));

@@ -255,7 +255,8 @@ impl Counterexample {
     /// # Errors
     /// Fails if the writer fails.
     pub fn write(&self, subject: &Subject, out: &mut dyn Write) -> io::Result<()> {
-        let mut timed = match &self.course {
+        let Counterexample { course: schedule, node: node_config, .. } = self;
+        let mut timed = match schedule {
             Schedule::Actions(_) => None,
             Schedule::Timed(config) => Some(config.clone()),
         };
@@ -266,7 +267,7 @@ impl Counterexample {
             algorithm: subject.name.into(),
             seed: self.seed,
             nodes: self.nodes,
-            node_config: self.node.clone(),
+            node_config: node_config.clone(),
             violation: self.violation.clone(),
             declared_liveness: timed.is_some(),
             timed,
@@ -365,6 +366,7 @@ pub(super) fn check_nodes_exist(config: &Config) -> Result<(), ReplayFileError> 
     let nodes = config.nodes_and_twins();
     for (deviation, line) in config.deviations.iter().flatten().zip(2..) {
         let named = match deviation {
+            // `via` is the node that the client calls.
             Deviation::Call(call) => vec![call.via.0.into()],
             Deviation::Draw(Draw { site, a, b, .. }) => match site {
                 // Keys that are greater than the number of any node stand for clients.

@@ -175,7 +175,7 @@ pub(crate) fn safety_checks<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
         Some(invariants) => Box::new((loop_check, CorrectNodesOnly(invariants))),
         None => Box::new(loop_check),
     };
-    // The log comes first, so that it has the step that violates an invariant.
+    // If this thread's run is being logged, the logger comes first, so that it has the step that violates an invariant.
     match StepLog::current() {
         Some(log) => Box::new((log, checks)),
         None => checks,
@@ -190,6 +190,7 @@ pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>>
             .contains(&name)
     };
     let invariants = until_old_disk::<A>(A::invariants(), is_algorithm_invariant);
+    // An algorithm opts into the second check by saying which requests are reads, and which nodes must confirm them.
     match A::confirmed_reads() {
         Some(reads) => {
             let reads =

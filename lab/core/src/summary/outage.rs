@@ -39,7 +39,7 @@ impl fmt::Display for LongestOutage {
 /// Records when each fault of a run was active.
 #[derive(Default)]
 pub(crate) struct FaultPeriods {
-    /// Tracks which faults overlap and share their end.
+    /// Says whether a fault is still active after an event for its end, because faults may overlap.
     lasting: Outages,
     /// The active faults, each with its start.
     open: Vec<(InjectedFault, Time)>,
@@ -55,6 +55,7 @@ impl FaultPeriods {
         match event {
             // The steps of each node say when it is down.
             _ if event.is_crash() => {}
+            // Only a fault with this timing has a later event for its end. Any other counts as an instant.
             FaultEvent::Began(fault) if fault.kind.timing() == Timing::Interval => {
                 self.open.push((fault.clone(), now))
             }
@@ -62,6 +63,7 @@ impl FaultPeriods {
             FaultEvent::Ended(fault) if !self.lasting.active_faults().contains(fault) => {
                 self.close(fault, now)
             }
+            // A new phase of the run begins only when fault injection is over.
             FaultEvent::AllEnded | FaultEvent::Phase(_) => self.healed_at = self.healed_at.or(Some(now)),
             _ => {}
         }
@@ -106,7 +108,7 @@ impl<N: Node> Observer<N> for FaultPeriods {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
-                // A node that is down may fail permanently, and must not count twice.
+                // `Ended` is a permanent disk failure. The node may be down already, and must not count twice.
                 self.close(&crash(node), step.at);
                 self.open.push((crash(node), step.at));
             }

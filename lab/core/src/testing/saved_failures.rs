@@ -1,4 +1,6 @@
 //! Saves failures as replay files beside `Cargo.toml`, which later sweeps try first.
+//!
+//! A `Subject` is the algorithm under test, with its types erased.
 use std::{
     env, fs, io,
     path::{Path, PathBuf},
@@ -119,7 +121,8 @@ pub(super) fn save_failure(subject: &Subject, failure: &Counterexample, path: &P
     fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
     let timeline_html = failure.film(subject);
     fs::write(timeline_path(path), timeline_html)?;
-    fs::write(path, failure.recording(subject))
+    let replay_file_text = failure.recording(subject);
+    fs::write(path, replay_file_text)
 }
 
 pub(super) fn timeline_path(path: &Path) -> PathBuf {

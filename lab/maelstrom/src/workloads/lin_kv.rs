@@ -29,7 +29,7 @@ impl Workload for LinKv {
         let concurrent_keys = options.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
         let mut keys = Keys::new(concurrent_keys, CALLS_PER_KEY);
         Box::new(move |random| {
-            let (key, _) = keys.draw_and_count(random);
+            let (key, _use_count) = keys.draw_and_count(random);
             let from = random.below(5);
             let to = random.below(5);
             match random.below(6) {
@@ -44,10 +44,12 @@ impl Workload for LinKv {
         Duration::from_secs(1).max(test.latency * 10)
     }
 
+    /// Returns the fields of a successful reply to this type of request.
     fn reply_fields(&self, kind: &str) -> Option<&'static [&'static str]> {
         Some(if kind == "read" { &["value"] } else { &[] })
     }
 
+    /// Adds the result to `findings`. An entry in `unknown` makes the test inconclusive, whereas one in `notes` changes no verdict.
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values that such calls observed, and
         // its failure is only a warning.
@@ -88,9 +90,10 @@ impl Workload for LinKv {
 /// Converts a call to an operation for the checker, or returns `None` if its outcome does not constrain the key's value.
 fn operation(call: &Call, with_failed_cas: bool) -> Option<Operation> {
     let request = &call.request;
+    let reply = || call.body();
     let cas = || Op::Cas { from: checker_value(&request["from"]), to: checker_value(&request["to"]) };
     let (op, output) = match (call.kind(), call.outcome) {
-        ("read", Outcome::Ok) => match &call.body()["value"] {
+        ("read", Outcome::Ok) => match &reply()["value"] {
             Value::Null => (Op::Get, Some(Output::Null)),
             value => (Op::Get, Some(Output::Value(checker_value(value)))),
         },

@@ -3,6 +3,9 @@
 //! The log is a series of segment files, each named after its first record. A segment has a header, and then one checksummed frame per
 //! record. The header says how many records are known to be durable, or holds `SEALED` once the segment has a successor. A sealed segment
 //! must be complete. The last segment must have its durable records, and may end in a torn one.
+//!
+//! The caller's `Replay` receives the contents. `segment::scan` passes on each intact record, and reports `Damage` if fewer than the
+//! required number exist. A failed read looks like damage too, so each segment's file remembers its I/O errors for `io_error_or_damage`.
 use super::{
     SEALED, SEGMENT, SNAPSHOT, damage_error, disk_error, file_name, file_numbers, io_error_or_damage,
     open_tracking_errors,
@@ -114,6 +117,7 @@ fn check_last_header(file: &dyn File) -> Result<u64, Damage> {
     let is_blank = file
         .read(0..HEADER_BYTES)
         .is_ok_and(|header| header.len() < HEADER_BYTES || header.iter().all(|it| *it == 0));
+    // The header has two slots for the count, called marks, and the higher intact one is used.
     let what = match segment::marked_records(file)? {
         SEALED => "the segment that follows it is missing",
         _ if is_blank => "its marks are gone",

@@ -63,6 +63,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 self.handle(to, Some(packet), &input);
             }
             (Place::Client(name), Content::Answer(caller, Answer::Done(response))) => {
+                // The response completes the client's open call.
                 self.returned(name, packet, caller, response);
             }
             _ => {}
@@ -75,6 +76,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let Some(node) = &mut self.nodes[node_index(id)] else { return };
         let clock = self.hosts[node_index(id)].clock(id, self.now, N::clock_bound(&self.config));
         let effects = &mut self.effects;
+        // All nodes share this buffer of effects, so it must be told whose step follows.
         effects.set_place(id);
         let view = catch_node_panic(|| {
             effects.step(clock, node, input);
@@ -111,6 +113,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         let effects = &mut self.effects;
         let config = &self.config;
         let clock = host.clock(id, self.now, max_clock_error);
+        // The node can read its disk's number, which is the count of its disk replacements.
         effects.set_disk(host.wipes);
         let booted = catch_node_panic(|| {
             let node = effects.boot(clock, id, config, durable.clone());
@@ -220,7 +223,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
         content: Content<N>,
     ) {
         let link = (Place::Node(id), to);
-        let ticket = self.flights.add(link, kind, digest(&content), None, content);
+        let packet_id = None;
+        let ticket = self.flights.add(link, kind, digest(&content), packet_id, content);
         let host = &mut self.hosts[node_index(id)];
         let after_records = host.written();
         host.waiting.push_back(PendingOutput { link, ticket, after_records, cause, effect });

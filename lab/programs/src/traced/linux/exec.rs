@@ -24,12 +24,15 @@ pub(super) fn prepare(process: Pid, random: &mut Random) -> TraceResult<Memory> 
     }
     let maps = fs::read(format!("/proc/{process}/maps"))?;
     let maps = String::from_utf8_lossy(&maps);
-    let memory = Memory::open(process, mapping(&maps, "[stack]").ok_or(Errno::ENOENT)?.end)?;
+    let stack_end = mapping(&maps, "[stack]").ok_or(Errno::ENOENT)?.end;
+    // `memory.u64(address, offset)` reads a word of the process. The stack's last word, at `memory.clock()`, will hold the virtual time.
+    let memory = Memory::open(process, stack_end)?;
     // The stack holds the number of arguments, their pointers, a zero, the environment's pointers, a zero, and the vector.
     let mut at = registers.rsp + 8 * (memory.u64(registers.rsp, 0)? + 2);
     while memory.u64(at, 0)? != 0 {
         at += 8;
     }
+    // Each entry of the vector has two words: its type and its value.
     for entry in (at + 8..).step_by(16) {
         match memory.u64(entry, 0)? {
             libc::AT_NULL => break,
