@@ -149,7 +149,7 @@ pub(crate) trait Cluster {
     /// Records whether a call without a result may have reached a node.
     fn set_call_reached(&mut self, call: usize, reached: bool);
 
-    /// Returns the nodes that the algorithm marks as worth hitting, such as a leader. Half of the faults are aimed at them.
+    /// Returns the nodes that the algorithm marks as worth hitting, such as a leader. By default, half of the faults aim at them.
     fn preferred_targets(&self) -> Vec<NodeId>;
     /// Returns whether the node is up, and has joined the cluster.
     fn has_rejoined(&self, id: NodeId) -> bool;

@@ -257,7 +257,7 @@ impl Scenario {
                     _ => {}
                 }
             }
-            // A rule can inject only the faults that begin and end, which `striking` lists, and no continuous one such as loss.
+            // A rule can inject only the faults that strike at a moment, which `striking` lists, and no continuous one such as loss.
             if let Some(action) =
                 rule.pick.iter().find(|action| !Fault::striking().any(|fault| fault == action.does))
             {

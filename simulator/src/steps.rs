@@ -173,7 +173,7 @@ impl<'a> Engine<'a> {
                 Effect::CancelTimer(timer) => {
                     self.servers[node_index(id)].timers.cancel(timer, &mut self.queue)
                 }
-                // This stands for an event, or for the cancellation of a timer that was never set.
+                // `Nothing` stands for an event, or for the cancellation of a timer that was never set.
                 Effect::Nothing => {}
             }
             effect_index += 1;

@@ -136,7 +136,7 @@ fn is_enough(
         }
         View::Bool(is_set) => seen.contains(&Value::bool(!is_set)),
         View::Str(_) => allowed_strings.len() >= 2 && allowed_strings.iter().all(|mode| seen.contains(mode)),
-        // A single model value, such as `s1`, is enough only if the constant names one node.
+        // One model value is enough only if the constant stands for itself, as in `Nil = Nil`, or names one node.
         View::Model(name) => name == constant || node_names.iter().any(|it| it == constant),
     })
 }

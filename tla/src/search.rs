@@ -135,7 +135,7 @@ pub(crate) fn search(
 
 impl<C: Into<Cause>> From<C> for Failure {
     fn from(cause: C) -> Self {
-        // This failure has no counterexample. One that has ends in a stored `state`, or in a `successor` of that state.
+        // This failure has no counterexample, which would end in a stored `state`, or in a `successor` of that state.
         Failure { cause: cause.into(), state: None, successor: None }
     }
 }

@@ -50,7 +50,7 @@ impl Settings {
         check_size(algorithm, &config)?;
         self.derive_pace(&mut config);
         let node_overrides = node_knobs::node_overrides(self.active_scenario(), &self.set);
-        // This builds the nodes' configuration, and stores the algorithm's fault tolerance in `config`.
+        // `configure` builds the nodes' configuration, and stores the algorithm's fault tolerance in `config`.
         let node_config = configure(algorithm, &mut config, &node_overrides)?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
@@ -109,7 +109,7 @@ impl Settings {
                 paced.operations = operations;
                 paced.safety = sim_time;
             }
-            // This sets a think time with which the calls fill most of the phase with faults.
+            // `spread_calls` sets a think time with which the calls fill most of the phase with faults.
             spread_calls(&mut paced);
             config.client.think = paced.client.think;
         }

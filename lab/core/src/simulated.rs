@@ -182,7 +182,7 @@ pub trait Simulated: Algorithm {
     #[doc(hidden)]
     const TICK_AND_FLUSH: Option<[<Self::Node as Node>::Timer; 2]> = None;
 
-    /// Whether a clone of a node can take steps. Only that of a node which wraps a third-party library cannot.
+    /// Whether a clone of a node can take steps. This flag is false only if the node wraps a third-party library.
     #[doc(hidden)]
     const CAN_BE_CLONED: bool = true;
 

@@ -152,7 +152,7 @@ fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
     let observers = RefCell::new((observer, safety_checks::<A>()));
     let finished = simulation::<A>(config, node_config, &observers)?.run_to_end();
     let (observer, invariants) = observers.into_inner();
-    // This checks the clients' history, and gives each property its verdict.
+    // `CheckedRun::of` checks the clients' history, and gives each property its verdict.
     let CheckedRun { ended, verdicts, .. } =
         CheckedRun::of::<A>(config, &properties, &finished, &|name| invariants.not_checked(name));
     Ok((ended, verdicts, observer, finished.outcome.liveness))

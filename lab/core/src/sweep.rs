@@ -213,7 +213,7 @@ fn run_seed(
     if violation.is_none()
         && let Some(config) = options.untimed_config(subject, &config)
     {
-        // This adds a guided search's statistics to `counts`, and fails only if that search is interrupted.
+        // `run_and_count` adds a guided search's statistics to `counts`, and fails only if that search is interrupted.
         let searched = searches::run_and_count(seed, monitor, &mut counts, |progress| {
             logged(Some(seed), "untimed", || subject.untimed_runs(&config, progress))
         });

@@ -44,7 +44,7 @@ pub const OVERLOADED: &str = "overloaded_after_the_heal";
 
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show the violation.
 pub(crate) fn is_about_time(violation: &Violation) -> bool {
-    // The last four are violated by endless zero-length timers, endless messages, too long an outage, and a forbidden change of leader.
+    // The last four properties forbid endless zero-length timers, endless messages, too long an outage, and a change of leader.
     [LIVENESS, TERMINATION, CONVERGENCE, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
         .contains(&&*violation.property)
 }
@@ -275,7 +275,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for UntimedChecker<A> {
         let config = self.config(nodes);
         let max_down = A::max_down(&config);
         let mut cluster = UntimedCluster::with_liars(nodes, config, &self.liars, observer, random_choices);
-        // These say which calls must be answered, how many nodes may be down at once, and when a node has recovered its data.
+        // These fields say which calls must be answered, how many nodes may be down at once, and when a node has recovered its data.
         cluster.promise = A::liveness();
         cluster.max_down = max_down;
         cluster.has_rejoined = A::has_rejoined;

@@ -106,7 +106,7 @@ impl Startup<'_> {
         let existing_folder = self.read_folder(self.data, id.0).transpose()?;
         self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = existing_folder else {
-            // This is `None` for an original disk. A node that has lost its folder, or joins later, may get a higher number.
+            // The number is `None` for an original disk. A node that has lost its folder, or joins later, may get a higher number.
             let new_disk_number = self.disk_of_empty_folder()?;
             return self.join(new_disk_number, replay);
         };
@@ -123,7 +123,7 @@ impl Startup<'_> {
         }
         // `meta` remembers if a peer has refused this folder. That is lifted if the peer's own folder was the wrong one.
         self.review_refusal(&identity, &mut meta)?;
-        // A damaged or refused log is set aside if the operator has declared it lost. This is `None` if the existing log stays in use.
+        // A damaged or refused log is set aside if the operator has declared it lost. The number is `None` if the log stays in use.
         let new_disk_number = self.replace_if_unsound(&identity, meta)?;
         self.join(new_disk_number, replay)
     }

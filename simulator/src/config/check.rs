@@ -103,7 +103,7 @@ impl Config {
             ("network.duplication", self.network.duplication),
             ("network.delay.far_probability", self.network.delay.far_probability()),
             ("disk.torn", self.disk.torn),
-            // This is the probability that a fault aims at a preferred node, such as the leader.
+            // This setting is the probability that a fault aims at a preferred node, such as the leader.
             ("nemesis.at_favourite", self.nemesis.at_favourite),
         ] {
             if !(0.0..=1.0).contains(&value) {

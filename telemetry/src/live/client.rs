@@ -94,7 +94,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 /// Opens a TCP connection, with TLS if the endpoint asks for it.
 pub(super) async fn socket(target: Target) -> Result<TokioIo<Box<dyn Stream>>, FailedAttempt> {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
-    // Only a `broken` connection is worth a retry. Other errors, such as a bad certificate or host name, last until someone fixes them.
+    // Only a `broken` connection is marked as retryable. Other errors, such as a bad certificate, usually need an operator.
     stream(&target).await.map(TokioIo::new).map_err(|error| match error.kind() {
         ConnectionRefused | ConnectionReset | ConnectionAborted => FailedAttempt::broken(with_causes(&error)),
         _ => FailedAttempt::needs_operator(with_causes(&error)),

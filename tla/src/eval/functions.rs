@@ -62,7 +62,7 @@ impl Compiler {
                 let (keys, values) = self.fields(fields);
                 Code::new(move |m| Ok(Value::function(&keys, run_all(&values, m)?)))
             }
-            // These are `key :> value` and `f @@ g`.
+            // The next two arms compile `key :> value` and `f @@ g`.
             Expr::SingleFn(key, value) => self.binary(key, value, |key, value, _| {
                 Ok(Value::function(&Value::sorted_set(vec![key]), vec![value]))
             }),

@@ -303,8 +303,8 @@ impl<'a> Lowering<'a> {
                     _ => Ok((expr, ty)),
                 }
             }
-            // These are a name that `RECURSIVE` has only declared, a parameter of a definition that is only being checked, and the `I` of
-            // `I == INSTANCE M`.
+            // This arm matches a name that `RECURSIVE` has only declared, a parameter of a definition that is only being checked, and
+            // the `I` of `I == INSTANCE M`.
             Meaning::ForwardDeclared | Meaning::Formal | Meaning::Instance(_) => {
                 Err(self.at.unsupported("a name without a value"))
             }

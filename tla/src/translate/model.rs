@@ -275,7 +275,7 @@ fn split_specification(spec: &mut Spec, formula: Expr) -> Option<()> {
         match part {
             _ if !is_temporal(&part) => init.push(part),
             Expr::And(one, other) => parts.extend([*other, *one]),
-            // This is `[][Next]_vars`, whose first part is `Next`.
+            // This formula is `[][Next]_vars`, whose first part is `Next`.
             Expr::BoxAction(parts) if spec.next.is_none() => spec.next = (*parts).into_iter().next(),
             _ if is_fairness(&part) => spec.fairness.push(part),
             _ => return None,

@@ -134,7 +134,7 @@ impl<A: Simulated> Setup<A> {
         }
         let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
         let config = A::drawn_config(nodes, draws);
-        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks are exact.
+        // The algorithm adapts its node settings to the run's faults: disks may be lost, and clocks do not drift.
         let no_drift = Some(0);
         let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, no_drift);
         let checker = UntimedChecker { nodes, config, has_liveness_phase: false, liars };
