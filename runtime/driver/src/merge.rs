@@ -429,11 +429,11 @@ impl TraceWriter {
         }
         self.now = self.now.max(at);
         let TraceWriter { out, steps, now, .. } = self;
-        writeln!(
-            out,
-            r#"{{"number":{steps},"at":{now},"place":{},"what":{}}}"#,
-            step["place"], step["what"]
-        )?;
+        write!(out, r#"{{"number":{steps},"at":{now},"place":{},"what":{}"#, step["place"], step["what"])?;
+        if let Some(event) = step.get("fault_event") {
+            write!(out, r#","fault_event":{event}"#)?;
+        }
+        writeln!(out, "}}")?;
         self.steps += 1;
         Ok(())
     }

@@ -10,8 +10,8 @@ use std::{
 
 use insta::assert_snapshot;
 use serde_json::Value as Json;
-use synod_protocol::{NodeId, Step, Time};
-use synod_runtime::driver::{Machine, Recorder, RecordingHeader, merge};
+use synod_protocol::{NodeId, Step, Time, fault::FaultEvent};
+use synod_runtime::driver::{Machine, Recorder, RecordingHeader, merge, record_fault_event};
 use synod_tests_child::redacted;
 
 use crate::{
@@ -88,6 +88,18 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
     let expected = "2 Booted, 1 Booted, null Called, 1 Handled, 1 Sent, 2 Handled, 2 Crashed, null Called, 1 Handled, 1 Sent, \
                     null Dropped, 1 Crashed, 1 Booted";
     assert_eq!(lines.collect::<Vec<_>>().join(", "), expected);
+}
+
+#[test]
+fn a_fault_keeps_its_typed_event() {
+    let folder = folder("merged-fault");
+    record_run(&folder);
+    record_fault_event(&folder, "healed", &FaultEvent::AllEnded).expect("the folder takes it");
+    let trace = folder.join("trace.jsonl");
+    merge(&folder, &trace).expect("they make a run");
+    let text = fs::read_to_string(trace).expect("it is written");
+    let fault = text.lines().find(|line| line.contains("healed")).expect("the trace has the fault");
+    assert_eq!(serde_json::from_str::<Json>(fault).expect(fault)["fault_event"], "all_ended");
 }
 
 #[test]
