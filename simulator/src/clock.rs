@@ -31,9 +31,10 @@ impl Clock {
         Clock::of(drift, offset)
     }
 
-    /// Draws the node's drift, and its offset for this incarnation.
+    /// Draws the node's drift in millionths, and its offset in nanoseconds for this incarnation.
     pub(crate) fn drawn(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> (i64, u64) {
         let bound = i64::from(config.drift_ppm);
+        // The arguments after the seed select a stream of random numbers. The drift's stream is the same for all incarnations.
         let drift = Draws::new(seed, Site::Clock, node.into(), 0).below(2 * bound as u64 + 1) as i64 - bound;
         let offset = Draws::new(seed, Site::Clock, node.into(), incarnation).below(nanos(config.offset) + 1);
         (drift, offset)

@@ -11,7 +11,7 @@ use crate::{Config, Delay, Strikes, config::names, suggestion::did_you_mean};
 
 /// A class of faults that the simulator injects. Each class controls its own settings of the simulator.
 ///
-/// Programs match on this enum, so it gains no variants. It is a view of the first rows of [`FaultKind`], in their order. Later kinds are
+/// Programs match on this enum, so it gains no variants. Its variants mirror the first of [`FaultKind`], in their order. Later kinds are
 /// enabled by the setting that [`Config::fault_setting`] returns.
 ///
 /// ```
@@ -245,12 +245,14 @@ impl Config {
 
     /// Returns the kinds that are on, including those that [`Fault`] has no variant for.
     pub fn fault_kinds(&self) -> Vec<FaultKind> {
+        // The newer kinds are scheduled in the extra settings, which have no field in `Config`.
         let newer = self.extra().schedules.into_keys().filter(|kind| Fault::of_kind(*kind).is_none());
         self.faults().into_iter().map(Fault::kind).chain(newer).collect()
     }
 
     /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a kind which is not continuous.
     pub fn fault_setting(kind: FaultKind) -> Option<(String, String)> {
+        // This fault, in which a replaced disk boots again, has no schedule. A share of a sweep's seeds adds a run with it.
         if kind == FaultKind::OldDisk {
             return Some((names::OLD_DISK_SHARE.to_owned(), "100%".to_owned()));
         }
@@ -299,7 +301,7 @@ impl Config {
     }
 }
 
-/// Returns the intervals and durations of the faults of this kind.
+/// Returns how long each fault of this kind `lasts`, and the `pause` from its end to the next one.
 fn default_schedule(kind: FaultKind, intensity: f64) -> Strikes {
     use FaultKind::{Crash, Disconnect, Disk, OneWay, Partition, PowerFailure, Wipe};
     let scale = |mildest, hardest| MS(log_interpolate(mildest, hardest, intensity) as u64);

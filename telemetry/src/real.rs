@@ -10,17 +10,21 @@ pub use self::NodeSpans as NodeTeller;
 pub use node_spans::{NodeSpans, Settings};
 mod open_spans;
 mod elections;
+// A note is the packet header with which nodes build one trace of an election together.
 mod note;
 mod span_ids;
 
+// `Headers` are a client's `tracestate` and `baggage`. `Rules` come from the `OTEL_*` environment variables.
 mod headers;
 pub use headers::Headers;
 mod variables;
 pub use variables::Rules;
 
+// A `Batch` holds spans in OTLP's protobuf.
 mod encode;
 pub use encode::Batch;
 
+// These modules send the two signals, spans and metrics, to a collector, with the resource attributes that describe the node.
 #[cfg(feature = "nodes")]
 mod export;
 #[cfg(feature = "nodes")]

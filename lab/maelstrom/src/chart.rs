@@ -26,7 +26,7 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
         let seconds = millis as f64 / 1000.0;
         writeln!(out, r#"<text class="second" x="{x}" y="350">{seconds} s</text>"#)?;
     }
-    // Shade each fault. Its times are microseconds since `run.origin`, when all nodes were ready.
+    // Shade each fault among the plan's executed items. A plan's times are microseconds since `run.origin`, when all nodes were ready.
     for item in &run.played {
         let Action::Fault(fault, until) = &item.action else { continue };
         let [from, to] = [item.at, *until].map(|at| x(run.origin + Duration::from_micros(at.min(plan.end))));
@@ -39,6 +39,7 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
     for call in &run.calls {
         let tenths_of_ms = (call.ended - call.began).as_secs_f64() * 1e4;
         let decades = tenths_of_ms.log10().clamp(0.0, 6.0);
+        // A served call succeeded, or found a missing key or a failed comparison. A call with an unknown outcome may have taken effect.
         let dots = if call.is_served() {
             &mut served
         } else if call.outcome == Outcome::Unknown {

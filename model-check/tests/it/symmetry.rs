@@ -19,7 +19,9 @@ const UNREDUCED: Engine = Engine::Dfs { symmetry: false };
 const DURABLE_VOTES: bool = true;
 const VOLATILE_VOTES: bool = false;
 const THREADS: usize = 1;
+const KEEP_GOING: bool = true;
 
+/// `budget_text` limits the crashes and timeouts on one path. `LeaderWatch` checks the invariant `ONE_LEADER`.
 fn symmetric_voters<const PERSIST: bool>(budget_text: &str) -> Cluster<Voter<PERSIST>, LeaderWatch> {
     voters::<PERSIST>(budget_text).with_symmetry(Some(Symmetry::new()))
 }
@@ -47,7 +49,9 @@ fn the_reduced_search_still_finds_a_violation_with_its_path() {
 #[test]
 fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     let refused = |cluster: Cluster<Voter<DURABLE_VOTES>, LeaderWatch>| {
-        cluster.check(SYMMETRIC, THREADS, &Limits::default(), &|_| true).expect_err("it is refused")
+        cluster
+            .check(SYMMETRIC, THREADS, &Limits::default(), &|_progress| KEEP_GOING)
+            .expect_err("it is refused")
     };
     assert_eq!(refused(voters("timers=1")), CheckError::NoSymmetry);
     let nodes = 3;
@@ -63,13 +67,15 @@ fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     let ordered = Cluster::new(scope, history_check).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
+    // This cluster has two nodes, and no settings, invariants or history check.
     let asymmetric = Cluster::<FollowsHigherId, ()>::new(
         Scope::new("elders", description, 2, (), budget("timers=1")),
         None,
     );
     let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
-    let error =
-        asymmetric.check(SYMMETRIC, THREADS, &Limits::default(), &|_| true).expect_err("it is found out");
+    let error = asymmetric
+        .check(SYMMETRIC, THREADS, &Limits::default(), &|_progress| KEEP_GOING)
+        .expect_err("it is found out");
     assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
     assert!(error.to_string().contains("Hello"), "{error}");
 }

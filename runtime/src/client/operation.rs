@@ -89,7 +89,7 @@ pub enum Outcome {
     Json(String),
 }
 
-/// Makes one attempt at one node.
+/// Makes one attempt at one node. The session identifies the call, so that the cluster recognises a retry.
 pub(super) async fn attempt_once(
     channel: Channel,
     session: Option<Session>,

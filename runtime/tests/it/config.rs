@@ -1,9 +1,10 @@
-//! A config is parsed correctly, or rejected with a line number.
+//! The TOML file that describes a real cluster is parsed correctly, or rejected with a line number.
 use std::{fs, path::Path};
 
 use proptest::prelude::*;
 use synod_runtime::{Config, ConfigFile};
 
+/// `routes.2` is the address by which n1 reaches n2, such as a proxy's.
 const TWO_NODES: &str = r#"name = "demo"
 
 [[node]]
@@ -32,6 +33,7 @@ fn a_config_reads_back_as_it_is_written() {
     assert_eq!(parse(&config.to_toml()), Ok(config));
 }
 
+/// With `begin_with_all`, a node with an empty data folder waits for all nodes before the cluster begins.
 #[test]
 fn a_cluster_begins_with_all_only_if_its_file_says_so() {
     let path = crate::folder("begin").join("c.toml");
@@ -58,6 +60,7 @@ fn each_mistake_is_refused_with_its_line() {
         let error = parse(&TWO_NODES.replace(right, wrong)).expect_err(wrong);
         assert!(error.starts_with(&format!("c.toml, {expected}")), "{error}");
     }
+    // An address beyond loopback needs TLS, or explicit consent to plaintext.
     for permission in ["plaintext = true\n", "certs = \"certs\"\n"] {
         assert!(parse(&(permission.to_owned() + &TWO_NODES.replace("[::1]", "10.0.0.2"))).is_ok());
     }

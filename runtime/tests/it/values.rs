@@ -104,6 +104,7 @@ impl Wire for Outbox {
     }
 }
 
+/// Boots an `Emitter` inside the runtime's driver, a `Machine`, which encodes the node's outputs and passes them to `outbox`.
 fn boot_emitter(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
     let setup = Setup::<Emitter> { config: (), leads: |_| false, tracer: None };
     let incarnation = 1;
@@ -113,12 +114,14 @@ fn boot_emitter(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
 
 fn node_after_request(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
     let mut node = boot_emitter(id, outbox);
-    node.request(Time::ZERO, CALLER, &format!("{request:?}"), None, outbox).expect("it is a request");
+    let parent_span = None;
+    node.request(Time::ZERO, CALLER, &format!("{request:?}"), parent_span, outbox).expect("it is a request");
     node
 }
 
 #[test]
 fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
+    // `flush` returns the encoded records that are to be appended to the log.
     let error = node_after_request(1, "store", &mut Outbox::default())
         .flush(Time::ZERO)
         .expect_err("it would be `Large`");

@@ -49,12 +49,14 @@ impl Config {
     pub(super) fn check_liars(&self) -> Result<(), ConfigError> {
         let plan = &self.liars.plan;
         let nodes = self.nodes;
+        // A setting that is still set is one that the caller has not turned into a plan.
         if self.liars.is_asked_for() {
             return Err(ConfigError::Liars(format!(
                 "a cluster of {nodes} cannot have these liars: ask for twins or mutations, name only nodes that may lie, and leave \
                  one node correct"
             )));
         }
+        // A plan that mutates messages needs a mutator, the function that rewrites them.
         plan.check_mutator().and_then(|()| plan.check(nodes)).map_err(ConfigError::Liars)
     }
 }

@@ -15,6 +15,8 @@ use super::{Action, Address, UntimedCluster, WalkOptions};
 use crate::{Draws, ReuseResponse};
 
 /// Draws a race, up to its first violation, and returns the actions that happened. No node loses its disk.
+///
+/// `reuse_response` inserts an earlier call's response into a request, such as a lock's token.
 pub fn with_race<N: Node, O: Observer<N>>(
     cluster: &mut UntimedCluster<N, O>,
     seed: u64,
@@ -37,6 +39,7 @@ const MAX_LOST_RECORDS: u64 = 8;
 const MAX_LOCAL_HOPS: u32 = 8;
 
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
+    // Races have their own stream of the seed's random numbers.
     let mut draws = Purpose::Race.draws(seed);
     let mut rivals = cluster.ids();
     draws.shuffle(&mut rivals);
@@ -75,6 +78,7 @@ struct Race<'a> {
     rivals: Vec<NodeId>,
     voters: Vec<NodeId>,
     /// These messages wait for their sender's turn, oldest first. A voter has no turn, so only its replies arrive.
+    /// An `Address` identifies one message in flight, by its link, kind and age.
     held: Vec<Address>,
 }
 

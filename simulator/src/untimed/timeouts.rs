@@ -23,6 +23,8 @@ pub(super) const TIMEOUT: u32 = u32::MAX;
 pub(super) const MAX_TICKS: usize = 40;
 
 /// Replaces `actions` by a shorter list that still fails in a cluster of `nodes` nodes, if this pass finds one.
+///
+/// An interned action names its timer by a number. `keep_if_failing` replays a candidate, and adopts it as the list if it still fails.
 pub(super) fn shrink_as_timeouts(shrinker: &mut Shrinker<'_>, nodes: u32, actions: &mut Vec<InternedAction>) {
     let [Some(tick), flush] = shrinker.runner.tick_and_flush() else { return };
     let with_replacement = |list: &[InternedAction], index: usize, replacement: &[InternedAction]| {

@@ -184,7 +184,8 @@ impl Target {
     /// Returns how much time there is for a request that was first sent at this moment.
     pub(crate) fn time_left(&self, began: Instant) -> Duration {
         // Otherwise a collector that takes its time to refuse could be asked for minutes.
-        let limit = self.limit.unwrap_or(self.patience.answer.saturating_add(self.backoff.in_all));
+        let (attempt_timeout, total_backoff) = (self.patience.answer, self.backoff.in_all);
+        let limit = self.limit.unwrap_or(attempt_timeout.saturating_add(total_backoff));
         limit.saturating_sub(began.elapsed())
     }
 }

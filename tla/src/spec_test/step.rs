@@ -1,4 +1,4 @@
-//! A step of the model as a driver sees it.
+//! A transition of a TLA+ model in a model-based test. The user's driver, which wraps the code under test, takes each `Step` in `apply`.
 use std::{any::type_name, cell::Cell, fmt, iter};
 
 use serde::de::DeserializeOwned;
@@ -13,6 +13,7 @@ pub struct Step {
     /// `None` if the engine cannot compute an argument.
     pub(super) arguments: Option<Vec<Value>>,
     pub(super) vars: Vec<Name>,
+    /// The value of each of `vars` after the step.
     pub(super) state: State,
     /// For each variable, whether the driver has read it.
     pub(super) was_read: Vec<Cell<bool>>,

@@ -2,6 +2,7 @@
 //!
 //! A trace has a JSON event for each action of the spec. Its `post` is the node's state after the action. A call is a client's
 //! transaction.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
 //!
 //! `Corruptions` damages a trace in three ways. It drops an action, or moves the receipt of a message before its sending, given pairs of
 //! message type and sending action. Or a `custom` function corrupts an event from the index `start` on, and returns `None` if none fits.
@@ -19,6 +20,8 @@ use crate::conform::{
 };
 
 /// The actions that the runs of all three protocols must take.
+///
+/// A participant votes yes in `Prepare` and no in `Refuse`, and gets the decision in `Learn`. The coordinator drops it in `Forget`.
 const COMMON_REQUIRED_ACTIONS: &[&str] =
     &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Learn", "HandleAck", "Forget"];
 
@@ -54,6 +57,7 @@ fn assert_long_runs_conform<A: Conforms<Node: Node<Config = Config>>>(
 #[test]
 #[ignore = "slow"]
 fn runs_of_two_phase_commit_are_behaviours_of_the_spec() {
+    // A prepared participant inquires about the decision in `Ask`, and `Tell` answers. `SendAgain` repeats the commit message.
     let required_actions = ["HandleVote", "Ask", "Tell", "PresumeAbort", "SendAgain"];
     assert_long_runs_conform::<Commit<TwoPhase>>(
         RunSize { operations: 120, max_events: 2_500 },

@@ -3,6 +3,7 @@
 //!
 //! A trace has a JSON event for each action of the spec. The nodes replicate a document, the board, of which the spec models only the set
 //! of tags. An interval is a batch of deltas for a peer, and `m` is the message that an event handles.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
 use serde_json::{Value as Json, json};
 use synod_crdt::replica::{Config, Replication};
 use synod_lab::{Algorithm, crdt::Crdt};
@@ -16,10 +17,11 @@ use crate::conform::{
 const RUNS: Runs =
     Runs { seeds: 3, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
 
+/// The runs must take these actions. `Change` is a local update, and `HandleJoined` receives the acknowledgement of an interval.
 const REQUIRED_ACTIONS: &[&str] =
     &["Restart", "Change", "SendInterval", "HandleInterval", "HandleJoined", "Read"];
 
-/// Clients do nothing but read the board and change its tags.
+/// Clients do nothing but read the board and change its tags. `config` maps a cluster size to node settings.
 fn tags_only_setup<C>(runs: &Runs, config: C) -> RunSetup<C> {
     RunSetup { overrides: &[("load.type", "tags")], ..runs.setup_with(config) }
 }
@@ -28,7 +30,7 @@ fn tags_only_setup<C>(runs: &Runs, config: C) -> RunSetup<C> {
 #[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
     assert_runs_conform_with_setup::<Crdt>(&RUNS, &tags_only_setup(&RUNS, Crdt::config), REQUIRED_ACTIONS);
-    // So few deltas are kept that the whole state is often sent.
+    // So few deltas are kept that the whole state is often sent. A `Probe` is an empty interval for a silent peer.
     let one_delta_kept = |nodes| Config { most_kept: 1, ..Crdt::config(nodes) };
     assert_runs_conform_with_setup::<Crdt>(
         &RUNS,
@@ -44,7 +46,8 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn a_run_is_validated_without_branching() {
     let seed = 3;
-    assert!(validate_without_branching::<Crdt>(&RUNS, seed) >= 100);
+    let validated_actions = validate_without_branching::<Crdt>(&RUNS, seed);
+    assert!(validated_actions >= 100);
 }
 
 #[test]
@@ -58,21 +61,23 @@ fn corrupted_traces_are_rejected() {
     );
 }
 
+/// Each `custom` function corrupts an event from the index `start` on, and returns `None` if none fits. `received_early` takes the place
+/// of the generic reordering by `message_sending_actions`.
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Change", "SendInterval"],
     message_sending_actions: &[],
     custom: &[("received early", received_early), ("phantom tag", phantom_tag)],
 };
 
-/// An interval is received before it is sent for the first time.
+/// An interval is received before it is sent for the first time. The field `part` is the interval's payload.
 fn received_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    let late = find_event_from(&events, start, |event| has_action(event, &["HandleInterval"]))?;
-    let m = events[late]["m"].clone();
+    let received = find_event_from(&events, start, |event| has_action(event, &["HandleInterval"]))?;
+    let m = events[received]["m"].clone();
     let sent = find_event_from(&events, 0, |event| {
         has_action(event, &["SendInterval"])
             && (&event["node"], &event["to"], &event["part"]) == (&m["from"], &m["to"], &m["part"])
     })?;
-    Some(move_event(events, late, sent))
+    Some(move_event(events, received, sent))
 }
 
 /// A client reads a tag that was never set.

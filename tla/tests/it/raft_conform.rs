@@ -2,6 +2,7 @@
 //!
 //! A trace has a JSON event for each action of the spec. The required actions must occur in the traces, because any spec accepts a run in
 //! which little happens.
+//! `Runs` gives the number of seeds, the client operations in each run, and the number of events at which a trace is cut off.
 use serde_json::Value as Json;
 use synod_lab::raft::Raft;
 use synod_simulator::Fault;
@@ -35,6 +36,7 @@ fn corrupted_traces_are_rejected() {
 }
 
 const CORRUPTIONS: Corruptions = Corruptions {
+    // Later events depend on these actions, so a trace that lacks one is invalid.
     actions_to_drop: &[
         "UpdateTerm",
         "ClientRequest",
@@ -43,6 +45,7 @@ const CORRUPTIONS: Corruptions = Corruptions {
         "StartElection",
         "StartRound",
     ],
+    // Each pair is a message type and the action that sends it. The corruption moves the receipt before that action.
     message_sending_actions: &[
         ("PreVote", "StartPreVote"),
         ("RequestVote", "StartElection"),
@@ -53,9 +56,10 @@ const CORRUPTIONS: Corruptions = Corruptions {
     custom: &[("committed early", committed_early)],
 };
 
-/// A server commits one entry more than it may.
+/// Makes the first commit from the index `start` on cover one entry too many. Returns `None` if no commit follows.
 fn committed_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
-    increment_field(events, start, &["AdvanceCommitIndex"], ["index", "commitIndex"])
+    let (action_argument, state_variable) = ("index", "commitIndex");
+    increment_field(events, start, &["AdvanceCommitIndex"], [action_argument, state_variable])
 }
 
 /// Validation explores exactly one state per action, which bounds its time.
@@ -70,5 +74,6 @@ fn five_thousand_actions_are_validated_without_branching() {
         max_events: 5_000,
     };
     let seed = 1;
-    assert_eq!(validate_without_branching::<Raft>(&runs, seed), 5_000);
+    let validated_actions = validate_without_branching::<Raft>(&runs, seed);
+    assert_eq!(validated_actions, 5_000);
 }

@@ -83,6 +83,7 @@ impl Simulated for WithNotes {
         match event {
             ElectionEvent::BecameCandidate => {
                 let (asks_for, epoch_name, epoch) = ("vote", "term", 4);
+                // `stands` marks the event as the start of a candidacy.
                 Note::new("stands").stands(asks_for, epoch_name, epoch).detail()
             }
             ElectionEvent::Refused => Note::new("refuses n2").refuses("it voted for n1"),
@@ -129,6 +130,7 @@ fn steps(role_in_view: Option<&str>) -> Vec<Step<'static, Voter>> {
 /// Returns the captions of the timeline, and its roles without repetitions.
 fn timeline<A: Simulated<Node = Voter>>(role_in_view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
     let (seed, nodes) = (0, 3);
+    // The timeline's interpreter takes the JSON lines of a trace, and gives each step a role and a caption.
     let mut step_reader =
         interpreter::<A>(&Header::new(A::NAME, seed, nodes, Json::Null)).expect("there is one");
     let mut captions = Vec::new();
@@ -162,6 +164,7 @@ fn a_timeline_has_the_reasons_and_the_roles() {
     let (captions, roles) = timeline::<WithNotes>(None);
     let resigns = "gives up and STOPS LEADING: it hears no majority";
     assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
+    // The rank selects how the timeline draws a role.
     let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
     assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
     // If the node's view names a role, the timeline shows that one, and the notes supply none.

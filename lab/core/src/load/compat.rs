@@ -22,7 +22,7 @@ pub fn require_progress_under_load(params: &mut WorkloadParams) {
     params.insert(LIVENESS_PROMISE.to_owned(), UNDER_LOAD.to_owned());
 }
 
-/// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
+/// Takes the size of the cluster out of the parameters that were drawn for a seed, if the algorithm chose one.
 pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
     params.remove(CLUSTER_SIZE)?.parse().ok()
 }
@@ -49,7 +49,7 @@ pub(crate) fn clear_mixing(config: &mut Config) {
     config.load.retain(|name, _| !name.starts_with(MIXED_PREFIX));
 }
 
-/// Overrides one of the algorithm's size thresholds.
+/// Overrides one of the algorithm's thresholds: a size at which a node takes another path, such as sending its state in pieces.
 pub(crate) fn set_threshold(params: &mut WorkloadParams, name: &str, value: usize) {
     params.insert(format!("threshold.{name}"), value.to_string());
 }

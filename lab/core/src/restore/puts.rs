@@ -41,7 +41,7 @@ pub fn salvaged(store: &Store, log_position: String, write_records: WriteFirstRe
     }
 }
 
-/// Returns one put for each key. A key with a name comes twice among the pairs: with its name, and then with its value.
+/// Returns one put for each key. A snapshot lists key–value pairs, and has a named key twice: with its name, and then with its value.
 fn puts(snapshot: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
     let pairs = &snapshot.0;
     pairs.chunk_by(|(key, _), (next_key, _)| key == next_key).filter_map(move |pairs_of_key| {
@@ -63,7 +63,8 @@ fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
         while bytes < RECORD_BYTES
             && let Some((number, put)) = numbered.next()
         {
-            bytes += weight(&put);
+            let estimated_bytes = weight(&put);
+            bytes += estimated_bytes;
             batch.push((number, put));
         }
         (!batch.is_empty()).then_some(batch)

@@ -43,6 +43,7 @@ impl Mixing {
     pub(crate) fn may_differ(&self, setting: &str) -> bool {
         let declared = (self.declared)();
         let mut must_be_equal = declared.fixed().chain(self.same_on_all_nodes.split_whitespace());
+        // A setting that the algorithm has not declared gives `None`, and must be equal too.
         declared.may_change(setting) == Some(true)
             && !must_be_equal.any(|name| is_within(name, setting) || is_within(setting, name))
     }
@@ -94,6 +95,8 @@ fn has_same_model<A: Simulated>(old: &Json, new: &Json, nodes: u32) -> Result<bo
     let old = &parse_settings::<A>(old)?;
     let new = &parse_settings::<A>(new)?;
     A::validate(new, nodes)?;
+    // `needed` counts the nodes that must be up, and `groups`, such as shards, each need members of their own. `reconnected` is set if
+    // links work like TCP.
     Ok(A::properties(old) == A::properties(new)
         && A::needed(old) == A::needed(new)
         && A::groups(old) == A::groups(new)

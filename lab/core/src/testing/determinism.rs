@@ -7,6 +7,7 @@ use super::steps::{CollectSteps, StepText};
 use crate::differing::around_first_difference;
 
 /// Runs a configuration twice, and describes the first difference, if there is one.
+/// `collect_steps` simulates one run, and appends the text of each step's input and effects to a list.
 pub(super) fn difference(collect_steps: CollectSteps, config: &Config) -> Option<String> {
     let run = || {
         let lines = Mutex::default();
@@ -32,6 +33,7 @@ fn first_difference(first_run: &[StepText], second_run: &[StepText]) -> Option<S
 }
 
 fn format_difference(what: &str, one: &str, other: &str) -> String {
+    // Long texts are cut to the part in which they begin to differ.
     let (one, other) = around_first_difference(one, other);
     format!("{what}\n  once: {one}\n  then: {other}")
 }

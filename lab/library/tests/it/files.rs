@@ -35,7 +35,7 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     assert!(saved_file("html").contains("<html"));
     assert_snapshot!(buggy.replay(&saved_file("jsonl")).unwrap_err(), @"Agreement violated: up to entry 1, n2 has executed different calls than n1 did");
     assert_eq!(logs::cluster(Bug::None).replay(&saved_file("jsonl")), Ok(()));
-    // The test has gained a setting since the file was saved.
+    // The test has gained a setting, with 1 as its only value, since the file was saved.
     let error = buggy.clone().setting("newer", [1]).replay(&saved_file("jsonl")).unwrap_err();
     assert_snapshot!(error, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
 
@@ -54,8 +54,10 @@ fn a_run_has_spans_with_the_names_of_the_library() {
     let entry = logs::cluster(Bug::None).entry();
     let seed = 1;
     let config = Config { nodes: 3, operations: 5, ..Config::new(seed) };
-    let node_settings = (entry.subject.node)(&config);
+    let default_node_settings = entry.subject.node;
+    let node_settings = default_node_settings(&config);
     let header = Header::new("library", seed, config.nodes, serde_json::Value::Null);
+    // The recording has no trace file or size limit, and expects no violation.
     let spans_only = RecordOptions { trace: None, spans: true, limit: None, is_violated: false };
     let spans =
         format!("{:?}", (entry.record)(&config, &node_settings, &header, spans_only).unwrap().spans.unwrap());

@@ -19,10 +19,11 @@ impl Workload for UniqueIds {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        Box::new(|_| json!({"type": "generate"}))
+        Box::new(|_random| json!({"type": "generate"}))
     }
 
-    fn reply_fields(&self, _: &str) -> Option<&'static [&'static str]> {
+    /// Lists the fields of a successful reply.
+    fn reply_fields(&self, _request_type: &str) -> Option<&'static [&'static str]> {
         Some(&["id"])
     }
 
@@ -45,7 +46,7 @@ struct Reply<'a> {
     id: &'a RawValue,
 }
 
-/// Returns the id as text. Parsing would round a number of more than 64 bits to a float,
+/// Returns the id in the call's reply as text. Parsing would round a number of more than 64 bits to a float,
 /// so an id with one is taken from the reply's raw text.
 fn id_text(call: &Call) -> String {
     let id = call.body()["id"].take();

@@ -2,6 +2,7 @@
 //!
 //! A stepped program maps a state and one input to a new state, messages, timers and durable records. The budget limits the requests,
 //! timers and faults on one path. A result's `path` is the counterexample, and its `ending` has the recovery and final reads after it.
+//! The verdict `Invalid` means a violated property, `Broken` a program that exits or breaks the protocol, and `Unknown` no conclusion.
 use std::cell::Cell;
 
 use insta::assert_snapshot;
@@ -53,7 +54,8 @@ impl NodeStep {
 /// Model-checks `program` in place of a child process. The checker passes the node's state in the input's field `synod`, and takes the
 /// next state from the step's `done`.
 fn check_with_bounds(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
-    let start_process = |_| {
+    // An `Exchange` stands for a running process: a function from one input to the step's outputs.
+    let start_process = |_is_search_process| {
         let steps = Cell::new(0);
         Ok(Box::new(move |message: &str, synod_fields: &str| {
             let mut input: Value = serde_json::from_str(message).unwrap();
@@ -70,7 +72,7 @@ fn check_with_bounds(workload: Name, nodes: usize, bounds: Bounds, program: fn(&
     Test::new(vec!["node".into()], workload.with(Options::default()), nodes).check_with(
         bounds,
         &start_process,
-        &|_| {},
+        &|_progress| {},
     )
 }
 
@@ -162,6 +164,7 @@ fn gossip(node: &mut NodeStep) {
 fn gossip_survives_a_loss_and_a_crash() {
     let checked = check(Name::Broadcast, 2, "requests=2,timers=2,drops=1,crashes=1", gossip);
     assert_valid(&checked);
+    // The initial state counts as generated, although no transition leads to it.
     assert_eq!((checked.counts.unique, checked.counts.generated - 1, checked.steps), (16_391, 55_194, 148));
 }
 

@@ -3,7 +3,7 @@
 //! A node is a closure that handles one message, and `node.increment(name)` counts in its state. `new_test(workload, nodes)` makes
 //! requests for 4 s, and any final reads 10 s later. `request_at(ms, client, body)` builds an item of a fixed plan. Of the error codes,
 //! only `TIMEOUT`, `CRASH` and `USER_DEFINED` leave open whether a request took effect.
-//! `node.send` takes a JSON body, and `node.print` takes the body as raw text.
+//! `node.send` takes a JSON body, and `node.print` takes the body as raw text. `MS` is a millisecond in a plan's unit of time.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -60,6 +60,7 @@ fn replies_need_their_type_and_fields() {
         )
     };
     assert_warning(&run_random_plan(&test, with_extra_field), "extra field");
+    // A strict test turns warnings into violations.
     let mut strict = test.clone();
     strict.is_strict = true;
     assert_invalid(&run_random_plan(&strict, with_extra_field), "extra field");
@@ -101,6 +102,7 @@ fn errors_count_against_availability() {
             7 => node.reply_error(code),
             id => node.reply(json!({"id": id})),
         };
+        // The availability is the share of requests that must be served.
         test.availability = Some(0.9);
         assert_valid(&run_random_plan(&test, refuses_once));
         test.availability = Some(1.0);
@@ -205,6 +207,7 @@ fn gossiping_replica(field: &'static str, read_result: fn(Vec<Value>) -> Value) 
                 node.reply(json!({}));
             }
         }
+        // Unless the node's timer is running, set it to deliver a `tick` in 1,000 ms.
         if node.output.wake.is_none() {
             node.wake_in(1000);
         }

@@ -190,7 +190,10 @@ pub(crate) const TWO_PROCESS_SCRIPT: &str =
 /// Traces [`TWO_PROCESS_SCRIPT`] until the test kills this process.
 fn tracer() {
     let mut run = TracedRun::new(&script(TWO_PROCESS_SCRIPT));
-    run.advance_to(10).unwrap();
-    eprintln!("{} {} started", run.printed[0].1, run.printed[1].1);
+    let virtual_millis = 10;
+    run.advance_to(virtual_millis).unwrap();
+    let (_time, first_pid) = &run.printed[0];
+    let (_time, second_pid) = &run.printed[1];
+    eprintln!("{first_pid} {second_pid} started");
     wait_millis(600_000);
 }

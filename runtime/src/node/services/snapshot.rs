@@ -32,12 +32,14 @@ impl Services {
                 break;
             }
         }
+        // The request takes the path of a client's call, which needs a gRPC request, and names for the method and status of its span.
         let empty_rpc = Request::new(CallRequest::default());
         let request = kv_json::Request::CompactLog(last_index);
         let grpc_method: Method = ("synod.v1.Admin/Snapshot", codes::code_name_of_answer);
         match self.call_with_kv_request(grpc_method, &empty_rpc, request).await {
             Ok(json) => kv_json::Response::read(&json).map(drop),
             Err(Unanswered::Failed(status)) => Err(status),
+            // Raft has redirected the request instead of answering it.
             Err(Unanswered::Elsewhere(..)) => {
                 Err(Status::unavailable("another call compacts the log; try again"))
             }

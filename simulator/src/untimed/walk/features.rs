@@ -45,7 +45,7 @@ struct NodeHistory {
     is_booting: bool,
 }
 
-/// What the feature of a step is a hash of. Numbers and effects are sets of bits. Seeds depend on the order of the fields.
+/// The feature of a step is a hash of these fields. Numbers and effects are sets of bits. Seeds depend on the order of the fields.
 #[derive(Hash)]
 struct StepFeature<C> {
     cause: C,
@@ -94,6 +94,7 @@ impl Features {
         }
         if let Some(recorded) = &mut self.recorded {
             recorded.clear();
+            // This call makes the cluster collect the kinds of the nodes' effects, and discards those from before the segment.
             cluster.take_effect_kinds();
         }
         self.moves = 0;
