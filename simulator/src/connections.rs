@@ -150,6 +150,7 @@ impl Engine<'_> {
             let message = format!(
                 "{from} sends {to} a {kind}: give the message of `Node::reconnected` a kind of its own"
             );
+            // The stream of steps keeps the violation, which ends the run.
             self.stream.fail(Violation::new("Only the harness reports a reconnection", message));
         }
         let is_open = connections.ends.enqueue(from, to, position, Some(packet.id));
@@ -160,6 +161,7 @@ impl Engine<'_> {
     }
 
     /// Adjusts the drawn fate of a packet: a connection never duplicates, and a young one retransmits what it loses.
+    /// A packet that is `Carried` arrives `after` that many nanoseconds.
     #[cold]
     pub(crate) fn delivery_on_connection(&mut self, from: NodeId, to: NodeId, drawn: Delivery) -> Delivery {
         let Some(connections) = &mut self.connections else { return drawn };

@@ -50,10 +50,13 @@ impl Journal {
         let mut entries = Vec::new();
         let mut hash = 0;
         loop {
+            // The simulator handles one event of its queue, which may add several steps to the recording.
             let should_continue = simulation.step();
             let mut digest = Digest::new(hash);
             digest.word(simulation.trace_hash());
-            simulation.nodes_with_gaps().hash(&mut digest);
+            // A node that is down is hashed as `None`.
+            let node_states = simulation.nodes_with_gaps();
+            node_states.hash(&mut digest);
             hash = digest.finish();
             let steps = recording.take().into_steps();
             let lines: Vec<String> =

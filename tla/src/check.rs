@@ -48,6 +48,7 @@ impl Check<'_> {
                 let outcome = Engine::Tlc.run(specs, model)?;
                 model.compare(&outcome).map(|()| outcome.to_string())
             }
+            // `unnoticed_by` lists the properties that the bug should break, but that still hold.
             Check::Edit(_, edit) => match &edit.unnoticed_by(specs, Engine::Tlc)?[..] {
                 [] => Ok(format!("it breaks {}", edit.properties().collect::<Vec<_>>().join(", "))),
                 holding => Err(format!("it does not break {}", holding.join(", "))),
@@ -61,6 +62,7 @@ impl Check<'_> {
             }
             Check::Fixture(_) => check_with_default_cfg(specs, &self.name())?,
             Check::Reach(folder) => {
+                // `excused` has the parts that `unreached.toml` allows to stay uncovered.
                 let reach = Reach::measure(specs, folder)?;
                 reach
                     .compare()

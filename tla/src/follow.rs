@@ -124,13 +124,14 @@ fn validate(
     let keeps_source_text = false;
     let model = spec.translate(keeps_source_text)?;
     let mut stepper = Stepper::new(spec, &model, events)?;
-    let first = stepper.initial_states()?;
+    let initial_states = stepper.initial_states()?;
+    let from_event = 0;
     let mut on_states = |matched: usize, _: &[State]| {
         if matched.is_multiple_of(PROGRESS_EVERY) {
             on_progress(matched);
         }
     };
-    Ok(match stepper.run(first, 0, &mut on_states)? {
+    Ok(match stepper.run(initial_states, from_event, &mut on_states)? {
         ValidationEnd::Reached { states } => (Followed::Accepted { states }, Vec::new()),
         ValidationEnd::Stuck { matched, before } => {
             let event = &events[matched];
@@ -184,9 +185,10 @@ impl<'a> Original<'a> {
         let accepted = on_evaluator_thread(&spec, || {
             let mut stepper = Stepper::new(&spec, &model, events)?;
             let mut codec = Codec::new(&store, &stepper.evaluator.compiler.literals, NO_MEMORY_LIMIT);
-            let first = stepper.initial_states()?;
+            let initial_states = stepper.initial_states()?;
+            let from_event = 0;
             let mut states: Vec<EvalResult<Vec<Vec<u32>>>> = Vec::new();
-            let end = stepper.run(first, 0, &mut |_, fitting| {
+            let end = stepper.run(initial_states, from_event, &mut |_, fitting| {
                 states.push(fitting.iter().map(|state| codec.encode_row(state)).collect());
             })?;
             let handled =
@@ -225,14 +227,10 @@ impl<'a> Original<'a> {
 
 /// How the validation ended.
 enum ValidationEnd {
-    Reached {
-        states: u64,
-    },
+    /// Every event was matched, after looking at this many states.
+    Reached { states: u64 },
     /// None of the states `before` the next event allows it.
-    Stuck {
-        matched: usize,
-        before: Vec<State>,
-    },
+    Stuck { matched: usize, before: Vec<State> },
 }
 
 /// Says why the spec does not allow this event, which comes after `matched` others.
@@ -250,7 +248,7 @@ fn diagnose(
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
     } else {
         // Two weaker events locate the cause. If the action fits without the recorded state, that state is wrong. If not even `Receive`
-        // fits, the message was never sent.
+        // fits, the message was never sent. `try_instead` returns the states before and after a step that fits the weaker event.
         let mut without_post = event.clone();
         if let Some(fields) = without_post.as_object_mut() {
             fields.remove("post");

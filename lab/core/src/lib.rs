@@ -10,10 +10,11 @@
 
 // Each module uses only those above it; `tests/it/layers.rs` checks that.
 
+// `context` is a thread-local value that a sweep passes on to its workers.
 #[doc(hidden)]
 pub mod context;
 
-// These modules print text.
+// These modules print text. `excerpt` shortens long traces, and `round_trip` explains timeouts that expire before any answer can arrive.
 pub mod styles;
 pub mod commands;
 #[doc(hidden)]
@@ -24,7 +25,9 @@ mod durations;
 mod node_fields;
 mod round_trip;
 
-// An algorithm describes itself with these modules.
+// An algorithm describes itself with these modules: its workload (`load`), metrics (`meter`), consistency guarantee (`promise`) and fault
+// scripts for a class (`lecture`). `monitor` checks linearizability during a run, `differing` compares replicas, and `endless` detects
+// message loops.
 pub mod load;
 #[cfg(feature = "proptest")]
 mod strategy;
@@ -46,7 +49,8 @@ pub mod key_value;
 mod simulated;
 mod byzantine;
 
-// These modules check and render one run, and erase the algorithm's type.
+// These modules check and render one run, and erase the algorithm's type. `data` has the types of counterexamples and replays, and `liars`
+// the items for Byzantine nodes.
 pub mod verdict;
 pub mod diagram;
 pub mod state;
@@ -55,7 +59,7 @@ mod data;
 pub mod subject;
 pub mod liars;
 
-// These modules search for violations and shrink them.
+// These modules search for violations and shrink them. `node_knobs` applies options such as `--set node.window=8`.
 pub mod node_knobs;
 pub mod draw;
 pub mod counterexample;
@@ -81,6 +85,7 @@ pub mod real;
 pub mod restore;
 
 // The program and users' tests enter here. `machine` replicates a user's state machine, and `forward` delegates trait methods.
+// `hot` has an algorithm's hot loops compiled with optimisation.
 mod registry;
 #[doc(hidden)]
 pub mod testing;

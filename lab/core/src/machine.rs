@@ -97,12 +97,15 @@ pub fn scopes<A: Replication>() -> Vec<Scope<A::Node>> {
 
 /// Finds a read or a write among the first commands of the workload.
 fn example_command<M: Workload>(is_read: bool) -> Option<M::Command> {
-    let draw = |nth| M::draw(&mut Draws::new(0, Site::Workload, 0, nth));
+    let seed = 0;
+    let client = 0;
+    let draw = |nth| M::draw(&mut Draws::new(seed, Site::Workload, client, nth));
     (1..=10_000).map(draw).find(|command| M::is_read_only(command) == is_read)
 }
 
 /// Returns an algorithm's entry in the registry of a command-line program that has several: see `synod::machine::main_of`.
 pub const fn listing<A: Replication>() -> Listing {
+    // `Entry::of` has the functions for simulation, and `explored` adds those for model checking.
     Listing {
         #[cfg(feature = "nodes")]
         restorable: A::RESTORABLE,

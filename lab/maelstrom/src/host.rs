@@ -1,4 +1,7 @@
 //! `Host` starts, steps and kills the node programs of a Maelstrom test. It gives the event loop one interface to real and virtual time.
+//!
+//! Virtual time has two drivers: `traced` intercepts the system calls of an unchanged program, and `stepped` runs a cooperating program
+//! that says when a step is done. A step's `Output` has the lines that the program printed and the time of its next timer.
 use std::{
     sync::mpsc::{self, Receiver, SyncSender},
     time::{Duration, Instant},
@@ -40,6 +43,7 @@ impl Mode {
 type NodeOutput = (usize, Result<String, Stopped>);
 
 pub(crate) trait Host {
+    /// Starts the node's program with the command line and environment in `launch`.
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped>;
     fn kill(&mut self, node: usize);
     fn pause(&mut self, node: usize, is_paused: bool);
@@ -131,7 +135,9 @@ impl Host for Real {
             };
             let line = match printed {
                 Printed::Line(line) => Ok(line),
+                // The program has exceeded the size limit without ending its line.
                 Printed::Flood => Err(Stopped::Floods),
+                // The program has closed stdout, and `ending` looks up its exit status.
                 Printed::End => Err(process.ending()),
             };
             return (self.began.elapsed(), Some((node, line)));

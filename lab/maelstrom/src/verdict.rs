@@ -91,8 +91,8 @@ impl Test {
     /// Checks a run.
     pub fn judge(&self, run: &Run) -> (Verdict, Findings) {
         let mut findings = Findings::default();
-        if let Some((first, count)) = &run.stray_replies {
-            findings.notes.push(format!("clients ignored {count} of the replies; {first}"));
+        if let Some((first_example, count)) = &run.stray_replies {
+            findings.notes.push(format!("clients ignored {count} of the replies; {first_example}"));
         }
         match run.broken.as_ref().map(|broken| &broken.why) {
             // A step took too long, as it may on a slow machine, or needed something that virtual time lacks. Neither proves a bug.
@@ -120,7 +120,9 @@ impl Test {
             ));
         }
         // Far more timers than messages suggest that the program polls.
-        let messages = run.traffic.servers + run.traffic.clients;
+        let server_messages = run.traffic.servers;
+        let client_messages = run.traffic.clients;
+        let messages = server_messages + client_messages;
         if run.traffic.wakes > 10_000 + 10 * messages {
             let wakes = run.traffic.wakes;
             findings
@@ -208,7 +210,7 @@ fn check_timeouts(run: &Run, findings: &mut Findings) {
     let mut stopped: Vec<usize> = Vec::new();
     let executed_plan = &run.played;
     for item in executed_plan {
-        if let Action::Fault(Fault::Kill(nodes) | Fault::Pause(nodes), _) = &item.action {
+        if let Action::Fault(Fault::Kill(nodes) | Fault::Pause(nodes), _until) = &item.action {
             stopped.extend(nodes);
         }
     }

@@ -52,16 +52,19 @@ impl Pacing {
 
     /// Returns the wait after a node has refused a try for overload.
     pub(super) fn overload_delay(&mut self) -> Duration {
+        // Without a token, the client waits as if it had retried very often, which gives the longest delay.
         let retry = if self.budget.try_retry() { self.refusals } else { u32::MAX };
         self.refusals = self.refusals.saturating_add(1);
         jittered(&backoff_range(OVERLOAD_CAP, retry))
     }
 }
 
+/// Returns the range from half of the delay to all of it. The delay doubles with each retry, up to `cap`.
 fn backoff_range(cap: Duration, retry: u32) -> Range<Duration> {
+    let unused_previous_wait = Duration::ZERO;
     Backoff::new(Jitter::Equal, BASE_DELAY, cap)
         .expect("each cap is above the base")
-        .wait(retry, Duration::ZERO)
+        .wait(retry, unused_previous_wait)
 }
 
 /// Each `RandomState` has new keys, which also differ between processes.

@@ -3,6 +3,9 @@
 //!
 //! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is a lost disk, whose node
 //! rejoins before the next fault.
+//!
+//! `--replaced-disk N` tells a node that it has lost its data, and now has its disk number N. `next_disk` returns the next such number,
+//! from the data folders of the node and its peers.
 use std::{
     fs, io,
     path::Path,
@@ -32,6 +35,7 @@ pub(super) const EXIT_FAILED: i32 = 10;
 /// Acts on the node `id`, and adds each wrong reaction to `report.missing`, which fails the test.
 pub(super) struct FaultInjector<'a> {
     pub(super) config: &'a Config,
+    /// The command with which nodes are started.
     pub(super) launch: &'a Launch,
     /// The nodes' processes.
     pub(super) local: &'a mut Local,
@@ -75,6 +79,7 @@ impl FaultInjector<'_> {
                 "an old copy of its data folder"
             }
             Fault::LostDisk => return self.lose_disk(data_folder, &original).await,
+            // The remaining mistake is to declare an intact disk replaced.
             _ => return self.replace_sound_disk().await,
         };
         self.local.restart(id)?;

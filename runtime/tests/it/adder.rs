@@ -18,11 +18,11 @@ impl Durable for Sum {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub(crate) enum AdderMessage {
-    /// It is sent without waiting for the disk.
+    /// The node sends this message without waiting for the disk.
     Early,
-    /// Its receiver answers the call too.
+    /// This message waits for the disk. Its receiver answers the call too, with the arbitrary number 99.
     Late(Caller),
-    /// The node sends it to itself.
+    /// The node sends this message to itself.
     Own,
 }
 
@@ -34,6 +34,7 @@ pub(crate) struct Adder {
     timers_fired: u64,
 }
 
+/// Returns an adder without its type, ready for the runtime to boot. The node never reports that it leads, and makes no spans.
 pub(crate) fn unbooted_adder() -> Booting {
     Setup::<Adder> { config: (), leads: |_| false, tracer: None }.unbooted()
 }

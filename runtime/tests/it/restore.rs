@@ -35,7 +35,7 @@ fn an_interrupted_restore_leaves_all_folders_marked_as_unfinished() {
     let algorithm = "adder".to_owned();
     // The numbers here are placeholders. A restore requires that the two clusters have different names.
     let backup_origin = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
-    // The restore calls `seed` to write the backup's data to each new node.
+    // The restore calls `seed` to write the backup's data to each new node. The other fields only describe that data.
     let read_backup = || {
         Ok(SalvagedData {
             keys: 0,

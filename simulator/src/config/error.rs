@@ -1,4 +1,6 @@
 //! The reasons for which a configuration is refused.
+//!
+//! A run begins with the safety phase, in which faults are injected at random or by the rules of a scenario.
 use std::time::Duration;
 
 use synod_protocol::NodeId;
@@ -30,10 +32,10 @@ pub enum ConfigError {
     /// The number of `needed` nodes is 0, or above the number of `nodes`.
     #[error("tolerance.needed is {needed}; it must be between 1 and the number of nodes, {nodes}")]
     Needed { needed: u32, nodes: u32 },
-    /// A spared `node` is not one of the `nodes`.
+    /// A `node` that is to be spared from failures is not one of the `nodes`.
     #[error("tolerance.spared names n{node}; the nodes are n1 to n{nodes}")]
     NoSpared { node: u32, nodes: u32 },
-    /// A deviation names the node n0, which never exists.
+    /// A deviation, which is a scripted fault, call or delay, names the node n0, which never exists.
     #[error("a deviation names n0; nodes are counted from n1")]
     NodeZero,
     /// A `rule` targets a `node` that is not one of the `nodes`.
@@ -72,12 +74,12 @@ pub enum ConfigError {
         "heal_at of the scenario is {at:?}, and the faults end by themselves after {end:?}; write a share of the time (heal_at = \"80%\"), leave it out, or make the run longer (safety)"
     )]
     HealsTooLate { at: Duration, end: Duration },
-    /// A `rule` targets [`Who::It`](crate::Who::It), but waits for no predicate.
+    /// A `rule` targets [`Who::It`](crate::Who::It), the node that satisfies its predicate, but waits for no predicate.
     #[error(
         "rule {rule} of the scenario targets \"it\", but has no predicate that selects a node; write when = \"…\", or name a node"
     )]
     Nobody { rule: usize },
-    /// An error of the liars or of a scenario's calls or targets. The text says which.
+    /// An error of the Byzantine nodes' settings, or of a scenario's calls or targets. The text says which.
     #[error("{0}")]
     Liars(String),
 }

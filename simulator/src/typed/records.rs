@@ -94,6 +94,8 @@ impl<N: Node> Records<N> {
     }
 
     /// Takes over the records that the disk decodes to. With `verify_checksums`, they must be those that were written.
+    /// The result has the number of records or else a violation, and says whether a half-written last record was cut off. `Damage` means
+    /// that a fault has destroyed a durable record.
     pub(super) fn read_back(
         &mut self,
         id: NodeId,

@@ -156,6 +156,8 @@ const FAULTS: [Fault; 8] = [
     Fault::ClockJump,
 ];
 
+/// Injects faults until 60 calls (`operations`) have ended, or for at most 10 s (`safety`). Clocks drift by up to 20 %, and a client
+/// waits up to 60 ms between calls.
 fn config(seed: u64, nodes: u32) -> Config {
     let mut config = Config { nodes, clients: 4, operations: 60, ..Config::new(seed) }.with_faults(&FAULTS);
     config.clock.drift_ppm = 200_000;
@@ -174,6 +176,7 @@ fn run(config: &Config, bug: Option<Bug>) -> Outcome<Lease> {
 
 /// Returns the scripted configuration that replays a run from its deviations, and the outcome of the run.
 fn run_and_record(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
+    // The closure could customise the simulation before it runs.
     record_deviations(config, bug, workload, OneHolder::default(), |simulation| simulation)
         .expect("valid config")
 }
@@ -226,9 +229,11 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
     let mut crashes = 0;
     let mut pauses = 0;
     for seed in 0..40 {
+        // The faults that stop nodes permanently are left out.
         let mut config = config(seed, 4).with_faults(&Fault::DEFAULT).without_faults(&Fault::DAMAGE);
         config.operations = u64::MAX;
         config.safety = Duration::from_secs(6);
+        // Each kind of fault returns after a short `pause`.
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
@@ -236,6 +241,7 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         let replayed = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
+            // `ok` counts the answered calls, and `down` the packets whose receiver was down or no longer waiting.
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
         assert_eq!(counts(&replayed), counts(&original), "seed {seed}");
@@ -270,8 +276,10 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
             .run();
         let violation = outcome.violation.expect("it fails");
         let found = Counterexample { nodes: 3, actions: extractor.into_actions(), violation };
+        // The judge lets the shrinker replay lists with the bug, checked by `OneHolder`. `None` means that the list does not fail.
         let judge = ObserverJudge { least_nodes: 1, config: |_| Some(bug), watch: OneHolder::default };
-        assert_eq!(untimed::minimise(&judge, found, 2_000_000), None, "seed {seed}");
+        let budget = 2_000_000;
+        assert_eq!(untimed::minimise(&judge, found, budget), None, "seed {seed}");
 
         let minimised = shrink(&config, bug, fails);
         if seed == failing[0] {

@@ -66,7 +66,8 @@ fn deliveries_in(steps: &[Step<'static, Ledger>]) -> Vec<Delivery> {
 #[test]
 fn a_link_carries_no_more_than_its_bandwidth() {
     let mut config = busy_config(1);
-    config.network.bandwidth = Some(4_000);
+    let bytes_per_second = 4_000;
+    config.network.bandwidth = Some(bytes_per_second);
     let steps = trace_of(config);
     let mut links = BTreeMap::<(NodeId, NodeId), Vec<Delivery>>::new();
     deliveries_in(&steps)
@@ -120,6 +121,7 @@ fn a_filter_loses_one_kind_and_no_other() {
     for seed in 0..4 {
         let steps = trace_of(config_with_frequent(seed, Fault::Filter));
         let deliveries = deliveries_in(&steps);
+        // The announcement of a filter begins with `no`, followed by the kind of message that it drops.
         for (since, until, announcement) in fault_spans(&steps, "no ") {
             let kind = announcement.split(' ').nth(1).expect("a kind");
             let victim = last_node(&announcement);
@@ -147,6 +149,7 @@ fn a_flapping_partition_opens_and_closes_many_times() {
     let mut max_heals = 0;
     for seed in 0..4 {
         let mut config = config_with_frequent(seed, Fault::Flapping);
+        // The links stay up, and then down, for this long each time.
         config.network.flap = MS(20)..MS(80);
         let steps = trace_of(config);
         let is_cut =

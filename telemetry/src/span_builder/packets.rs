@@ -2,7 +2,8 @@
 //!
 //! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child.
 //!
-//! The kind of each request is also kept in `summary_input`, from which the summary traces are built when the run ends.
+//! When the run ends, each call and each leader change also gets a summary trace, with one span for each request and its reply. The names
+//! for those spans, such as `vote`, are collected in `summary_input`.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
 use super::{BuildSpansError, SpanBuilder, SpanIndex};
@@ -28,8 +29,10 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         cause: u64,
         effect: u32,
     ) -> Result<(), BuildSpansError> {
+        // `outputs` has each node's messages and replies that have not left yet, with the name, trace and parent for their spans.
         let waiting = self.outputs.get_mut(&node).and_then(|outputs| outputs.remove(&(cause, effect)));
-        let unknown = BuildSpansError::UnknownOutput { step: self.number, cause, effect };
+        let current_step = self.number;
+        let unknown = BuildSpansError::UnknownOutput { step: current_step, cause, effect };
         // A long recording skips steps, so placeholders stand in for the outputs and packets of those.
         let output = waiting.or_else(|| self.placeholder_output()).ok_or(unknown)?;
         // The span of the step that queued the output lasts at least until the output leaves.
@@ -49,7 +52,8 @@ impl<N: Node, R: Narrator<N>> SpanBuilder<N, R> {
         Ok(())
     }
 
-    /// Begins a packet's span in the OpenTelemetry service of its sender, `from`.
+    /// Begins a packet's span in the trace with the index `trace`. `from` is the sender: a `RootOwner` selects the OpenTelemetry service of
+    /// one node, of all clients, or of the network.
     pub(super) fn begin_packet_span(
         &mut self,
         packet: PacketId,

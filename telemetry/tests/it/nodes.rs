@@ -46,13 +46,16 @@ pub(crate) fn start_export(endpoint: &str, variables: &[(&str, &str)]) -> (Expor
 fn batches(node: NodeId, narrator: impl Narrator<ToyNode> + 'static) -> Vec<Batch> {
     let (sink, batches) = mpsc::channel();
     let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
-    let settings = Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
+    let sampling_ratio = 1.0;
+    let settings =
+        Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: sampling_ratio, sink };
     let mut span_builder = NodeSpans::new(settings, Box::new(narrator));
     let seed = 1;
     let seconds = 2;
     for step in toy::run(toy::fault_free(seed, seconds)).iter().filter(|step| step.place == Place::Node(node))
     {
-        span_builder.step(step, None);
+        let parent_span = None;
+        span_builder.step(step, parent_span);
     }
     drop(span_builder);
     batches.try_iter().collect()
@@ -92,6 +95,7 @@ fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() 
         let names: Vec<_> =
             normalized::from_otlp(&received.requests()).into_iter().map(|span| span.name).collect();
         assert!(names.iter().any(|name| name.ends_with(title)), "{names:?}");
+        // An election's trace normally shows the old leader's last heartbeat, but these leaders have sent none.
         assert!(!names.iter().any(|name| name.starts_with("last heartbeat")), "{names:?}");
     }
 }

@@ -35,9 +35,11 @@ pub fn export_for_tlc(
             engine: Engine::Tlc,
             cfg: format!("{name}.follow"),
             limit: "its numbers have 32 bits, and the trace has a larger one",
+            // No state has been explored.
             distinct: 0,
         })
     };
+    // `value` converts JSON arrays to TLA+ sequences, whereas `Reader::constant` below converts them to sets.
     let lines = events.iter().map(|event| to_tla_text(value(event))).collect::<Result<Vec<_>, _>>()?;
     let mut run_module = format!(
         "---- MODULE Run ----\nEXTENDS {module}, Integers\n\nRecords == <<\n    {}\n>>\n\n",

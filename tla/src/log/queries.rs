@@ -50,6 +50,7 @@ impl LogField {
         }
     }
 
+    /// Returns the JSON of this field. Returns `None` if the line lacks it, or has a record or tuple with other keys around it.
     fn read<'a>(&self, line: &'a LogLine) -> Option<&'a Json> {
         match self {
             LogField::Part { whole, keys, index } => Some(entries(whole.read(line)?, keys)?[*index]),
@@ -90,6 +91,7 @@ impl LogQueries {
 }
 
 impl Host for LogQueries {
+    /// Answers the evaluator's query. The operands are compiled expressions, and `machine` has the variables and bound names for them.
     fn answer(&self, query: usize, operands: &[Code], machine: &mut Machine) -> EvalResult<Value> {
         let line = self.line.borrow();
         match &self.queries.borrow()[query] {

@@ -2,6 +2,7 @@
 //!
 //! An `invalid` cfg is one that TLC rejects too, whereas an `unsupported` one may only exceed this engine. The tokens are those of TLA+,
 //! where a `Sign` is an operator, punctuation or a reserved word. `Parser::is` peeks at a sign, and `take` consumes it if it matches.
+//! `ahead(0)` is the next token, `next` its index, and `place()` its file and line. The sign `END` follows the last token.
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
@@ -146,6 +147,7 @@ pub(super) fn name_of(node: &Node) -> &str {
     }
 }
 
+/// Parses the value of a constant. A bare name is a model value, which equals only itself.
 fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
     if parser.take("{") {
         if parser.take("}") {

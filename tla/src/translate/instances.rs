@@ -70,7 +70,7 @@ impl<'a> SymbolTable<'a> {
         Ok(exports)
     }
 
-    /// Declares a constant or a variable. In an instance, the name stands for its substitution.
+    /// Declares the constant or variable whose declaration in the source is `unit`. In an instance, the name stands for its substitution.
     pub(super) fn declare(
         &mut self,
         unit: &'a Unit,
@@ -80,7 +80,7 @@ impl<'a> SymbolTable<'a> {
     ) -> Result<Exports<'a>, SpecError> {
         module_group.declared.push(name);
         let is_variable = matches!(unit.what, UnitKind::Variable(_));
-        // A constant may be an operator, but its parameters take no arguments themselves, so their arities are all 0.
+        // `add_symbol` takes the arity of each parameter. A constant may be an operator, but its parameters take no arguments themselves.
         let Some((instance, substitutions, outer_scope)) = module_group.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let symbol = self.add_symbol(meaning, vec![0; arity]);
@@ -143,7 +143,9 @@ impl<'a> SymbolTable<'a> {
     fn is_variable(&self, symbol: usize, name: &str) -> bool {
         match &self.symbols[symbol].meaning {
             Meaning::Variable(other) => *other == name,
+            // The symbol is a variable of an instantiated module.
             Meaning::Substituted(it) => self.instances[it.instance].keeps_variables && it.name == name,
+            // The symbol is the expression after a `<-`, where a bare name is parsed as a call.
             Meaning::Argument(Node { at, form: Form::Call(path, _), .. }, scope) => {
                 self.resolve(at, *scope, path).is_ok_and(|symbol| self.is_variable(symbol, name))
             }

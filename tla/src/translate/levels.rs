@@ -16,6 +16,7 @@ use super::{
 #[derive(Clone, Default)]
 pub(super) struct LevelInfo {
     pub(super) level: Level,
+    /// The parameters are given by their indices in `SymbolTable::symbols`.
     pub(super) parameters: BTreeSet<usize>,
 }
 
@@ -63,6 +64,7 @@ impl SymbolTable<'_> {
         symbol: usize,
         arguments: &[LevelInfo],
     ) -> Result<LevelInfo, SpecError> {
+        // An operator of a standard module, such as `Len`, takes no temporal formula.
         if matches!(self.symbols[symbol].meaning, Meaning::Standard(_)) {
             return self.require_level(at, arguments, Level::Action);
         }
@@ -83,6 +85,8 @@ impl SymbolTable<'_> {
         Ok(call)
     }
 
+    /// Returns the level of an expression whose built-in operator is spelled `sign`. `parts` has the levels of the `operands`. The sign
+    /// `(` stands for parentheses, and `::` for a label.
     pub(super) fn level_of_builtin(
         &mut self,
         at: &Location,

@@ -51,6 +51,7 @@ macro_rules! algorithms {
     )*};
 }
 
+// `Raft` has fixed members and keeps its whole log, and `FullRaft` has all extensions.
 algorithms! {
     figure_2: Raft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];
     raft: FullRaft, 3, [EARLY_ANSWER_EDITS, KV_EDITS, RAFT_EDITS, LEADER_READ_EDITS];
@@ -79,6 +80,7 @@ const COMMON_EDITS: &[Edit] = &[
     }),
     ("records come after messages", |run| move_effects_last(run, |effect| has_key(effect, "Persist"))),
     ("nothing is sent", |run| remove_effects(run, |_, effect| has_key(effect, "Send"))),
+    // The edit changes all numbers of a message except the field `disk`, which identifies a server's disk.
     ("what is sent differs from what arrives", |run| {
         each_effect(run, &mut |_, effect| {
             effect
@@ -119,6 +121,8 @@ const VALUE_EDITS: &[Edit] = &[
     }),
 ];
 
+/// The edits for key–value stores. A leader emits the event `StartedRound` when it begins to confirm its leadership for reads, and
+/// `AnsweredReads` when it answers them.
 const KV_EDITS: &[Edit] = &[
     VALUE_EDITS[0],
     VALUE_EDITS[1],
@@ -148,6 +152,7 @@ const LEADER_READ_EDITS: &[Edit] = &[("the other servers answer reads", |run| {
         results.find(|result| value_read(&mut result.clone()).is_some()).expect("a read is answered");
     value_read(&mut empty_read).into_iter().for_each(|value| *value = Json::Null);
     each_effect(run, &mut |input, effect| {
+        // A `Call` message forwards a client's request to another server.
         let redirects_or_forwards =
             mentions(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
         if redirects_or_forwards && mentions(&input["Request"], "\"get\"") {
@@ -192,6 +197,7 @@ const COMMIT_EDITS: &[Edit] = &[
     }),
     ("a participant carries out a decision and does not write it", |run| {
         remove_effects(run, |_, effect| {
+            // A participant writes the record `Closed` when it applies a decision.
             has_key(effect, "Persist") && effect.to_string().to_lowercase().contains("closed")
         });
     }),
@@ -222,6 +228,8 @@ impl<N: Node> Observer<N> for Recorder {
 /// Nodes crash often, so that short runs have crashes too.
 const FREQUENT_CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms for 20ms..100ms")];
 
+/// Validates the first `max_events` events of each run. The nodes are configured to rejoin after losing a disk, and the runs must take
+/// the spec's action `Restart`.
 fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
     let runs = Runs { seeds: 50, cluster_sizes, operations: 12, faults: A::FAULTS, max_events: 150 };
     let config = |nodes| A::losing_disks(A::config(nodes));

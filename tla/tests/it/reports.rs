@@ -1,7 +1,8 @@
 //! The `Report` of a TLA+ model check says what was checked, and what was not.
 //!
 //! `module_with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `model_check(module, cfg)`
-//! runs the built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states.
+//! runs the built-in TLA+ engine (`Engine::TlaChecker`), and `verdict_text` gives the violated property or the number of states.
+//! `spec_error(line, cfg)` returns the message with which such a check fails.
 use std::{sync::Mutex, time::Duration};
 
 use insta::assert_snapshot;
@@ -83,6 +84,7 @@ fn actions_that_never_fire_are_listed() {
         let report = report(&format!("{actions}  Step == {step}"), "INIT Init NEXT Step");
         assert_eq!(report.never_fired.expect("the search ended"), never, "{step}");
     }
+    // A search that stops at a violation cannot tell which actions never fire.
     assert_eq!(report(actions, "INIT Init NEXT Next INVARIANT Odd").never_fired, None);
 }
 
@@ -129,6 +131,7 @@ fn a_failed_assert_has_its_trace_and_prints_are_kept() {
     assert_eq!(verdict_text(&report), r#"the Assert "x is 1""#);
     let Verdict::Violated(violation) = &report.outcome.verdict else { panic!("{report:?}") };
     let counterexample = &violation.story;
+    // A state lists pairs of a variable and its value, and the only variable is `x`.
     assert_eq!(counterexample.iter().map(|it| &*it.state[0].1).collect::<Vec<_>>(), ["0", "1"]);
     assert_eq!(verdicts(&report)[1], r#"the Assert "x is 1": Violated"#);
     assert_eq!(report.printed, [r#"<<"at", 0>>"#, r#"<<"at", 1>>"#]);

@@ -27,8 +27,9 @@ impl Counterexample {
         if built_in_properties.contains(&&*self.violation.property) || is_about_time(&self.violation) {
             return Vec::new();
         }
-        // A timed run may have many crashes that play no part in the violation.
-        let (Schedule::Actions(_), Some(node)) = (&self.course, rows.first_to_lose_records) else {
+        // A timed run may have many crashes that play no part in the violation, so only a list of actions gets the hint.
+        let schedule = &self.course;
+        let (Schedule::Actions(_), Some(node)) = (schedule, rows.first_to_lose_records) else {
             return Vec::new();
         };
         vec![
@@ -39,6 +40,7 @@ impl Counterexample {
     }
 }
 
+/// Describes the message and the crash. `is_early` says that the message was sent with `send_early`, which waits for no fsync.
 fn premature_output_note(
     PrematureOutput { output, is_early, crash_row, arrival_row }: PrematureOutput<'_>,
 ) -> [String; 3] {

@@ -1,4 +1,7 @@
 //! Describes and shrinks the settings of a mixed run, in which each node boots with the old or the new values of some settings.
+//!
+//! A mixed run imitates a rolling change of the configuration. `Config::mixed_boots` says for each boot of a node whether it has the new
+//! values. The last item also applies to all later boots, and an empty list means that the node always has the old values.
 use synod_protocol::NodeId;
 use synod_simulator::Config;
 
@@ -11,13 +14,15 @@ use crate::{
 impl Counterexample {
     /// Returns the simulator's configuration, if the counterexample's schedule is a timed run with mixed settings.
     fn mixed_config(&self) -> Option<&Config> {
-        let Schedule::Timed(config) = &self.course else { return None };
+        let schedule = &self.course;
+        let Schedule::Timed(config) = schedule else { return None };
         config.is_mixed().then_some(config)
     }
 
     /// Returns the lines of a report that say which settings change, and when each node gets the new values.
     pub(super) fn mixed_settings(&self) -> Vec<String> {
         let Some(config) = self.mixed_config() else { return Vec::new() };
+        // `self.node` has the nodes' settings before the change, as JSON, in which `field` looks up a dotted name.
         let mut old_settings = self.node.clone();
         let mut lines = Vec::new();
         for (setting, new) in config.new_values() {
@@ -31,7 +36,6 @@ impl Counterexample {
                 "    · {id} starts with the {} values",
                 old_or_new(config.has_new_values(id, restarts))
             );
-            // `mixed_boots` says for each boot of the node whether it has the new values.
             for (boots, restart) in config.mixed_boots(id).windows(2).zip(1..) {
                 if boots[0] != boots[1] {
                     line += &format!(", gets the {} ones at restart {restart}", old_or_new(boots[1]));
@@ -65,6 +69,7 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
         edit(&mut candidate);
         candidates.push(candidate);
     };
+    // The simplest candidate changes no setting on any node.
     add_candidate(&clear_mixing);
     // Each of these candidates leaves one setting at its old value.
     for (setting, _) in config.new_values() {
@@ -72,6 +77,7 @@ pub(super) fn simpler_mixes(config: &Config) -> Vec<Config> {
     }
     for id in (1..=config.nodes).map(NodeId) {
         let boots = config.mixed_boots(id);
+        // A node with a shorter list keeps its values through the later restarts.
         for length in 0..boots.len() {
             add_candidate(&|it| it.set_mixed_boots(id, &boots[..length]));
         }

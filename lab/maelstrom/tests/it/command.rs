@@ -88,6 +88,7 @@ fn the_exit_codes_are_maelstroms() {
         let constant = format!(r#"{ANSWER_INIT} while receive; do reply '"generate_ok","id":1'; done"#);
         test_node_script("codes", &format!("{mode} --shrink-seconds 0"), &constant)
             .assert_output(EXIT_INVALID, &["✗ duplicate id", "--seed 1 -- node.sh"]);
+        // Maelstrom's error 11 means "temporarily unavailable".
         let refuses = format!(r#"{ANSWER_INIT} while receive; do reply '"error","code":11'; done"#);
         insta::allow_duplicates! {
             assert_snapshot!(test_node_script("codes", mode, &refuses).lines_labelled(EXIT_UNKNOWN, "?"), @"? unknown: no `generate` request succeeded");
@@ -129,6 +130,7 @@ fn bad_options_name_the_remedy() {
 fn a_long_dash_is_read_as_two_short_ones() {
     let result = test_node_script("dash", "–-nemesis partition --json", &format!("{ANSWER_INIT}{SERVE_IDS}"));
     result.assert_output(EXIT_VALID, &["`–-nemesis` has a long dash"]);
+    // The option has taken effect if the plan of faults has a partition that cuts n0 off.
     assert!(fs::read_to_string(result.folder.join("out/plan.json")).unwrap().contains(r#"{"cut":[0]}"#));
     let printed: Value = result.text.lines().next().unwrap().parse().unwrap();
     assert_eq!(
@@ -259,6 +261,8 @@ fn silence_loops_and_floods_end_the_test_in_virtual_time() {
 #[test]
 fn real_time_kills_and_pauses_processes() {
     let folder = empty_folder("real");
+    // A plan's times are in microseconds, and a fault is paired with its end. This plan pauses n0 for 100 ms, sends it a request
+    // meanwhile, and restarts n1. The history's times are in nanoseconds.
     let request = r#""action":{"request":[0,{"type":"generate"}]}"#;
     let items = format!(
         r#"{{"at":0,"action":{{"fault":[{{"pause":[0]}},100000]}}}},{{"at":1000,{request}}},{{"at":1,"action":{{"fault":[{{"kill":[1]}},2]}}}}"#

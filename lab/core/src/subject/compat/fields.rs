@@ -2,6 +2,9 @@
 //!
 //! The fields are published API, so they keep their short names, and a user's program may replace any of them. Each method therefore
 //! calls its field directly. `config` configures the simulator, and `settings` are the nodes' own settings as JSON.
+//!
+//! A timed run is simulated in virtual time, and an untimed run is a list of actions, such as deliveries and crashes. A successful shrink
+//! returns `Found`: the smaller counterexample, and the work that it took.
 use std::io::Write;
 
 use serde_json::Value as Json;
@@ -85,7 +88,7 @@ impl Subject {
         (self.deviations)(config, settings)
     }
 
-    /// Makes a timed run, and shrinks its list of actions.
+    /// Makes a timed run, and shrinks its list of actions. The result may also say that nothing is violated, or not without the times.
     pub(crate) fn shrink_timed_run(&self, config: &Config, settings: &Json) -> Shrunk {
         (self.shrink_run)(config, settings)
     }
@@ -105,7 +108,7 @@ impl Subject {
         (self.actions)(lines)
     }
 
-    /// Replays a counterexample.
+    /// Replays a counterexample, to its end or to the row of its diagram that `until` names.
     pub(crate) fn replay_until(&self, run: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
         (self.replay)(run, until)
     }
