@@ -47,6 +47,7 @@ const CHUNK: usize = 256;
 
 /// All states that were found so far, by their fingerprints.
 pub(crate) struct Visited<'a> {
+    /// A hash map from fingerprint to origin, in shards so that threads rarely share a lock.
     origins: Vec<Mutex<ByDigest<Origin>>>,
     generated: AtomicU64,
     unique: AtomicU64,
@@ -67,7 +68,7 @@ trait Level: Sync {
     fn advance(&self) -> usize;
 }
 
-/// Explores all reachable states, within the limits.
+/// Explores all reachable states, within the limits. The monitor `W` checks each step, and a state carries the violation that it found.
 #[inline(never)]
 pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
@@ -164,7 +165,7 @@ impl<'a> Visited<'a> {
 
     fn explore(&self, threads: usize, frontier: &dyn Level) -> SearchResult {
         let mut level = 0_u16;
-        let (path, is_exhausted) = loop {
+        let (violating_path, is_exhausted) = loop {
             let waiting = frontier.advance();
             let violating = lock(&self.violating).iter().min().copied();
             if let Some(violating) = violating {
@@ -189,9 +190,10 @@ impl<'a> Visited<'a> {
         goal_paths.sort_unstable_by_key(|first| first.bit);
         // The last level of a complete search is empty.
         let depth = u64::from(level.saturating_sub(u16::from(is_exhausted)));
-        SearchResult { counts: self.counts(depth), path, is_exhausted, goal_paths }
+        SearchResult { counts: self.counts(depth), path: violating_path, is_exhausted, goal_paths }
     }
 
+    /// Returns the search tree: the parent and action that first reached each state.
     pub(crate) fn into_tree(self) -> Tree {
         let mut edges = Vec::new();
         for origins in &self.origins {

@@ -2,6 +2,8 @@
 //!
 //! Both are large, so they are compiled only once, for the type-erased [`AnyCluster`]. Each state is an `AnyState`, a newtype around a
 //! trait object, and an action is an index into the state's list of enabled actions.
+//!
+//! The type parameter `W: Watch` is the monitor of the algorithm's invariants, whose memory is part of each state.
 use std::{
     fmt,
     hash::{Hash, Hasher},
@@ -37,7 +39,7 @@ pub(crate) trait Details {
     fn action(&self, index: usize) -> &dyn fmt::Debug;
     /// Describes an action.
     fn describe_action(&self, index: usize) -> String;
-    /// Permutes the nodes, or returns `None` if the algorithm has no symmetry.
+    /// Applies the permutation `names` to the node ids, or returns `None` if the algorithm has no symmetry.
     fn renamed(&self, names: &Names) -> Option<AnyState>;
 }
 
@@ -192,6 +194,7 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     type Action = Action<N>;
 
     fn init_states(&self) -> Vec<State<N, W>> {
+        // An algorithm that has a message for reconnections needs links like TCP, which the model checker does not provide.
         assert!(N::reconnected(&self.scope.config).is_none(), "{}", crate::CheckError::NeedsConnections);
         vec![self.start.clone()]
     }

@@ -59,6 +59,7 @@ impl Engine<'_> {
         server.disk.synced(records);
         self.counts.syncs += 1;
         self.emit(Place::Node(id), UntypedStep::Synced { records });
+        // The outputs that waited for these records leave now. If an injected crash waits for this moment, only a drawn number of them do.
         let mut outputs_until_crash = self.outputs_before_crash_in_release(id);
         while outputs_until_crash != Some(0)
             && let Some(output) = self.servers[node_index(id)].next_output()
@@ -67,6 +68,7 @@ impl Engine<'_> {
             self.send(id, output);
         }
         match outputs_until_crash {
+            // The injected crash happens, and schedules the restart.
             Some(_) => self.take_down(id),
             None => self.begin_sync(id),
         }
@@ -80,7 +82,8 @@ impl Engine<'_> {
         let Disk { synced, written, refused_records, .. } = self.servers[node_index(id)].disk;
         // The records that a full disk refused cannot survive.
         let unsynced = (written - refused_records).saturating_sub(synced);
-        let surviving = synced + self.draw_for_crash(id, CrashDraw::Records, unsynced);
+        let surviving_unsynced = self.draw_for_crash(id, CrashDraw::Records, unsynced);
+        let surviving = synced + surviving_unsynced;
         self.servers[node_index(id)].end_incarnation(id, surviving, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;
         self.counts.records_lost += written - surviving;

@@ -21,6 +21,7 @@ use crate::{Simulated, explore::Explored, subject, untimed_runs};
 
 /// Instantiates the loops of timed runs, untimed runs and real nodes.
 pub fn simulated<A: Simulated>() {
+    // Taking a function's address makes rustc compile it. None of these functions is called here.
     black_box(subject::timed_run::<A> as *const ());
     black_box(crate::run::run::<A> as *const ());
     black_box(untimed_runs::violation::<A> as *const ());
@@ -34,5 +35,6 @@ pub fn simulated<A: Simulated>() {
 /// Instantiates these loops and that of the model checker.
 pub fn explored<A: Explored>() {
     simulated::<A>();
+    // The model checker does the same for its own loops. `A::Memory` is the algorithm's monitor of invariants.
     Cluster::<A::Node, A::Memory>::name_hot_loops();
 }

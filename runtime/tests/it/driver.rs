@@ -3,6 +3,9 @@
 //! `unbooted_adder()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and `Early` to n2 and a message to
 //! itself, replies with the sum, and sets a timer of 5 to 10 ms. Only `Early` does not wait for the disk. The receiver of `Late` answers
 //! the call with 99. The view is `[sum, messages received, timers fired]`.
+//!
+//! The tests stand in for the event loop, with times in nanoseconds. `flush` returns the new records as frames of the log, with a count
+//! of records. `synced` reports how many records are durable. `tick` fires due timers and delivers the node's messages to itself.
 use proptest::prelude::*;
 use serde_json::json;
 use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
@@ -17,6 +20,9 @@ pub(crate) const CALLER: Caller = Caller { client: ClientId(1), number: 1, via: 
 const SUM: usize = 0;
 const MESSAGES_RECEIVED: usize = 1;
 const TIMERS_FIRED: usize = 2;
+
+/// The index of `Late` in the outbox after one request, where it follows `Early`.
+const LATE_PARCEL: usize = 1;
 
 /// Stands in for the network (`Wire`) of a driven node (`Machine`), and collects its encoded messages and its answers to clients.
 #[derive(Default)]
@@ -43,6 +49,7 @@ impl Wire for Outbox {
     }
 }
 
+/// Describes a boot from an empty disk that was never replaced.
 pub(crate) fn boot(id: u32, incarnation: u64, recorder: Option<Recorder>) -> Boot {
     Boot { id: NodeId(id), life: incarnation, disk: 0, records: 0, seed: incarnation, recorder }
 }
@@ -104,7 +111,9 @@ fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
     first.synced(Time::ZERO, 1, &mut outbox);
     let mut second_outbox = Outbox::default();
     let mut second = unbooted_adder().boot(boot(2, 1, None), &mut second_outbox);
-    second.deliver(Time::ZERO, NodeId(1), &outbox.parcels[1], &mut second_outbox).expect("it is a message");
+    second
+        .deliver(Time::ZERO, NodeId(1), &outbox.parcels[LATE_PARCEL], &mut second_outbox)
+        .expect("it is a message");
     assert_eq!((second_outbox.kinds(), second_outbox.answers.len()), (vec![Parcel::ANSWER], 0));
     first.deliver(Time::ZERO, NodeId(2), &second_outbox.parcels[0], &mut outbox).expect("it is an answer");
     assert_eq!(outbox.answers[1], Answer::Done("99".to_owned()));
@@ -119,7 +128,7 @@ proptest! {
         use prost::Message;
         let (mut node, mut outbox) = node_after_request();
         node.synced(Time::ZERO, 1, &mut outbox);
-        let Parcel { kind, payload, .. } = outbox.parcels.remove(1);
+        let Parcel { kind, payload, .. } = outbox.parcels.remove(LATE_PARCEL);
         let kind = if is_answer { Parcel::ANSWER.to_owned() } else { kind.into_owned() };
         let mut bytes = synod_runtime::proto::Envelope { kind, payload, ..Default::default() }.encode_to_vec();
         let at = at.index(bytes.len());

@@ -3,6 +3,8 @@
 //! `write` only caches a record. `sync(n)` makes the first n records durable, and `crash(n)` lets the first n survive. The disk's header
 //! has two copies (marks) of the number of durable records. `recover` reads the disk at a boot. It may skip records that the caller has
 //! from the last boot, and `Recovered::already_decoded` says how many it skipped.
+//!
+//! A store's `records` counts the records on its disk, whose bytes are in `device`. `cached_frame_ends` has an entry for each cached one.
 use proptest::prelude::*;
 
 use super::*;

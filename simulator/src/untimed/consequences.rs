@@ -10,17 +10,17 @@ use super::shrinker::Shrinker;
 /// Removes actions with what follows from them: one such set, and then two at once if there are few enough.
 pub(super) fn remove_with_consequences(
     shrinker: &mut Shrinker<'_>,
-    nodes: u32,
+    cluster_size: u32,
     actions: &mut Vec<InternedAction>,
 ) {
     if actions.len() > MAX_LENGTH_FOR_SINGLES || shrinker.is_budget_spent() {
         return;
     }
-    let mut causal_sets = consequences(shrinker, nodes, actions);
+    let mut causal_sets = consequences(shrinker, cluster_size, actions);
     let mut next = 0;
     while next < causal_sets.len() {
-        if try_without(shrinker, nodes, actions, &causal_sets[next]) {
-            causal_sets = consequences(shrinker, nodes, actions);
+        if try_without(shrinker, cluster_size, actions, &causal_sets[next]) {
+            causal_sets = consequences(shrinker, cluster_size, actions);
         } else {
             next += 1;
         }
@@ -37,8 +37,8 @@ pub(super) fn remove_with_consequences(
             continue;
         }
         let both = &causal_sets[one] | &causal_sets[other];
-        if try_without(shrinker, nodes, actions, &both) {
-            causal_sets = consequences(shrinker, nodes, actions);
+        if try_without(shrinker, cluster_size, actions, &both) {
+            causal_sets = consequences(shrinker, cluster_size, actions);
             next_pair = (0, 1);
         }
     }
@@ -51,19 +51,24 @@ const MAX_LENGTH_FOR_PAIRS: usize = 200;
 /// Removes the actions with these indices if the rest still fails, and returns whether it did.
 fn try_without(
     shrinker: &mut Shrinker<'_>,
-    nodes: u32,
+    cluster_size: u32,
     actions: &mut Vec<InternedAction>,
     removed: &BTreeSet<u32>,
 ) -> bool {
     let kept = (0..).zip(&*actions).filter(|(index, _)| !removed.contains(index));
     let candidate = kept.map(|(_, action)| action.clone()).collect();
-    shrinker.keep_if_failing(nodes, actions, candidate)
+    shrinker.keep_if_failing(cluster_size, actions, candidate)
 }
 
 /// Returns, for each action, its own index and those of all deliveries that it causes, directly or indirectly.
-fn consequences(shrinker: &Shrinker<'_>, nodes: u32, actions: &[InternedAction]) -> Vec<BTreeSet<u32>> {
+fn consequences(
+    shrinker: &Shrinker<'_>,
+    cluster_size: u32,
+    actions: &[InternedAction],
+) -> Vec<BTreeSet<u32>> {
     let mut causal_sets: Vec<BTreeSet<u32>> = Vec::new();
-    for (index, sending_action) in (0..).zip(shrinker.runner.senders(nodes, actions)) {
+    // `senders` replays the actions, and gives for each delivery the index of the action that sent its packet.
+    for (index, sending_action) in (0..).zip(shrinker.runner.senders(cluster_size, actions)) {
         if let Some(sending_action) = sending_action {
             for set in causal_sets.iter_mut().filter(|set| set.contains(&sending_action)) {
                 set.insert(index);

@@ -13,11 +13,18 @@ use crate::toys::{Bug, Ledger, LedgerConfig, run, run_with, trace_of};
 
 const NO_OBSERVER: () = ();
 
+/// Returns a run whose safety phase lasts `seconds`. An open loop must ignore the limit on calls, so the limit is as low as one call.
 fn open_loop_config(rate: &str, seconds: u64) -> Config {
+    let call_limit = 1;
     let mut config =
-        Config { nodes: 3, operations: 1, safety: Duration::from_secs(seconds), ..Config::new(1) };
+        Config { nodes: 3, operations: call_limit, safety: Duration::from_secs(seconds), ..Config::new(1) };
     config.set_knob("client.rate", rate).expect("it is a rate");
     config
+}
+
+/// Requires no successful calls after the faults, so that the run ends with its safety phase.
+fn skip_liveness_phase(config: &mut Config) {
+    config.liveness.operations = 0;
 }
 
 fn calls_in(outcome: &Outcome<Ledger>, seconds: Range<u64>) -> usize {
@@ -27,7 +34,8 @@ fn calls_in(outcome: &Outcome<Ledger>, seconds: Range<u64>) -> usize {
 #[test]
 fn calls_arrive_at_the_same_times_whether_or_not_they_are_answered() {
     let mut config = open_loop_config("300", 10);
-    config.liveness.operations = 0;
+    skip_liveness_phase(&mut config);
+    // The timeout of one attempt (`try_for`) equals that of the whole call, so no client retries an unanswered call.
     config.client.try_for = Duration::from_secs(8);
     config.client.give_up_after = Duration::from_secs(8);
     let served = run(config.clone(), NO_OBSERVER);
@@ -56,6 +64,7 @@ fn the_rate_changes_at_its_stages() {
 #[test]
 fn under_faults_the_contract_holds_and_arrivals_end_with_the_safety_phase() {
     let config = open_loop_config("50", 12).with_faults(&[Fault::Crash, Fault::Loss, Fault::Pause]);
+    // The `Checker` observes whether each step keeps the contract of the trait `Node`.
     let outcome = run(config.clone(), Checker::<Ledger>::new(LedgerConfig::correct(&config)));
     assert_eq!(outcome.violation, None);
     assert!(matches!(outcome.liveness, Liveness::Live { .. }), "{:?}", outcome.liveness);
@@ -79,6 +88,7 @@ fn bad_rates_and_too_many_calls_are_refused() {
     let error = open_loop_config("1000 then 2000 at 999s", 1_000).check().expect_err("too many").to_string();
     assert_snapshot!(error, @"the number of calls, client.rate times the length of the run (safety), is 1001000; it may be at most 1000000");
     let mut config = open_loop_config("5", 1);
+    // The rate is a setting of the simulator, and must not appear among the parameters of the algorithm's workload.
     assert!(config.workload().is_empty() && config.to_string().contains("\nclient.rate = 5\n"));
     config.set_knob("client.rate", "none").expect("it ends the open loop");
     assert!(!config.is_open_loop());
@@ -92,7 +102,7 @@ fn every_lasting_fault_begins_and_ends_an_outage() {
     for fault in [Clog, ClockStrobe, Crash, Disk, Filter, Flapping, OneWay, Partition, Pause, SlowNode] {
         let mut config = open_loop_config("10", 5);
         config.set_knob(&format!("nemesis.{fault}"), "every 1s for 500ms").expect("it is a schedule");
-        config.liveness.operations = 0;
+        skip_liveness_phase(&mut config);
         let mut outages = Outages::default();
         let mut changes = 0;
         for step in trace_of(config) {

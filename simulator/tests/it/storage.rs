@@ -2,6 +2,9 @@
 //!
 //! Five nodes run `Ledger`, a toy set that stores each value on a majority. `trace_and_outcome` returns a run's steps and outcome. A node
 //! has ended when it has stopped for good because of its disk, and a strike is one injection of a fault.
+//!
+//! The observer `MajorityHoldsAcked` checks the property "Survival": a majority holds every acknowledged value. `Checker` checks the
+//! contract of the trait `Node`. `Fault::Disk` slows the fsyncs, so that a crash finds unsynced records.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_protocol::{Place, Step, StepKind, contract::Checker};
@@ -11,7 +14,7 @@ use crate::toys::{
     Ledger, LedgerConfig, MajorityHoldsAcked, fault_text, run, short_config, trace_and_outcome,
 };
 
-/// Returns a run of a minute, which is long enough for disks to fail.
+/// Returns a run whose faults last for a minute or 500 calls, which is long enough for disks to fail.
 fn one_minute_config(seed: u64) -> Config {
     Config { operations: 500, safety: Duration::from_secs(60), clients: 6, ..short_config(seed) }
 }
@@ -38,7 +41,8 @@ fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
     let mut lost = 0;
     for seed in 0..15 {
         let mut config = one_minute_config(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Torn]);
-        config.disk.torn = 1.0;
+        let torn_write_probability = 1.0;
+        config.disk.torn = torn_write_probability;
         let checker = (Checker::new(LedgerConfig::correct(&config)), MajorityHoldsAcked::default());
         let outcome = run(config, checker);
         assert_eq!(outcome.violation, None, "seed {seed}");

@@ -1,7 +1,10 @@
 //! Trace validation of MapReduce: the TLA+ spec accepts the traces of simulated runs under faults, and rejects corrupted traces.
 //!
-//! A trace has a JSON event for each action of the spec. The coordinator does `Assign` and `Commit`, and a worker `Begin` and `CarryOut`.
-//! The field `n` numbers an assignment, and `m` is the message that an event handles.
+//! A trace has a JSON event for each action of the spec. The field `n` numbers an assignment, and `m` is the message that an event handles.
+//!
+//! The coordinator takes a job (`Accept`), hands out a task (`Assign`), records its result (`Commit`), drops a failed attempt (`Kill`), or
+//! gives up on a worker (`LoseWorker`). A worker starts a task (`Begin`), fetches its input (`Read`), and completes it (`CarryOut`) or
+//! fails (`Fail`). With `Forget`, a worker deletes the map outputs of finished jobs.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -13,12 +16,14 @@ use crate::conform::{
     find_event_from, has_action, move_event, validate_without_branching,
 };
 
+/// Each of the six runs has up to 60 client calls, and its trace is cut off after 600 events.
 const RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
 
 #[test]
 #[ignore = "slow"]
 fn runs_under_all_faults_are_behaviours_of_the_spec() {
+    // The runs together must contain each of these actions at least five times.
     const REQUIRED_ACTIONS: &[&str] = &[
         "Accept",
         "Assign",
@@ -57,7 +62,9 @@ fn corrupted_traces_are_rejected() {
 
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["Accept", "Assign", "Commit", "Begin", "CarryOut"],
+    // Each pair is a message type and the action that sends it. The corruption moves a receipt before that action.
     message_sending_actions: &[("Completed", "CarryOut"), ("Failed", "Fail")],
+    // Each function corrupts the first suitable event from the index `start` on, or returns `None` if the trace has none.
     custom: &[
         ("committed twice", |events, start| duplicate_next_action(events, start, "Commit")),
         ("begun before it is assigned", begun_before_it_is_assigned),
@@ -65,6 +72,7 @@ const CORRUPTIONS: Corruptions = Corruptions {
     ],
 };
 
+/// Moves a worker's `Begin` before the `Assign` that caused it.
 fn begun_before_it_is_assigned(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let begun = find_event_from(&events, start, |event| has_action(event, &["Begin"]))?;
     let assigned = find_event_from(&events, 0, |event| {

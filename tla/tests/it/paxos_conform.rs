@@ -5,6 +5,9 @@
 //! event's `reconfigured` lists those that it starts, and `schedule` those in a snapshot. The required action `Choose.reconfigured` is a
 //! `Choose` in which that field is not empty. The runs of a test must contain each of its required actions.
 //!
+//! In Multi-Paxos, the leader marks slots as chosen in `Choose`, and another server does so in `Learn`. `Reexecute` applies chosen slots
+//! again after a restart. An event's `bal` and `val` are its ballot and value, and a TLA+ set is written as `{"$set": […]}`.
+//!
 //! Each corruption at the end of this file edits a trace from the index `start` on, or returns `None` if it finds no suitable event.
 use std::time::Duration;
 
@@ -22,6 +25,7 @@ use crate::conform::{
 /// No client of a run asks for this value.
 const UNREQUESTED_VALUE: &str = "c99#1";
 
+/// Each of the six runs has up to 60 client calls, and its trace is cut off after 1,500 events.
 const MULTI_PAXOS_RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
@@ -85,6 +89,7 @@ fn runs_of_multi_paxos_are_behaviours_of_the_spec() {
 fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     let config = |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
+        // A server may take a snapshot after only three slots, and keeps none of the slots that it covers.
         config.snapshot_every = 3;
         config.kept_behind_snapshot = 0;
         config.max_slots_per_message = 2;
@@ -101,6 +106,7 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
 #[test]
 #[ignore = "slow"]
 fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() {
+    // The window limits how far the leader proposes beyond the chosen slots.
     let config = |nodes| Config { window: 2, max_slots_per_message: 2, ..MultiPaxos::config(nodes) };
     let runs =
         Runs { seeds: 4, cluster_sizes: &[3], operations: 60, faults: &[Fault::Crash], max_events: 1_800 };
@@ -114,10 +120,11 @@ fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() 
 }
 
 /// Clients request reconfigurations. With five servers the window is long, so several are pending at once. With four, each takes effect
-/// soon, and a restart executes the whole log in one step. The log is compacted every `snapshot_every` slots.
+/// soon, and a restart executes the whole log in one step. Snapshots are at least `snapshot_every` slots apart.
 fn reconfiguring_setup(runs: &Runs, snapshot_every: usize) -> RunSetup<impl Fn(u32) -> Config> {
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
+        // A reconfiguration takes effect `window` slots after its own slot.
         (config.window, config.max_slots_per_message) = if nodes == 5 { (40, 2) } else { (8, 256) };
         config.snapshot_every = snapshot_every;
         config.kept_behind_snapshot = 0;
@@ -251,6 +258,7 @@ fn another_value_accepted(mut events: Vec<Json>, start: usize) -> Option<Vec<Jso
 
 /// A server treats one slot too many as chosen.
 fn chosen_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
+    // The last chosen slot is raised both in the event and in the server's recorded state, so that the two still agree.
     let (event_field, state_field) = ("through", "chosen");
     increment_field(events, start, &["Choose", "Learn"], [event_field, state_field])
 }
@@ -258,6 +266,7 @@ fn chosen_early(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
 /// The leader proposes something else than what it sends.
 fn another_value_proposed(mut events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let index = find_event_from(&events, start, |event| has_action(event, &["Propose"]))?;
+    // A trace identifies a command by its client and call number.
     let unrequested_command = json!([99, 1]);
     events[index]["values"][0] = unrequested_command;
     Some(events)

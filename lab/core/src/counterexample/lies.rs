@@ -29,6 +29,7 @@ impl Counterexample {
     /// Replaces the schedule by a list of actions, and keeps the Byzantine nodes.
     #[must_use]
     pub fn with_actions(self, actions: Vec<Line>) -> Counterexample {
+        // A list of actions has no times, so the plan drops the periods that begin or end during the run.
         let plan = self.liars().untimed();
         Counterexample { course: Schedule::Actions(actions), ..self }.with_liars(plan)
     }
@@ -47,18 +48,19 @@ impl Counterexample {
 }
 
 /// Removes the twins, periods, rules and receivers that the violation does not need, and then shrinks the actions once more.
-pub(crate) fn shrink_byzantine_plan(subject: &Subject, mut found: Found) -> Found {
+pub(crate) fn shrink_byzantine_plan(algorithm: &Subject, mut found: Found) -> Found {
     let mut has_shrunk = false;
     loop {
         let current = &found.counterexample;
-        // Take the first simpler plan that still reproduces the violation.
+        // Take the first simpler plan that still violates the same property.
         let simpler = byzantine::simpler_plans(&current.liars()).into_iter().find_map(|plan| {
             let changed = current.with_liars(plan);
             // A replay file must not name the node id of a twin that was removed.
             if let Schedule::Timed(config) = &changed.course {
                 check_nodes_exist(config).ok()?;
             }
-            let replayed = subject.replay_until(&changed, Until::default()).ok()?;
+            let end_of_run = Until::default();
+            let replayed = algorithm.replay_until(&changed, end_of_run).ok()?;
             let violation = replayed.violation.filter(|violation| is_same(violation, &current.violation))?;
             Some(Counterexample { violation, ..changed })
         });
@@ -68,7 +70,7 @@ pub(crate) fn shrink_byzantine_plan(subject: &Subject, mut found: Found) -> Foun
     }
     if has_shrunk
         && !found.counterexample.needs_timing()
-        && let Some(shorter) = subject.shrink_action_list(&found.counterexample)
+        && let Some(shorter) = algorithm.shrink_action_list(&found.counterexample)
     {
         found.counterexample = shorter.counterexample;
     }

@@ -50,6 +50,7 @@ pub(crate) fn mixed_run(
     if !draws.chance(share) || base_run.is_mixed() || !has_changeable_setting() {
         return None;
     }
+    // These node settings are `None` unless the user's options change those that the seed draws.
     let overridden_settings = overrides.node(algorithm, base_run).ok()?;
     let old = overridden_settings.unwrap_or_else(|| algorithm.random_node_settings(base_run));
     let search = SettingsSearch { algorithm, base_run, overrides, old: &old };
@@ -57,6 +58,7 @@ pub(crate) fn mixed_run(
     let isolates = draws.chance(0.4) && isolated::is_allowed(base_run, faults, overrides);
     // The node that is cut off must trust its settings for longer than the others need to replace it, which takes a large factor.
     let factor = if isolates { 8 } else { one_of(draws, &[2, 4]) };
+    // The user may have given the new values with `mixed.node.SETTING=VALUE`.
     let has_user_values = base_run.new_values().next().is_some();
     let mut config = if has_user_values {
         base_run.clone()
@@ -107,6 +109,7 @@ fn draw_boots(config: &mut Config, draws: &mut Draws) {
 /// counts. Plain numbers may be times too: if a heartbeat of 1 tick and a timeout of 5 become 4 and 20, a new heartbeat meets an old
 /// timeout with a margin of less than a factor of two.
 fn may_prevent_progress(changed: &[Difference<'_>]) -> bool {
+    // `in_settings` lists the durations within a JSON value, each as a range.
     let has_duration = |value| !durations::in_settings(value).is_empty();
     let numbers: Vec<(f64, f64)> =
         changed.iter().filter_map(|it| it.old.as_f64().zip(it.new.as_f64())).collect();
@@ -130,7 +133,8 @@ impl SettingsSearch<'_> {
         let mut other = self.base_run.clone();
         (0..OTHER_SEEDS).find_map(|_| {
             other.seed = draws.bits();
-            self.config_changing_to(self.overrides.drawn_node(self.algorithm, &other))
+            let settings_of_other_seed = self.overrides.drawn_node(self.algorithm, &other);
+            self.config_changing_to(settings_of_other_seed)
         })
     }
 
@@ -148,6 +152,7 @@ impl SettingsSearch<'_> {
             *field(&mut new, setting).ok()? = value;
             // This call fails if the new settings are invalid.
             (mixing_rules.has_same_model)(self.old, &new, self.base_run.nodes).ok()?;
+            // The algorithm may adjust the settings to the run's clock drift and lost disks.
             self.config_changing_to((mixing_rules.adapted_to_faults)(self.base_run, &new)?)
         };
         // `leaves` flattens nested settings to pairs of a path, such as `quorums.phase_2`, and a value.

@@ -62,6 +62,7 @@ impl<M: StateMachine> MachineChecks<M> {
         step: &Step<'_, N>,
         nodes: Nodes<'_, N>,
     ) -> Result<(), Violation> {
+        // A node has stopped for good. The other nodes' states are then checked without sampling.
         if let StepKind::Ended { .. } = step.what {
             return nodes.iter().try_for_each(|(_, node)| self.check_recoverable(node.machine()));
         }
@@ -165,6 +166,7 @@ fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
             self.0.write_snapshot(writer)
         }
     }
+    // A machine opts in to the handling of large states by reporting its size in bytes.
     if state.size().is_none() {
         return Ok(());
     }

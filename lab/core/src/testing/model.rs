@@ -13,7 +13,7 @@ use crate::{
 
 /// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`.
 ///
-/// Its `always` properties are the algorithm's [promise](Simulated::promise) and the assertions in its nodes. Its `sometimes`
+/// Its `always` properties are the algorithm's [consistency guarantee](Simulated::promise) and the assertions in its nodes. Its `sometimes`
 /// properties say that a call returns, and that each fault of the budget happens.
 ///
 /// The model does not check [`Simulated::invariants`] and [`Simulated::confirmed_reads`], because their memory is not part of its state.
@@ -30,6 +30,7 @@ pub fn model<A: Simulated>(
     let model = parse_budget(budget, total_requests).and_then(|(budget, lost_disks)| {
         // The scope describes the cluster, which has three nodes unless the algorithm needs more.
         let mut scope = test_scope::<A>(budget, scripts);
+        // If the budget allows lost disks (wipes), this call adds that fault, and adapts the nodes' settings to it.
         let faults = with_wipes::<A>(&mut scope, lost_disks)?;
         // The type `()` means that the state includes no monitor of invariants.
         Ok(cluster::<A, ()>(scope).with_faults(faults))

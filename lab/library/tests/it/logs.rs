@@ -2,6 +2,8 @@
 //!
 //! The library under test is a toy that runs one instance of Paxos for each index. It must pass without a bug, and each planted bug must
 //! violate the property that is meant to catch it.
+//!
+//! Synod owns the state machine, which the library reaches through `Io`: `apply` executes an entry, and `applied` is the last such index.
 use std::collections::{BTreeMap, BTreeSet};
 
 use insta::assert_snapshot;
@@ -91,6 +93,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
             nodes: boot.nodes,
             storage: boot.setting("storage"),
             disk: boot.disk.clone(),
+            // The node recovers from its last durable clone if it has one, and otherwise from its records.
             slots: boot.disk.saved().unwrap_or_else(records),
             unsynced_answers: BTreeMap::new(),
             syncs: 0,
@@ -102,6 +105,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
             decided: 0,
         }
     };
+    // Each run uses one of these values.
     Cluster::log("paxos", boot).setting("storage", [RECORDS, CLONES, BACKGROUND])
 }
 
@@ -217,6 +221,7 @@ impl Library for Paxos {
     fn synced(&mut self, number: u64, io: &mut Io) {
         let (oldest, (to, answer)) = self.unsynced_answers.pop_first().expect("a sync completes once");
         assert_eq!(number, oldest, "syncs complete in their order");
+        // The answer's own record is durable now, so the answer need not wait for later writes.
         io.send_early(to, "Answer", answer);
     }
 }
@@ -288,6 +293,7 @@ fn each_planted_bug_is_found_by_its_check() {
 #[test]
 #[ignore = "slow"]
 fn a_majority_confirms_the_reads_of_a_leader() {
+    // "Confirmed Reads" fails as soon as a leader answers without a majority. Without that check, only a stale result shows the bug.
     assert_violates(cluster(Bug::LeaderReadsAlone), "Confirmed Reads");
     assert_violates(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability");
 }

@@ -25,7 +25,9 @@ mod template;
 #[test]
 #[ignore = "slow"]
 fn the_template_holds_and_fails_as_the_guide_says() {
-    assert_seeds_pass(template::cluster(), 2);
+    let seeds = 2;
+    assert_seeds_pass(template::cluster(), seeds);
+    // The template is a grow-only set. With `resend` off, its ticks send nothing, so a lost message is never made up for.
     assert_violates(template::cluster().setting("resend", [0]), "Convergence after the heal");
 }
 

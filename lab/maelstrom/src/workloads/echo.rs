@@ -1,4 +1,4 @@
-//! `echo`: each request comes back with its payload.
+//! Generates and checks Maelstrom's `echo` workload, in which each request must come back with its payload.
 use serde_json::json;
 
 use super::{Requests, Workload};
@@ -19,14 +19,16 @@ impl Workload for Echo {
         Box::new(|random| json!({"type": "echo", "echo": format!("payload {}", random.below(1000))}))
     }
 
+    /// A timeout is a violation, unless a fault has stopped the node.
     fn needs_every_reply(&self) -> bool {
         true
     }
 
-    fn reply_fields(&self, _: &str) -> Option<&'static [&'static str]> {
+    fn reply_fields(&self, _request_type: &str) -> Option<&'static [&'static str]> {
         Some(&["echo"])
     }
 
+    /// Reports each bad reply with the kind of violation, the index of its call, and a description.
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.reply.is_some()) {
             if !call.is_ok("echo") {

@@ -1,4 +1,7 @@
 //! Tests of the ptrace driver. This executable runs the tests, and is also their launcher and the programs that they trace.
+//!
+//! The driver starts this executable again as its launcher. In that process, `launch_if_asked` sets up tracing and never returns.
+//! With `--play ROLE`, the executable acts as one of the small programs that the tests trace.
 use synod_lab_programs::traced;
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -27,6 +30,7 @@ fn main() {
         Err(reason) if reason.ends_with("is not permitted here") => return println!("no test ran: {reason}"),
         available => available.unwrap(),
     }
+    // A number is the value of an option such as `--test-threads`, and so does not filter the tests by name.
     let filter =
         arguments.iter().find(|argument| !argument.starts_with('-') && argument.parse::<u32>().is_err());
     let has = |flag: &str| arguments.iter().any(|argument| argument == flag);

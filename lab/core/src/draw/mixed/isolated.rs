@@ -15,6 +15,8 @@ use crate::{
 
 /// Returns whether such a run keeps to the chosen faults, and replaces nothing that the user has set.
 pub(super) fn is_allowed(config: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
+    // The run keeps the cluster's size, and the settings for the algorithm's nodes, Byzantine nodes, the guided search, the rolling change
+    // and replaced disks. Any other `--set` of the user might be overwritten.
     let is_left_unchanged = |name: &str| {
         name == "nodes"
             || [node_knobs::PREFIX, byzantine::PREFIX, SEARCH_PREFIX, MIXED_PREFIX, OLD_DISK_PREFIX]
@@ -38,6 +40,7 @@ pub(super) fn run(
     draws: &mut Draws,
 ) -> Option<Config> {
     let mut config = config.clone().without_faults(&config.faults());
+    // Messages arrive after their delays, and not in an order of drawn priorities.
     config.network.priorities = None;
     let nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     let has_new_settings_by_boot = [starts_with_new_settings, !starts_with_new_settings];
@@ -49,14 +52,17 @@ pub(super) fn run(
     // Some of these clients still call the node that is cut off when others have moved on.
     config.clients = 8;
     config.client.think = ms(0)..ms(400);
-    config.client.try_for = ms(100);
-    config.operations = u64::MAX;
+    let attempt_timeout = ms(100);
+    config.client.try_for = attempt_timeout;
+    let unlimited_calls = u64::MAX;
+    config.operations = unlimited_calls;
     // The run ends with its phase of faults, and has no liveness check.
     config.safety = ms(4_500);
     config.liveness.operations = 0;
 
     let isolated = one_of(draws, &nodes);
     let target = |id: &NodeId, role: &str| if has_leader { role.to_owned() } else { id.to_string() };
+    // The algorithm assumes that its `spared` nodes never fail, so those are not restarted.
     let others = nodes.iter().filter(|id| **id != isolated && !config.tolerance.spared.contains(id));
     let others: Vec<String> = others.map(|id| target(id, "follower")).collect();
     let fault_time = Moment::After(ms(3_000));
