@@ -3,7 +3,7 @@
 //! A step is first tried without values for its choices. If the node asks for one, the resulting state is only a placeholder: it is marked
 //! as a violation, and its `Choosing::Open` lists all combinations of values. [`Cluster::branch`] then replaces the action by one
 //! [`Action::Choosing`] for each. For example, a timer whose handler calls `choose(2)` and `choose(3)` becomes six actions.
-//! This executes every action twice, so a search does it only after it has met a choice.
+//! Branching executes every action twice, so a search does it only after it has met a choice.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::{Choice, Node, NodeId};
@@ -19,7 +19,7 @@ pub(crate) const MAX_COMBINATIONS: usize = 1_024;
 /// The maximum number of actions of one state. A search numbers them with 16 bits.
 const MAX_ACTIONS: usize = 60_000;
 
-/// The choices that a step is given, or that it asks for.
+/// The choices that a step is given, or that it asks for. `State::choosing` carries them into the step and out of it.
 #[derive(Debug)]
 pub(crate) enum Choosing {
     /// The step must make these choices.
@@ -38,8 +38,8 @@ pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<V
             complete.push(values);
             continue;
         };
-        // For a random duration, try only the shortest and the longest. This covers both sides of one threshold, but not the range between
-        // two.
+        // A choice has the values `0..among`, and a random duration is a choice among exactly `QUANTILES` values. Trying only the
+        // shortest and the longest duration covers both sides of one threshold, but not the range between two.
         let is_duration = among == Choice::QUANTILES;
         let (count, stride) = if is_duration { (2, among - 1) } else { (among, 1) };
         if complete.len() + prefixes.len() + count as usize > MAX_COMBINATIONS {

@@ -1,7 +1,8 @@
 //! A model checker for any [`synod_protocol::Node`]: it explores every behaviour of a cluster within a budget of faults.
 //!
 //! The checker runs the same node code as the simulator. A [`Cluster`] models the nodes, their disks, a network and scripted clients. A
-//! [`Watch`] states the invariants, and a [`Scope`] bounds the search.
+//! [`Watch`] states the invariants, and a [`Scope`] bounds the search. A `Promise` checks the history of the clients' calls.
+//! The numbered rules below are those of the contract in the documentation of `Node`.
 //!
 //! ```
 //! # use serde::{Deserialize, Serialize};
@@ -28,6 +29,7 @@
 //!         wrong.then(|| Violation::new("Echo", "another word came back"))
 //!     }),
 //! };
+//! // The search uses one thread, and its progress callback always lets it continue.
 //! let checked = Cluster::<_, ()>::new(scope, Some(promise)).check(Engine::Bfs, 1, &Limits::default(), &|_| true)?;
 //! assert!(checked.is_exhausted && checked.counterexample.is_none());
 //! # Ok::<(), Box<dyn std::error::Error>>(())
@@ -47,8 +49,8 @@
 //! # Random choices
 //!
 //! A step that calls [`Effects::choose`](synod_protocol::Effects::choose) has one successor for each combination of its choices, and so
-//! do the first boots. More than 1,024 combinations end the check with [`CheckError::TooManyChoices`]. In a scope's opening, which is
-//! always the same, every choice is 0.
+//! do the first boots. More than 1,024 combinations end the check with [`CheckError::TooManyChoices`]. In the scripted steps before
+//! the search (the scope's opening), every choice is 0.
 //!
 //! # Disks and crashes
 //!
@@ -60,8 +62,8 @@
 //!
 //! A [`FaultModel`] restricts which nodes may crash and when, and lets a crash lose the whole disk.
 //!
-//! An early send leaves in its step. Its arrival makes no record durable, and no crash undoes it. If a harness sends it late or never, the
-//! model covers that as a delayed or lost message.
+//! An early send waits for no fsync, and leaves in its step. Its arrival makes no record durable, and no crash undoes it. If a harness
+//! sends it late or never, the model covers that as a delayed or lost message.
 //!
 //! # State space reductions, and why they are sound
 //!

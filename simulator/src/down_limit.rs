@@ -30,9 +30,11 @@ impl Engine<'_> {
                 let planned = victims.len();
                 victims.retain(|(victim, _)| admit(victim));
                 if victims.len() < planned {
+                    // The trace must announce only the nodes that really crash.
                     *announcement = Some(InjectedFault::new(FaultKind::Crash, &hit));
                 }
             }
+            // `CrashSoon` waits for a chosen step of its victim, and `Wipe` is a crash that also erases the disk.
             Injection::CrashSoon { victims, .. } => victims.retain(admit),
             Injection::Wipe { victim, .. } => *victim = victim.filter(admit),
             Injection::Fault { action, victims, .. } if action.takes_down() => victims.retain(admit),
@@ -41,7 +43,7 @@ impl Engine<'_> {
         if hit.is_empty() { Injection::NoVictim } else { injection }
     }
 
-    /// Returns whether the run has a limit, and this node is down or has not rejoined.
+    /// Returns whether the run has a limit, and this node is down or, by the algorithm's own test, has not rejoined the cluster.
     pub(crate) fn is_recovering(&self, id: NodeId) -> bool {
         self.max_down.is_some() && !self.cluster.has_rejoined(id)
     }
@@ -49,9 +51,10 @@ impl Engine<'_> {
     /// Returns whether a fault that has begun may still take the node down. Its share of the limit stays reserved.
     fn is_about_to_fail(&self, id: NodeId) -> bool {
         let server = &self.servers[node_index(id)];
+        let has_disk_damage = self.nemesis.damaged.contains(&id);
         server.pending_crash.is_some()
             || server.crash_loop.is_some()
             || server.disk.full_until.is_some()
-            || self.nemesis.damaged.contains(&id)
+            || has_disk_damage
     }
 }

@@ -3,6 +3,8 @@
 //!
 //! A cluster needs time to start, so both apply only from the first successful call or the first injected fault, whichever is earlier.
 //! If neither happens, the limit on outages applies to the whole phase.
+//!
+//! The engine's `availability` tracks the clients' outages, and its `stream` of steps keeps the violation that fails the run.
 use std::time::Duration;
 
 use synod_protocol::verdicts::{Verdict, Verdicts};

@@ -135,7 +135,8 @@ impl Engine<'_> {
     pub(crate) fn hold_timer(&mut self, id: NodeId, timer: TimerId) {
         let event = || Event::Timer(id, timer);
         let Some(alarm) = self.servers[node_index(id)].timers.alarm(timer) else { return };
-        // An alarm that is due stays set until the node handles its event, which `requeue` releases.
+        // The alarm tracks the timer's deadline and its event in the engine's queue. An alarm that is due stays set until the node handles
+        // that event, which `requeue` releases.
         let is_due = alarm.hold(self.now, &mut self.queue, event);
         if is_due {
             self.hold(id, event());

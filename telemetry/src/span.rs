@@ -215,7 +215,7 @@ impl Spans {
         }
     }
 
-    /// Leaves out the traces that their narrator calls background, and links into them.
+    /// Leaves out the traces of periodic work, such as heartbeats, and links into them.
     pub fn without_background(self) -> Spans {
         self.retain_traces(|trace| !trace.background)
     }
@@ -245,6 +245,7 @@ impl Spans {
         let calls = self.traces.iter().filter(|trace| trace.is_summary() && trace.is_call());
         calls.map(|trace| {
             let Span { start, end, attributes, name, .. } = &trace.spans[0];
+            // The root's attribute `STORY` holds the title of the trace.
             let title = attributes.iter().find_map(|it| match &it.value {
                 Value::Text(title) if it.key == key::STORY => Some(&**title),
                 _ => None,

@@ -112,6 +112,7 @@ impl Model {
             (Verdict::Violated(violation), None) => {
                 return Err(format!("all properties should hold, but {violation} is violated ({found})"));
             }
+            // If the engine names no property, `may_be` accepts the violation as the expected one.
             (Verdict::Violated(violation), Some(breaks)) if !violation.may_be(breaks) => {
                 return Err(format!(
                     "{breaks} should be violated, but {violation} is violated instead ({found})"

@@ -51,6 +51,7 @@ struct Row {
 impl Reach {
     /// Returns the models to explore, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
     pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
+        // `algorithm` is the folder of a model. Only a model that must hold has an expected number of `distinct` states.
         let is_eligible = |model: &&Model| {
             let runs_only_on_request = model.when == When::Asked;
             model.algorithm() == folder

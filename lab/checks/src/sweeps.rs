@@ -87,6 +87,7 @@ fn sweep_without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (G
         tallies.push(run_sweep::<A>(lost_disk_seeds, &[Fault::Wipe], &[("nodes", "7")]));
     }
     let mut goals = Goals::default();
+    // An `undecided` seed has no verdict, for example because its history was too hard to check.
     for Tally { violated, undecided, sometimes, .. } in &tallies {
         assert!(
             violated.is_empty() && undecided.is_empty(),

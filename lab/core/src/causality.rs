@@ -93,6 +93,7 @@ impl Causality {
         let mut builder = EventBuilder::default();
         while let Some(step) = values.next() {
             match step {
+                // The reader reports omitted steps as an error, and can resume after them.
                 Err(TraceFileError::LeftOut { .. }) => values.pass_gap(),
                 step => builder.add(values.typed(step?)?),
             }
@@ -254,6 +255,8 @@ struct UntypedStep {
     fault_event: Json,
 }
 
+/// The kinds of step. Inputs are `{"Timer": timer}`, `{"Message": [sender, message]}` or `{"Request": [caller, request]}`. The effects that
+/// matter here are `{"Send": [receiver, message]}`, `{"Reply": [caller, answer]}` and `{"Event": event}`.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum UntypedKind {
@@ -332,8 +335,11 @@ impl EventBuilder {
                 };
                 [vec![input], event_names(&effects)].concat().join("; ")
             }
-            UntypedKind::Sent { packet, to, cause, effect } => {
-                let what = self.outputs.remove(&(cause, effect)).unwrap_or_else(|| "a message".to_owned());
+            UntypedKind::Sent { packet, to, cause: producing_step, effect: effect_index } => {
+                let what = self
+                    .outputs
+                    .remove(&(producing_step, effect_index))
+                    .unwrap_or_else(|| "a message".to_owned());
                 let text = format!("sends {what} to {}", name(to));
                 self.packets.insert(packet, Packet { sent_by: self.events.len(), what, from: place, to });
                 text
@@ -378,6 +384,7 @@ impl EventBuilder {
         self.events.push(Event { number, at, place, text, previous, sent_by, has_unknown_sender });
     }
 
+    /// Describes a step's messages and replies for the later `Sent` steps, which have no contents.
     fn note_outputs(&mut self, step: u64, effects: &[Json]) {
         for (index, effect) in (0..).zip(effects) {
             let what = match (effect.get("Send"), effect.get("Reply")) {
@@ -401,7 +408,7 @@ fn kind(value: &Json) -> String {
     synod_film::kind(value).map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Formats the events that a node emitted.
+/// Formats the events that a node emitted: `BecameLeader` is `became leader`.
 fn event_names(effects: &[Json]) -> Vec<String> {
     let events = effects.iter().filter_map(|effect| synod_film::kind(effect.get("Event")?));
     events.map(synod_film::in_words).collect()

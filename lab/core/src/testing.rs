@@ -67,6 +67,7 @@ impl Sweep {
         let _printing = step_log::print_if_asked();
         let sweep = self.with_environment();
         match only_seed {
+            // Unlike `run`, `seeds` does not begin with the determinism check and the saved failures.
             Some(seed) => sweep.seeds(seed..u64::saturating_add(seed, 1)),
             None => sweep.run(seeds),
         }
@@ -84,6 +85,7 @@ impl Sweep {
 /// response.
 #[track_caller]
 pub fn explore<A: Simulated>(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) {
+    // `explored` runs the search for the calling test. `conclude` prints its note, or panics with its report.
     model_check::conclude(explored::<A>(budget, scripts, &Test::this(), SearchLimits::default()));
 }
 
@@ -114,7 +116,7 @@ fn print_uncaptured(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
 
-/// The subject of an algorithm, as a constant, so that tests share its functions.
+/// Returns the algorithm's type-erased table of functions as a constant, so that tests share those functions.
 const fn subject<A: Simulated>() -> &'static Subject {
     &const { Subject::of::<A>() }
 }

@@ -152,6 +152,7 @@ fn run_tests(args: &TestArgs, rerun_command: &dyn Fn(&[&str]) -> String) -> Resu
                 write!(stdout(), "{}{}", if nth > 0 { "\n" } else { "" }, report.text(&test, rerun_command))
             }
         };
+        // A plan file of the format `synod.plan/1` implies `Timing::Fixed`: nodes start together, with equal clocks.
         if report.first.verdict == Verdict::Invalid && test.timing == Timing::Fixed && args.timing.is_none() {
             eprintln!("note: a synod.plan/1 runs in lockstep, as no real network does; try --timing seeded");
         }

@@ -62,6 +62,7 @@ impl<N: Node> Setup<N> {
 /// A node whose durable state is being rebuilt from its snapshot and its records.
 pub(crate) struct Replaying<N: Node, E> {
     pub(crate) setup: Setup<N>,
+    /// The algorithm's declarations for real nodes, such as which settings must never change.
     pub(crate) deployment: Deployment<N>,
     pub(crate) durable: N::Durable,
     /// The reading of the node's clock at its boot.
@@ -121,6 +122,7 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
         self.clock_at_boot = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
     }
 
+    /// Returns which of its settings the algorithm declares as fixed, and which as free to change.
     fn settings(&self) -> Settings {
         self.deployment.settings
     }

@@ -108,6 +108,7 @@ pub(super) async fn add_nodes(
 }
 
 impl ExtraNode {
+    /// Starts a node with the command of the cluster's own nodes (`launch`), but with this config and without `--record`.
     pub(super) fn start(id: NodeId, launch: &Launch, config: &Path) -> io::Result<ExtraNode> {
         let mut arguments = launch.arguments.clone();
         while let Some(at) = arguments.iter().position(|it| it == "--config" || it == "--record") {
@@ -134,6 +135,7 @@ impl ExtraNode {
             match exit_status.ok().flatten() {
                 // The node has found the running cluster, and waits to be added to it.
                 None if log.contains(AWAITS_ADDITION) => return None,
+                // A node logs this phrase when it begins to serve.
                 _ if log.contains(LISTENS_ON) => break "takes part".to_owned(),
                 Some(status) if status.code() == Some(EXIT_REFUSED) && log.contains(MEMBERS_DIFFER) => {
                     return None;

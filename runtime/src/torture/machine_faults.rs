@@ -33,6 +33,7 @@ impl FaultInjector<'_> {
         let member = &self.config.nodes[self.id.0 as usize - 1];
         let trigger_file = member.data.join(fault.name());
         let file_error = Error::file(&member.data);
+        // The cluster is ready when all nodes answer, and every peer has recorded this node's latest start.
         if !self.wait_until_peers_know_boot().await {
             return Ok(None);
         }
@@ -45,7 +46,7 @@ impl FaultInjector<'_> {
             Fault::FullDisk => {
                 self.local.restart(id)?;
                 self.must_exit(EXIT_FAILED, "with a full disk").await;
-                // This is the error at the end of the node's log.
+                // The last error in the node's log must tell the operator what to do about a full disk.
                 let last_error = self.local.last_error(id);
                 self.report.missing.extend(
                     (!last_error.contains(FULL_DISK_REMEDY))
@@ -76,7 +77,7 @@ impl FaultInjector<'_> {
                 self.must_keep_answering("with more connections than it may open files").await;
                 "got more connections than it may open files"
             }
-            // This is `Fault::WrongClock`.
+            // The remaining machine fault is `Fault::WrongClock`.
             _ => {
                 self.local.restart(id)?;
                 self.must_keep_answering("with a wrong clock").await;
@@ -102,7 +103,7 @@ impl FaultInjector<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
-        // A voter of a replicated log writes whenever a client does, so it must have noticed.
+        // A voter of a replicated log writes whenever a client does, so it must have noticed. A node that gives no status fails too.
         if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
             self.report.missing.push(format!("{} does not report its hung disk", self.id));
         }

@@ -10,8 +10,10 @@ use crate::served::{channel, plaintext_config, start_node};
 #[ignore = "slow"]
 async fn the_health_service_knows_the_services_of_a_node() {
     let config = plaintext_config("health");
+    // `start_node` returns a blocking client, which must stay outside this async runtime. The node outlives that client.
     std::thread::scope(|scope| scope.spawn(|| drop(start_node(&config))).join()).expect("it starts");
-    let mut health = HealthClient::new(channel(&config, None));
+    let certificate = None;
+    let mut health = HealthClient::new(channel(&config, certificate));
     let request_for = |service: &str| HealthCheckRequest { service: service.into() };
     for service in ["", "synod.v1.Kv", "synod.v1.Calls", "synod.v1.Admin", "liveness"] {
         let answer = health.check(request_for(service)).await.expect(service).into_inner();

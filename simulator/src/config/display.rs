@@ -100,6 +100,7 @@ impl fmt::Display for Config {
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
+        // `schedules` has all enabled kinds of fault: those above, and those of extra settings.
         if extra.schedules.is_empty() {
             writeln!(f, "nemesis.strikes = none")?;
         }
@@ -117,6 +118,7 @@ impl fmt::Display for Config {
         if let Some(Scenario { name, rules, heal_at, .. }) = scenario {
             writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
             for (Rule { when, pick: alternatives }, number) in rules.iter().zip(1..) {
+                // `target_text` is an extra setting that replaces the action's own victims.
                 let actions: Vec<String> = alternatives
                     .iter()
                     .zip(1..)

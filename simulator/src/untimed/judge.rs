@@ -96,6 +96,7 @@ pub fn play<N: Node, J: Judge<N>, O: Observer<N>>(
     observer: O,
 ) -> (Option<Violation>, O) {
     let observers = RefCell::new((observer, judge.watch()));
+    // The list also fixes the random choices of the nodes' first boots, which happen before any action.
     let mut cluster = judge.world(nodes, &observers, RandomChoices::of(actions));
     for action in actions {
         cluster.act(action);
@@ -125,8 +126,8 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     actions.iter().for_each(|action| {
         cluster.act(action);
     });
-    // `enabled_at` lists each enabled action with a description of its input. Try first those that the panic's message names. The others
-    // may still fit, because a request's description has a client id, which can differ in this replay.
+    // `enabled_at` lists each enabled action with a description of its input. Try first those that the node's `activity` at the panic
+    // names. The others may still fit, because a request's description has a client id, which can differ in this replay.
     let (named_in_panic, others): (Vec<_>, Vec<_>) =
         cluster.enabled_at(node).into_iter().partition(|(_, input)| activity.contains(input));
     named_in_panic.into_iter().chain(others).take(MAX_PANIC_CANDIDATES).find_map(|(action, _)| {

@@ -7,6 +7,8 @@
 //! before:  call x, call y    n1 – n2: Append, Reply, Append, Reply    n1 – n3: Append, Reply, Append, Reply
 //! after:   call y            n1 – n2: Append, Reply                   n1 – n3: Append, Reply
 //! ```
+//!
+//! An `Address` names a message by its sender, receiver and kind. The `Trial` replays each candidate list, within the shrinker's budget.
 use std::collections::BTreeMap;
 
 use super::Address;

@@ -26,6 +26,7 @@ fn with_faults(faults: &[TimedFault]) -> Config {
     let (seed, think_ms) = (1, 10);
     let fault_phase = MS(10_000);
     let mut config = Config { safety: fault_phase, ..busy_config(seed, think_ms) };
+    // No calls need to succeed after the faults, and `Fault::Wipe` may restart a node with an empty disk.
     config.liveness.operations = 0;
     config.process.may_wipe = true;
     config.with_scenario(scenario)
@@ -191,6 +192,7 @@ fn a_crash_loop_goes_on_until_its_last_injection_is_over() {
     assert!(crashes(3_000..8_000) > 4 && crashes(8_000..10_000) == 0);
 }
 
+/// `Fault::Clog` holds all messages on a node's links until the fault ends.
 #[test]
 fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
     let n2 = NodeId(2);
@@ -217,6 +219,7 @@ fn what_a_clogged_link_holds_arrives_when_it_is_free() {
     assert_eq!(arrivals(twice(), 1_020..7_000), 0);
     assert!(arrivals(twice(), 7_000..7_020) > 20);
     let mut healed = with_faults(&[(Fault::Clog, N1, 1_000..8_000)]);
+    // All faults are healed after 30 % of the ten seconds.
     healed.scenario = healed.scenario.map(|scenario| scenario.heal_at(Moment::Share(0.3)));
     assert_eq!(arrivals(healed.clone(), 1_020..3_000), 0);
     assert!(arrivals(healed, 3_000..3_020) > 20);
@@ -237,6 +240,7 @@ fn a_fault_is_announced_as_healed_only_when_it_is_over() {
 fn a_clock_that_jumps_while_its_node_is_down_is_ahead_when_it_is_back() {
     let steps =
         trace_of(with_faults(&[(Fault::Crash, N1, 1_000..3_000), (Fault::ClockJump, N1, 2_000..2_100)]));
+    // Each entry is the time of a step of n1, and how far n1's clock was ahead then.
     let errors_ns: Vec<(Time, i64)> = clock_errors(&steps, Place::Node(N1));
     assert!(
         errors_ns.iter().all(|&(at, error_ns)| (error_ns > 0) == is_within(at, &(2_999..20_000))),
@@ -264,6 +268,7 @@ fn a_clock_that_was_set_forward_is_so_after_a_restart() {
 fn a_clock_is_strobed_until_its_last_injection_is_over_and_after_a_restart() {
     for (second_fault, when) in [(Fault::ClockStrobe, 2_000..3_000), (Fault::Crash, 2_000..3_000)] {
         let mut config = with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (second_fault, N1, when)]);
+        // The clock switches between too fast and too slow at this interval.
         config.clock.strobe = MS(4_500)..MS(4_500);
         let errors_ns: Vec<(Time, i64)> = clock_errors(&trace_of(config), Place::Node(N1));
         // A strobed clock runs too fast or too slow, so its error changes between any two steps.
@@ -304,6 +309,7 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
     for seed in 0..30 {
         let mut config = Config { operations: u64::MAX, ..short_config(seed) }.with_faults(&Fault::DEFAULT);
         for fault in [Fault::Pause, Fault::SlowNode] {
+            // `pause` is the time between two injections.
             let often = Strikes { pause: MS(500)..MS(3_000), lasts: MS(500)..MS(3_000) };
             config.nemesis.strikes.insert(fault, often);
         }

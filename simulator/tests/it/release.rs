@@ -55,6 +55,7 @@ impl Node for Teller {
 
     fn on_request(&mut self, from: Caller, _: &(), out: &mut Effects<Self>) {
         let transfer = self.transfers() + 1;
+        // The new count goes to the disk as a record, and both messages wait for its fsync.
         self.0.write(transfer, out);
         out.send(NodeId(2), Order::Take(transfer));
         out.send(NodeId(3), Order::Give(transfer));
@@ -103,6 +104,7 @@ fn only_a_crash_between_two_outputs_finds_the_bug() {
     let mut failing_seeds = 0;
     for seed in 0..40 {
         let mut recording = Recording::default();
+        // `Checker` verifies that the simulator itself keeps the contract of `Node`.
         let observer = (&mut recording, (Checker::new(()), NothingVanishes::default()));
         let workload = |_: ClientId, _: u64, _: &mut Draws| ();
         let outcome = Simulation::<Teller, _, _>::new(config(seed), (), workload, observer)

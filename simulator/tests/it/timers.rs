@@ -58,9 +58,17 @@ impl Node for Alarms {
 fn each_of_thousands_of_timers_fires_once_and_as_itself() {
     const TICKS: u32 = 1_000;
     for faults in [&[][..], &[Fault::Pause]] {
+        // The run has no clients, and so no liveness phase after its faults.
         let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
-        let safety = Duration::from_secs(120);
-        let config = Config { nodes: 3, clients: 0, safety, liveness, ..Config::new(1).with_faults(faults) };
+        let fault_phase = Duration::from_secs(120);
+        let config = Config {
+            nodes: 3,
+            clients: 0,
+            safety: fault_phase,
+            liveness,
+            ..Config::new(1).with_faults(faults)
+        };
+        // `TICKS` is each node's config. The last two arguments are an empty workload and an empty observer.
         let outcome = Simulation::<Alarms, _, _>::new(config, TICKS, |_, _, _: &mut _| (), ()).unwrap().run();
         assert_eq!(outcome.violation, None);
         assert_eq!(outcome.counts.pauses > 0, !faults.is_empty());

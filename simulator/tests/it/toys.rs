@@ -17,6 +17,7 @@ pub(crate) const MS: fn(u64) -> Duration = Duration::from_millis;
 pub(crate) struct Ledger {
     id: NodeId,
     node_config: LedgerConfig,
+    /// The durable set. `Stable::write` applies a record to the set, and also writes that record to the disk.
     pub(crate) values: Stable<Values>,
     pending: BTreeMap<u64, Pending>,
 }
@@ -32,13 +33,13 @@ pub(crate) struct LedgerConfig {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Bug {
-    /// It acknowledges a value and then writes it.
+    /// The ledger acknowledges a value and then writes it.
     AcknowledgesFirst,
-    /// It asserts that there is no value 13.
+    /// The ledger asserts that there is no value 13.
     PanicsOn13,
-    /// It sets a timer of no length for ever.
+    /// The ledger sets a timer of no length for ever.
     ZeroTimerLoop,
-    /// It never answers a client.
+    /// The ledger never answers a client.
     Silent,
     /// The ledger ignores the third call of each client, and serves all others.
     IgnoresThirdCall,

@@ -2,6 +2,9 @@
 //!
 //! `grpc_collector` and `http_collector` start a mock collector whose closure chooses the reply to the nth request. `start_export`
 //! returns an export and the lines of its log. Its `sink` queues a batch of spans, and its `meter` queues measurements.
+//!
+//! The mock explains its errors with "no room", and the duration in a `GrpcError` is the retry delay that the mock asks for.
+//! `export.dropped()` and `batch.count()` both count spans. `PROTOCOL` stands for the variable `OTEL_EXPORTER_OTLP_PROTOCOL`.
 use std::time::{Duration, Instant};
 
 use prost::Message;
@@ -40,7 +43,9 @@ fn a_refused_batch_is_sent_again_no_sooner_than_the_collector_asks() {
 #[test]
 fn a_broken_connection_loses_no_batch_even_if_the_node_stops_during_the_backoff() {
     let (received, address) = grpc_collector(|_| Reply::Accepts);
-    let (export, log) = start_export(&proxy_breaking_after(100, address).to_string(), &[]);
+    // The proxy breaks only its first connection.
+    let bytes_before_break = 100;
+    let (export, log) = start_export(&proxy_breaking_after(bytes_before_break, address).to_string(), &[]);
     export.sink()(batch());
     log.recv_timeout(TIMEOUT).expect("the failure is logged");
     export.finish(TIMEOUT);

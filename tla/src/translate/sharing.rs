@@ -6,6 +6,9 @@
 //! ```text
 //! LET a == x + 1 IN a * a    becomes    Scope([7], Shared(7, x + 1) * Shared(7, x + 1))
 //! ```
+//!
+//! `Lowering` is the translator. `Lowered` is an expression with its type, and a `Term` adds the TLA+ level: constant, state, action or
+//! temporal. `self.level` is the highest level among the parts of the current expression so far.
 use std::ops::Range;
 
 use super::{
@@ -19,6 +22,7 @@ use crate::expr::{Expr, Name};
 #[derive(PartialEq)]
 pub(super) struct Usage {
     is_primed: bool,
+    /// The `ENABLED` that encloses the use, if any.
     enabled_scope: Option<EnabledScope>,
     /// The innermost recursive operator, whose calls have no meaning outside it.
     recursion: Option<Name>,
@@ -47,6 +51,7 @@ impl<'a> Lowering<'a> {
     /// Translates one use of an argument or definition without parameters, whose syntax tree is `node`. An earlier translation is reused
     /// if its `Usage` is the same.
     pub(super) fn lower_shared(&mut self, symbol: usize, node: &'a Node, cx: Context) -> Lowered {
+        // In the roles other than `Value`, a use generates states for `Init` or `Next`.
         let Some(translations) = self.shared.get(&symbol).filter(|_| cx.role == Role::Value) else {
             return self.lower(node, cx).map(|term| (term.expr, term.ty));
         };

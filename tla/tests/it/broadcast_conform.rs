@@ -2,6 +2,8 @@
 //!
 //! A trace has a JSON event for each action of the spec. The required actions must occur in the traces, because any spec accepts a run in
 //! which little happens.
+//!
+//! In the spec, `Send` broadcasts a new message, `Deliver` hands one to the application, and `PassOn` relays delivered ones to a peer.
 use synod_broadcast::{Config, Guarantee};
 use synod_lab::{Algorithm, broadcast::Broadcast};
 use synod_simulator::Fault;
@@ -10,6 +12,7 @@ use crate::conform::{
     Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_with_config, duplicate_next_action,
 };
 
+/// Each of three runs has up to 60 client calls, and its trace is cut off after 300 events.
 const RUNS: Runs =
     Runs { seeds: 3, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
 
@@ -33,7 +36,10 @@ fn corrupted_traces_are_rejected() {
 }
 
 const CORRUPTIONS: Corruptions = Corruptions {
+    // Later events depend on these actions, so a trace that lacks one must be rejected.
     actions_to_drop: &["Send", "Deliver"],
+    // With an empty list, no corruption moves the receipt of a message before the action that sent it.
     message_sending_actions: &[],
+    // The closure repeats the first `Deliver` at or after the index `start`, and returns `None` if there is none.
     custom: &[("delivered twice", |events, start| duplicate_next_action(events, start, "Deliver"))],
 };

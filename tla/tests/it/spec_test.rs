@@ -2,6 +2,9 @@
 //!
 //! `SpecTest` walks a spec's transitions, has a `Driver` apply each step to the code under test, and compares their states. It returns
 //! the `Coverage` of the transitions, or a `Mismatch` with the path of actions that leads to it.
+//!
+//! `step.arg(n)` reads an argument of the action, and `step.var(name)` a variable of the spec after the step. `Coverage::taken` counts the
+//! transitions that the code took, and `not_taken` counts the others by action. A mismatch `reproduces` if a fresh driver fails again.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -180,6 +183,7 @@ fn a_test_of_nothing_is_an_error() {
     for state in [json!({}), json!(null), json!([0]), json!({"x": 0, "y": 0})] {
         assert!(matches!(test.run(|_| Ok(Fixed(state.clone()))), Err(TestError::BadState { .. })));
     }
+    // These tests allow no step, name an unknown action, and replay a model check that has no counterexample.
     for test in [test.clone().max_steps(0), test.clone().actions(["Ad"]), test.replay(&model_check(&dir))] {
         assert!(matches!(run(&test, add), Err(TestError::Spec(_))));
     }
@@ -220,6 +224,7 @@ Handle(n) == x = 0 /\ (A(n) \/ B)";
             seen.lock().unwrap().insert(step.to_string());
             Ok(x)
         };
+        // A step that passes through the `listed` definition is named after that one, and not after its wrapper.
         run(&test.actions(listed), note).unwrap();
         assert_eq!(Vec::from_iter(seen.into_inner().unwrap()).join(" "), expected, "{next}");
     }
@@ -259,7 +264,8 @@ fn a_large_model_is_sampled_by_its_seed() {
     // `sampled_by` has the seed if a limit stopped the test, and `is_counted` says whether the whole model was explored.
     assert_eq!((coverage.steps, coverage.sampled_by, coverage.is_counted), (500, Some(1), false));
     assert!(coverage == sample(1) && coverage.taken != sample(2).taken);
-    let coverage = run(&test.memory(50_000), |_, step| step.var("x")).unwrap();
+    let max_bytes = 50_000;
+    let coverage = run(&test.memory(max_bytes), |_, step| step.var("x")).unwrap();
     assert!(coverage.sampled_by.is_some() && coverage.steps < 100_000, "{coverage}");
 
     let (_dir, test) = spec(COUNTER, "");

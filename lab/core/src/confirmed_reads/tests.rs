@@ -64,7 +64,7 @@ impl Node for Server {
 
     fn on_request(&mut self, from: Caller, _: &bool, out: &mut Effects<Self>) {
         (self.pending_call, self.confirmed_by) = (Some(from), BTreeSet::from([self.id]));
-        // The second question leaves first, and must not make the monitor forget the other.
+        // An early send waits for no fsync, so the second question leaves first. The check must not forget the other question then.
         out.send(NodeId(2), Confirmation::Ask(from.number));
         out.send_early(NodeId(3), Confirmation::Ask(from.number));
     }
@@ -91,6 +91,7 @@ fn run_with_stale_confirmation(
     let majority = |_: &Server| Some(Quorum::majority_of(&[N1, NodeId(2), NodeId(3)]));
     let check = ReadQuorumCheck::new(ConfirmedReads::new(|is_read| *is_read, majority));
     let mut cluster = UntimedCluster::new(NODES, is_careful, check);
+    // With `arrives`, the request reaches n1 at once, and needs no `Deliver`.
     let asks = Action::Request { client: CLIENT, via: N1, request: is_read, arrives: true };
     let answer = Address::new(Place::Node(N1), Place::Client(CLIENT), Address::ANSWER);
     let late = Address { older: 0, again: true, ..in_flight(2, 1, "Yes") };

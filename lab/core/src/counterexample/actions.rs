@@ -39,7 +39,7 @@ impl<N: Node> Scheduled<N> {
     }
 }
 
-/// Returns the random choices that these actions record.
+/// Returns the source of the nodes' random choices, with the values that these actions record for the first boots.
 pub(crate) fn random_choices<N: Node>(list: &[Scheduled<N>]) -> RandomChoices {
     RandomChoices::of(list.iter().map(|it| &it.action))
 }

@@ -1,7 +1,8 @@
 //! A hosted library that misbehaves, or a mistake in its adapter to the simulator, fails the test with a message that says which.
 //!
 //! `counter_cluster(hook)` has correct replicated counters that call `hook(replica, input, io)` after each input; the hook plants the
-//! mistake.
+//! mistake. `Input::Edit` is a local update of the counter, and `io.send` takes a node, a message kind and bytes. `failure_report` sweeps
+//! until a seed fails, and `headline` is the report's line that names the failure.
 use std::{
     sync::atomic::{AtomicU64, Ordering::Relaxed},
     thread,
@@ -68,7 +69,8 @@ fn random_numbers_of_its_own_are_reported_and_those_of_synod_are_not() {
         })
     };
     assert_snapshot!(headline(&failure_report(adding(|_| NEVER_THE_SAME.fetch_add(1, Relaxed)))), @"the algorithm is not deterministic: seed 0 gives a different run each time. A failure could not be reproduced, and a test that passes says little.");
-    assert_seeds_pass(adding(|io| io.random()), 2);
+    let seeds = 2;
+    assert_seeds_pass(adding(|io| io.random()), seeds);
 }
 
 #[test]

@@ -36,6 +36,7 @@ pub(super) use launcher::launch_if_asked;
 struct TracedProgram {
     /// The process group of the program, with the watchdog that limits the real time of a step.
     group: group::Group,
+    /// The driver's ends of the program's stdin, stdout and stderr.
     streams: streams::Streams,
     processes: Vec<processes::Process>,
     /// Nothing may depend on the order of this map, because the ids differ from run to run.
@@ -114,8 +115,9 @@ pub(super) fn available() -> Result<(), String> {
 }
 
 pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
-    let (streams, ends) = streams::Streams::new(launch.stderr.as_deref()).map_err(Stopped::NotStarted)?;
-    let group = launcher::spawn(launch, ends).map_err(Stopped::NotStarted)?;
+    let (streams, child_ends) =
+        streams::Streams::new(launch.stderr.as_deref()).map_err(Stopped::NotStarted)?;
+    let group = launcher::spawn(launch, child_ends).map_err(Stopped::NotStarted)?;
     let first = group.leader;
     let mut random = Random(launch.seed);
     let mut traced = TracedProgram {
@@ -134,7 +136,7 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
         pin: None,
         exit_reason: None,
     };
-    // This replaces the process's clock and initial random bytes with virtual ones.
+    // `prepare` replaces the process's clock and initial random bytes with virtual ones.
     let memory = exec::prepare(first, &mut traced.random)?;
     traced.add_process(first, memory);
     // The first thread of a process has the id of that process.
@@ -147,6 +149,7 @@ impl Program for TracedProgram {
         if let Some(how) = &self.exit_reason {
             return Err(Stopped::Exited(how.clone()));
         }
+        // The test counts time from its own start, at which the program's clock reads `time::EPOCH`.
         self.now = self.now.max(time::from_test(now));
         if let Some(line) = line {
             self.streams.queue(line);
@@ -172,6 +175,7 @@ impl Program for TracedProgram {
             Some(_) => Some(now),
             None => self.earliest_deadline().map(|deadline| time::to_test(deadline).max(now)),
         };
+        // `wake` is the time at which the program next needs a step. A traced program has no durable `records`.
         Ok(Output { lines, wake, records: Vec::new() })
     }
 }
