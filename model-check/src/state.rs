@@ -1,4 +1,4 @@
-//! The global state of the model.
+//! [`State`]: one state of the whole cluster, which the model checker hashes and compares to recognise the states that it has visited.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,
@@ -22,10 +22,13 @@ use crate::{
 ///    disks are forgotten after the last crash.
 #[derive(Clone, Debug)]
 pub struct State<N: Node, W> {
+    /// Each node with its disk and its armed timers, in the order of the ids. `Shared` is a shared pointer with a cached digest.
     pub(crate) servers: Vec<Shared<Server<N>>>,
     /// The packets in flight.
     pub(crate) network: Network<N>,
+    /// Each client's position in its script of calls.
     pub(crate) clients: Vec<Client>,
+    /// The clients' calls and responses so far.
     pub(crate) history: Shared<History<N>>,
     /// How many more faults, timers and requests are allowed.
     pub(crate) budget_left: Budget,
@@ -33,10 +36,12 @@ pub struct State<N: Node, W> {
     pub(crate) watch: Shared<W>,
     /// A state with a violation has no successors.
     pub(crate) violation: Option<Arc<Violation>>,
-    /// The coverage goals reached in the step to this state. They are not compared or hashed, because another step may lead to the same
-    /// state.
+    /// One bit for each coverage goal that the step to this state reached. The bits are not compared or hashed, because another step may
+    /// lead to the same state.
     pub(crate) reached_goals: u64,
-    /// The choices of the step that is being taken, or that could not be taken without them. They are not compared or hashed.
+    /// Scratch space for a node's random choices, such as the peer to gossip with. Before a step, the checker puts here the results that
+    /// the node must get. A step that chooses without given results leaves all possible combinations here, and the checker makes an
+    /// action of each. The field is not compared or hashed.
     pub(crate) choosing: Option<Arc<Choosing>>,
 }
 

@@ -73,7 +73,7 @@ impl<'a> Search<'a> {
 
     /// Returns whether some path reached this coverage goal.
     pub fn reached(&self, goal: &str) -> bool {
-        self.sometimes.iter().any(|result| result.name == goal && result.did)
+        self.sometimes.iter().any(|&GoalResult { name, did: was_reached, .. }| name == goal && was_reached)
     }
 }
 
@@ -99,7 +99,9 @@ pub struct Moment<'a, N: Node> {
     pub after: &'a N,
     /// The step's effects, in the order in which the node asked for them.
     pub effects: &'a [Effect<N>],
+    /// All nodes with their disks, in the order of the ids.
     pub(crate) servers: &'a [Shared<Server<N>>],
+    /// Says which nodes are Byzantine.
     pub(crate) liars: &'a Liars,
 }
 
@@ -122,7 +124,8 @@ impl<'a, N: Node> Moment<'a, N> {
     }
 }
 
-/// The coverage goals that a step reached. There are at most 57, or 56 if disks are lost.
+/// The coverage goals that a step reached. A watch has at most 57, or 56 if disks are lost, because the checker's own goals take the
+/// rest of the 64 bits.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub(crate) names: &'static [&'static str],

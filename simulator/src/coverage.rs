@@ -1,4 +1,7 @@
 //! Coverage goals: states that some runs should reach. A property that holds in a thousand runs proves little if none of them exercised it.
+//!
+//! Faults are injected in the first phase of a run, the safety phase. A `FaultEvent::Phase` announces a later phase, and `Outages` keeps
+//! the faults that have begun and not ended.
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
 

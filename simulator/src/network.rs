@@ -2,6 +2,7 @@
 //!
 //! Each direction of a link has its own random streams (`DrawKey`), of which `bits(n)` returns the nth number. The draws for a packet thus
 //! depend only on the seed, its link and its position on that link, and not on the traffic elsewhere.
+//! A `Site` names the purpose of a stream. `Probability::hits` turns random bits into yes or no, and `DrawRange::at` into a value in range.
 use std::ops::Range;
 use std::time::Duration;
 

@@ -52,7 +52,7 @@ impl Ids {
         self.span(number, Role::Step)
     }
 
-    /// Returns the id of a summary span. They are numbered within the run.
+    /// Returns the id of a span in a summary trace, the short form of an election or a call. These spans are numbered within the run.
     pub(crate) fn summary_span(self, number: usize) -> SpanId {
         self.span(number as u64, Role::Summary)
     }

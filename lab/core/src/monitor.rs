@@ -1,4 +1,7 @@
 //! Checks linearizability during a run. The run ends at the first response that no order of the calls explains.
+//!
+//! An algorithm's `Promise` is the consistency that it guarantees to clients. Only `Kind::Objects` is monitored, under which each key is a
+//! linearizable object, such as a register.
 use synod_linearizability::{Monitor, Operation};
 use synod_protocol::{Answer, Caller, ClientId, Node, Nodes, Observer, Step, StepKind, Time, Violation};
 use synod_simulator::{ClientCall, Config};
@@ -35,7 +38,7 @@ impl<N: Node> LinearizabilityMonitor<N> {
         }
         // A promise may leave the data type open. Then only all operations together show the type, and they are checked at the end.
         let Kind::Objects { data_type: Some(data_type), operation } = promise.kind else { return None };
-        // A run must go on after an expected anomaly, so it gets no monitor.
+        // An algorithm may declare anomalies that it is known to have. Its run must go on after one, and so gets no monitor.
         promise.expected_anomalies.is_empty().then(|| LinearizabilityMonitor {
             interpreter: operation,
             monitor: Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS),
@@ -109,6 +112,7 @@ impl<N: Node> Observer<N> for LinearizabilityMonitor<N> {
             StepKind::Called { caller, request, .. } => self.called(step.at, *caller, request),
             StepKind::Returned { caller, answer, .. } => match &**answer {
                 Answer::Done(response) => self.returned(step.at, *caller, response),
+                // A redirect to another node leaves the call open.
                 Answer::Elsewhere(_) => Ok(()),
             },
             StepKind::GaveUp { caller } => {

@@ -13,7 +13,8 @@ use crate::disk::{Clones, Disk};
 /// These two settings describe the run, and no test draws them.
 pub(crate) const NODES: &str = "nodes";
 pub(crate) const SEED: &str = "seed";
-/// These two settings belong to every cluster, and a test may set them.
+/// These two settings belong to every cluster, and a test may set them to 0 or 1. The first lets a node handle several inputs as one
+/// batch. The second makes links deliver in order and without gaps until a connection breaks.
 pub(crate) const BATCH_INPUTS: &str = "batch_inputs";
 pub(crate) const TCP: &str = "tcp";
 

@@ -207,6 +207,7 @@ impl Test {
             plan,
             logs: logs.map(Path::to_owned),
             host: host(nodes, start),
+            // Unless the user has chosen a mode, the program may choose the stepped one.
             stops_at_hello: self.mode.is_none(),
             now: Duration::ZERO,
             queue: BTreeMap::new(),
@@ -222,6 +223,7 @@ impl Test {
             has_plan_ended: false,
             will_retry: false,
             timing,
+            // Each node counts twice, because it has a client of its own for its setup.
             last_departure: vec![Duration::ZERO; Services::NAMES.len() + 2 * nodes + self.clients],
             latest_timestamp: Duration::ZERO,
             activity: routing::ActivityInSecond::default(),

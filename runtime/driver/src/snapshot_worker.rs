@@ -86,6 +86,7 @@ impl<D: Durable> SnapshotWorker<D> {
         }
     }
 
+    /// Returns a closure that waits for the current state and encodes it in one piece.
     pub(crate) fn encode_whole<E: Encoding>(&self) -> Encode {
         let copy = self.copy();
         Box::new(move || encoded::<_, E>(&copy()?))
@@ -99,7 +100,8 @@ impl<D: Durable> SnapshotWorker<D> {
     }
 }
 
-/// Splits a state into parts. It stays in one part unless its records rebuild it exactly.
+/// Splits a state into a small base (`first`) and the records that rebuild the rest. The state stays in one part unless they rebuild it
+/// exactly.
 pub(crate) fn parts<D: Durable, E: Encoding>(durable: &D) -> Parts {
     let split =
         durable.split().filter(|(first, records)| with_records_applied(first.clone(), records) == *durable);

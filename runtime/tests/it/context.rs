@@ -2,6 +2,7 @@
 //!
 //! A `Context` holds only the fields of `traceparent`. Its `tracestate` and `baggage` are in a process-wide cache, which is keyed by the
 //! span and keeps at least the latest 4,096 small entries.
+//! `to_envelope` writes all three as the one string that a node sends to a peer.
 use synod_runtime::driver::{Context, Headers};
 
 const VALID: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";

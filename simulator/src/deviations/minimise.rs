@@ -153,7 +153,7 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Removes deviations by an algorithm that works on lists of their indices.
+    /// Removes deviations by a pass of delta debugging, which takes their indices and returns those that the failure needs.
     fn remove(&mut self, algorithm: fn(Vec<u32>, &mut dyn Trial) -> Vec<u32>) {
         let base = self.config.clone();
         let all = self.deviations().to_vec();
@@ -175,6 +175,7 @@ impl Shrinker<'_> {
             |config| config.clients = (config.clients - 1).max(1),
             |config| config.safety = round_down_to_tenths(config.safety / 2),
             |config| config.scenario = None,
+            // The simplest disk never keeps a partly written record, and is verified at each boot.
             |config| (config.disk.torn, config.disk.checksums) = (0.0, true),
         ];
         'again: loop {
@@ -262,6 +263,7 @@ impl Removal<'_, '_> {
 }
 
 impl Trial for Removal<'_, '_> {
+    /// Returns the indices to keep if the run still fails with only these deviations.
     fn fails(&mut self, indices: &[u32]) -> Option<Vec<u32>> {
         let config = self.config_with(indices);
         self.shrinker.fails(&config).then(|| indices.to_vec())
@@ -276,6 +278,7 @@ fn removal_rank(deviation: &Deviation) -> u64 {
     match deviation {
         Deviation::Call(_) => 6,
         Deviation::Draw(Draw { site, .. }) => match site {
+            // The first two sites are a client's pause and the duration of an fsync.
             Site::Client => 0,
             Site::Sync => 1,
             Site::Duplication => 2,

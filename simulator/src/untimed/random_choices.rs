@@ -80,6 +80,7 @@ impl RandomChoices {
     /// Returns the seed and the pinned values for a step of this node.
     pub(super) fn of_step(&self, node: NodeId) -> (u64, &[u32]) {
         let key = if self.is_same_in_every_step { 0 } else { node.0.into() };
+        // `Draws` derives an independent random stream from the seed, a purpose (`Site`) and two keys. The second key is unused here.
         let initial_seed = || Draws::new(self.seed, Site::Choice, key, 0).bits();
         let seed = self.seeds.iter().find(|(id, _)| *id == node).map_or_else(initial_seed, |(_, seed)| *seed);
         (seed, self.pinned.as_ref().filter(|(id, _)| *id == node).map_or(&[], |(_, values)| values))
@@ -134,8 +135,8 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     }
 }
 
-/// Replays the list in a fresh cluster of `nodes` nodes, which `judge` creates. Returns it with pins for exactly the choices that were
-/// made.
+/// Replays the list in a fresh cluster of `nodes` nodes, which `judge.world` boots. Returns the list with pins for exactly the choices
+/// that were made.
 pub(super) fn with_choices_pinned<N: Node>(
     judge: &impl super::Judge<N>,
     nodes: u32,

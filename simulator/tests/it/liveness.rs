@@ -6,6 +6,10 @@
 //!
 //! The nodes run `Ledger`, a toy set that stores each value on a majority. `short_config(seed)` configures five nodes for 100 calls or
 //! 20 s, without faults. `handled_messages` lists the handled messages as `(time, sender, receiver, message)`.
+//! The last argument of `run`, `run_with` and `simulation` is an observer of the steps, or `()` for none.
+//!
+//! The safety phase ends after `config.operations` calls or the time `config.safety`. The liveness phase requires `liveness.operations`
+//! successes, and its deadline is the time `liveness.within` after the heal.
 use synod_protocol::{NodeId, Recording, StepKind};
 use synod_simulator::{CONVERGENCE, Config, Fault, Liveness, LivenessGoal};
 
@@ -87,6 +91,7 @@ fn the_healed_nodes_are_up_and_connected_and_the_others_are_cut_off() {
         let Liveness::Live { core: healed, first_commit_after, all_after } = outcome.liveness else {
             panic!("seed {seed}: {:?}", outcome.liveness)
         };
+        // Both times count from the heal: to the first success, and to the last required answer.
         assert!(first_commit_after <= all_after);
         let names: Vec<String> = healed.iter().map(ToString::to_string).collect();
         let text = format!("liveness phase: {} healed", names.join(" "));

@@ -3,6 +3,10 @@
 //! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first, and drops every other one
 //! when it has more than 64. It wraps a `Simulation`, or a `Replay` of recorded actions. The nodes run `Ledger`, a toy
 //! set that stores each value on a majority.
+//!
+//! `short_config(seed)` configures five nodes, `operations` is the number of client calls, and `()` stands for no observer.
+//! `go_to` returns the position that it has reached, in steps. The other moves forward return `false` if the run ends first.
+//! `go_to_first` searches the whole run, and `forward_until` only the rest.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
 use synod_simulator::untimed::{ActionExtractor, UntimedCluster};
@@ -56,7 +60,7 @@ fn going_back_through_a_list_shows_the_same_states() {
     run(config.clone(), &mut extractor);
     let cluster = UntimedCluster::<Ledger, ()>::new(5, LedgerConfig::correct(&config), ());
     let actions: Vec<_> = extractor.into_actions().into_iter().cycle().take(6_000).collect();
-    // These positions lie around the moments at which every other copy is dropped.
+    // These positions lie around the moments at which every other checkpoint is dropped.
     check_positions(
         Replay::new(cluster, actions),
         &[64, 4_200, 4_199, 1, 5_000, 4_990, 64 * 64, 64 * 64 + 1, 2],

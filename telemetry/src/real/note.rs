@@ -48,6 +48,7 @@ impl ElectionNote {
         match (verb, words.next().zip(words.next())) {
             ("asks", _) => Some(ElectionNote::Asks(id)),
             ("answers", reply) => {
+                // `Verdict::says` sets only the text, of which at most 100 characters are kept.
                 let verdict = |(yes, text): (&str, &str)| Verdict {
                     yes: yes.parse().ok(),
                     ..Verdict::says(text.chars().take(100).collect::<String>())

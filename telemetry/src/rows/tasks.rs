@@ -24,6 +24,7 @@ pub(crate) struct RecordedTask {
 
 /// Returns a summary for each task that belongs to no call, with all its requests.
 pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> Vec<SummaryRow> {
+    // `call_index` has the trace keys of the clients' calls.
     let has_own_trace = |task: &&RecordedTask| !message_traces.call_index.contains_key(&*task.part_of.key());
     let summary = |task: &RecordedTask| {
         let mut row = task.row(message_traces, algorithm);
@@ -38,7 +39,9 @@ pub(super) fn summaries(message_traces: &MessageTraces<'_>, algorithm: &str) -> 
 /// Returns a row for each task of a call, under the service of the node that ran it, with that node's requests as children.
 pub(super) fn of_call(message_traces: &MessageTraces<'_>, call: &str) -> Vec<SummaryRow> {
     let row = |task: &RecordedTask| {
-        let service = message_traces.summary_input.nodes.get(&task.node)?;
+        let service_names = &message_traces.summary_input.nodes;
+        let service = service_names.get(&task.node)?;
+        // Tasks are of one kind if their titles agree up to the first number or value.
         let row = task.row(message_traces, service).with_request_kind(title_without_values(&task.title));
         let mut row = row.with_attribute(key::TASK, task.title.clone());
         row.children = task.request_rows(message_traces, Some(service));

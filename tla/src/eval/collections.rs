@@ -129,7 +129,7 @@ impl BindingSet {
             }
             BindingSet::Set(set) => {
                 let set = set.run(m)?;
-                // This fails unless the value is a finite set.
+                // `set_items` fails unless the value is a finite set.
                 set_items(&set)?;
                 Elements::Explicit(set)
             }
@@ -156,6 +156,7 @@ impl Compiler {
     /// selects those messages once, and not again for each node and ballot.
     pub(super) fn candidates(&mut self, name: &Name, set: &Expr, condition: &Expr) -> BindingSet {
         let whole = self.elements(set);
+        // Trace validation caches less than a model check, and gets no such filter.
         let Some(predicate) =
             leading_tag_test(name, condition).filter(|_| self.is_model_check && matches!(set, Expr::Var(_)))
         else {
@@ -299,7 +300,9 @@ impl Compiler {
 /// Returns the first conjunct of a condition, if it compares a field of this name with a literal.
 fn leading_tag_test<'a>(name: &Name, condition: &'a Expr) -> Option<&'a Expr> {
     match condition {
+        // `Action` and `Scope` only wrap a formula, with a label or a cache.
         Expr::And(first, _) | Expr::Action(_, first) | Expr::Scope(_, first) => leading_tag_test(name, first),
+        // A field `m.type` is represented as the function application `m["type"]`.
         Expr::Eq(left, right) if let (Expr::FnApp(record, field), Expr::Lit(_)) = (&**left, &**right) => {
             matches!((&**record, &**field), (Expr::Var(it), Expr::Lit(_)) if it == name).then_some(condition)
         }

@@ -27,6 +27,7 @@ fn narrow_unless_false(formula: &Expr, action: &str) -> Option<Expr> {
             Expr::If(condition.clone(), narrowed(then, action).into(), narrowed(otherwise, action).into())
         }
         Expr::Exists(name, set, body) => Expr::Exists(name.clone(), set.clone(), narrow(body)?),
+        // `Scope` and `Action` only wrap a formula, with a cache or a label.
         Expr::Scope(shared_ids, body) => Expr::Scope(shared_ids.clone(), narrow(body)?),
         Expr::Action(label, body) => Expr::Action(label.clone(), narrow(body)?),
         Expr::Eq(left, right)
@@ -41,6 +42,7 @@ fn narrow_unless_false(formula: &Expr, action: &str) -> Option<Expr> {
 /// Returns whether this is `Trace[l].action`.
 fn is_current_action_field(expr: &Expr) -> bool {
     let is_variable = |expr: &Expr, name: &str| matches!(expr, Expr::Var(it) if **it == *name);
+    // Both `f[x]` and `r.field` are function applications (`FnApp`). `unshared` strips the wrappers for caching.
     let Expr::FnApp(event, field) = expr.unshared() else { return false };
     matches!(&**field, Expr::Lit(Literal::Str(it)) if **it == *"action")
         && matches!(event.unshared(), Expr::FnApp(trace, index) if is_variable(trace, TRACE) && is_variable(index, "l"))

@@ -33,6 +33,7 @@ pub(super) struct Probes(Vec<Probe>);
 impl Probes {
     /// Returns the text of the module, with probes in the chosen definitions. Each of those comes with whether it is an action.
     pub(super) fn put_into(&mut self, name: &str, module: &Module, chosen: &BTreeMap<&str, bool>) -> String {
+        // The module must extend that of the probes. `extends_offset` lies after its `EXTENDS`, or else before its first declaration.
         let extends =
             if module.extends_any() { format!("{MODULE}, ") } else { format!("EXTENDS {MODULE}\n") };
         let mut text = format!("{}{extends}", &module.text[..module.extends_offset]);
@@ -54,9 +55,10 @@ impl Probes {
             if is_action {
                 body = format!("({body}) /\\ ReachProbe({})", self.add(name, qualified_name, first_probe));
             }
-            text += &module.text[copied..definition.place.start];
+            let original_body = &definition.place;
+            text += &module.text[copied..original_body.start];
             text += &body;
-            copied = definition.place.end;
+            copied = original_body.end;
         }
         text + &module.text[copied..]
     }

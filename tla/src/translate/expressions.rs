@@ -5,6 +5,8 @@
 //! operator that modules can define becomes a `Form::Call`.
 //!
 //! `self.next` is the index of the next token, and `place` returns its file and line. `list` reads items with commas between them.
+//! `ahead(n)` and `is_ahead(n, sign)` look n tokens past the next one. `unexpected` returns the error for the next token, and its argument
+//! names what would fit there, if anything.
 use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
@@ -83,7 +85,7 @@ static DEFINABLE_INFIX: Table = Table::new(|| {
 /// Returns the infix operators, in all their spellings.
 pub(super) fn signs() -> impl Iterator<Item = &'static str> {
     let tables = BUILTIN_INFIX.keys().chain(DEFINABLE_INFIX.keys()).copied();
-    tables.chain(super::tokens::SPELLINGS.iter().map(|(other, _)| *other))
+    tables.chain(super::tokens::SPELLINGS.iter().map(|(alias, _canonical)| *alias))
 }
 
 /// The parser recurses, and so it limits how deep expressions nest.

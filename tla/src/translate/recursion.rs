@@ -11,6 +11,8 @@
 //!
 //! `Lowering` is the translator's state. Its methods take a symbol as an index into the symbol table `names`, and return an expression with
 //! its inferred type (`Lowered`). `recursions` is the stack of the definitions whose bodies are being lowered.
+//! The context `cx` says where an expression stands: in which scope (set by `within`), in which role (set by `with`), and whether under a
+//! prime or an `ENABLED`. Each `at` is a source location, whose methods build errors.
 use std::iter;
 
 use super::{

@@ -54,7 +54,7 @@ pub(crate) struct Corruptions {
     /// Each pair is a message type and the action that sends it; a receipt is moved before that action. Types that are resent with the
     /// same contents are left out.
     pub(crate) message_sending_actions: &'static [(&'static str, &'static str)],
-    /// Corruptions specific to the algorithm, such as an entry committed early or an extra vote.
+    /// Corruptions specific to the algorithm, each with its name, such as an entry committed early or an extra vote.
     pub(crate) custom: &'static [(&'static str, Corruption)],
 }
 
@@ -164,6 +164,7 @@ pub(crate) fn assert_corruptions_rejected_with_setup<A: Conforms>(
     corruptions: &Corruptions,
 ) {
     let specs = SpecDir::unpack().expect("a temporary folder");
+    // The tally has the numbers of rejected and of tried traces for each corruption. Survivors are the traces that the spec accepts.
     let mut tally = BTreeMap::<&str, (u32, u32)>::new();
     let mut survivors = String::new();
     for seed in 0..runs.seeds {
@@ -261,7 +262,8 @@ impl Corruptions {
         let receipt = (index..events.len()).find(|index| is_first_receipt(*index))?;
         // The sender's last action of that kind sent the message, or an earlier one did.
         let m = &events[receipt]["m"];
-        let sending_action = self.message_sending_actions.iter().find(|(sent, _)| m["type"] == *sent)?.1;
+        let &(_, sending_action) =
+            self.message_sending_actions.iter().find(|(sent, _)| m["type"] == *sent)?;
         // The specs of atomic commit call a participant `rm`, for resource manager.
         let from = ["from", "rm"].iter().find_map(|field| m.get(field));
         let is_sender = |event: &Json| from.is_none_or(|from| event["node"] == *from);

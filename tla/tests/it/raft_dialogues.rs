@@ -26,8 +26,10 @@ fn dialogues_are_behaviours_of_the_spec() {
     let mut played = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
-        let (script::Stage(cluster), _) = play(&fs::read_to_string(&path).expect("it can be read"));
+        // `Stage` wraps the cluster that has executed the script's commands.
+        let (script::Stage(cluster), _transcript) = play(&fs::read_to_string(&path).expect("it can be read"));
         let events = to_spec_events::<Raft>(&cluster.steps);
+        // The spec's constant `Server` is the set of the nodes' names: n1, n2 and so on.
         let constants = [("Server", json!(names(cluster.ids().count() as u32)))];
         // The result is the number of visited states: the initial one, and one for each event.
         assert_eq!(

@@ -62,13 +62,15 @@ impl fmt::Display for Difference {
 
 impl Recording {
     fn of(subject: &Subject, run: &Counterexample) -> Recording {
-        // A list of actions is recorded in full, because no trace hash could stand for its end.
+        // A run is either a timed simulation or a list of actions. A list is recorded in full, because no trace hash could stand for
+        // its end.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
         let TraceHasher { steps, hash, steps_left, .. } = TraceHasher::of(subject, run, limit);
         // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of all steps.
-        let whole = match (&run.course, steps_left) {
+        let Counterexample { course: schedule, node: node_settings, .. } = run;
+        let whole = match (schedule, steps_left) {
             (Schedule::Timed(config), 0) => {
-                subject.simulate(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
+                subject.simulate(config, node_settings).ok().map(|it| format!("{:016x}", it.trace_hash))
             }
             _ => None,
         };

@@ -63,9 +63,11 @@ impl Overrides {
 /// Multiplies the clients' times. The phases and the faults get longer too, or they would be over before a timeout has noticed them.
 pub(super) fn slow_down(config: &mut Config, factor: u32) {
     let Config { safety: fault_phase_length, liveness, client, nemesis, .. } = config;
+    // The fault injector (nemesis) has a schedule for each kind of fault: the pause between two faults, and the length of one.
     let fault_schedules = nemesis.strikes.values_mut();
     let fault_times = fault_schedules.flat_map(|schedule| [&mut schedule.pause, &mut schedule.lasts]);
     let ranges = fault_times.chain([&mut client.think, &mut client.back_off]);
+    // The last three are the deadline for progress after the faults, the timeout of one attempt, and the timeout of a whole call.
     let times = [fault_phase_length, &mut liveness.within, &mut client.try_for, &mut client.give_up_after];
     for time in ranges.flat_map(|Range { start, end }| [start, end]).chain(times) {
         *time = time.saturating_mul(factor);

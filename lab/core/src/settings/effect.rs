@@ -1,5 +1,7 @@
 //! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
 //! which, so it also covers the settings of a user's algorithm.
+//!
+//! An `Override` is a setting's name and value. A scenario is a script of fault rules, and lists its own overrides in `knobs`.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -48,8 +50,9 @@ pub fn without_effect(
     // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
     let of_scenario =
         scenario.into_iter().flat_map(|it| &it.knobs).filter(|(name, _)| !name.starts_with("load."));
-    // A scripted call always has an effect, and a scenario may have thousands. The target of a rule may equal a random one by chance.
+    // A setting `target.…` chooses the victims of a fault, which may equal the random ones by chance.
     let of_scenario = of_scenario.filter(|(name, _)| !name.starts_with("target."));
+    // A scripted call (`client.call.N`) always has an effect, and a scenario may have thousands.
     for setting in of_scenario.chain(command_line).rev().filter(|(name, _)| !name.starts_with("client.call."))
     {
         let (name, _) = setting;

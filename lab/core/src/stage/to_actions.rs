@@ -28,6 +28,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
         steps,
         extractor: ActionExtractor::default(),
         losses: Losses::default(),
+        // A twin is a second copy of a Byzantine node, and has a view of its own.
         views: vec![None; config.nodes_and_twins() as usize],
     });
     if let Ok(run) = simulation::<A>(config, node_config.clone(), &recorder) {
@@ -35,6 +36,7 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
     }
     let PrefixRecorder { extractor, losses, views, .. } = recorder.into_inner();
     let no_observer = RefCell::new(());
+    // The replay boots with the run's random choices, and has the same Byzantine nodes (liars), without the times in their plan.
     let random_choices = RandomChoices::of(extractor.actions());
     let byzantine_plan = config.liars.plan.untimed();
     let mut cluster = UntimedCluster::<_, DynObserver<'_, A::Node>>::with_liars(
@@ -52,7 +54,8 @@ pub(crate) fn convert_steps<A: Simulated>(config: &Config, node_config: &Json, s
             address.older = cluster.age(address).unwrap_or_default();
             address.digest = None;
         }
-        if cluster.act(&action) {
+        let was_enabled = cluster.act(&action);
+        if was_enabled {
             executed.push(action);
         }
     };

@@ -2,6 +2,9 @@
 //!
 //! The public struct `Subject` serves the same purpose, but it is released and cannot get more fields. A new function that needs the
 //! algorithm's type therefore goes here.
+//!
+//! A timed run is a simulation in virtual time. An untimed run executes actions, such as deliveries and crashes, without a clock, and an
+//! `ActionLine` is one action without the algorithm's types. Each `Json` below holds the settings of the nodes.
 use serde_json::Value as Json;
 use synod_model_check::Counts;
 use synod_protocol::{ClientId, NodeId, Violation};
@@ -27,7 +30,7 @@ pub(crate) struct AlgorithmTable {
     pub(crate) mixing: Mixing,
     /// The scenario of `synod run --lecture`, as TOML.
     pub(crate) lecture: &'static str,
-    /// Boots the nodes of a run, and executes none of its actions.
+    /// Boots the nodes of a run, and executes none of its actions. The `Counterexample` describes the run, which need not fail.
     pub(crate) boot_debugger: fn(&Counterexample) -> Box<dyn Cluster>,
     /// Parses a request such as `x=1` into the action that sends it to a node. The error has examples.
     pub(crate) parse_request: fn(ClientId, NodeId, &str) -> Result<ActionLine, String>,

@@ -20,6 +20,7 @@ impl Model for Sum {
         0
     }
 
+    /// Pushes the new sum onto the possible `next` states, unless the call returned another `output`. `None` is an unknown output.
     fn step(&self, sum: &u64, number: &u64, output: Option<&u64>, next: &mut Vec<u64>) {
         next.extend(Some(sum + number).filter(|sum| output.is_none_or(|output| output == sum)));
     }
@@ -42,7 +43,7 @@ struct Adder {
     id: u64,
     behaviour: Behaviour,
     disk: Disk,
-    /// The sum after each executed call, from which a retry is answered.
+    /// The sum after each executed call, from which a retry is answered. A `Call` is an id that stays the same in a retry.
     sums: BTreeMap<Call, u64>,
 }
 
@@ -89,7 +90,8 @@ fn cluster(behaviour: Behaviour) -> Cluster {
         disk: boot.disk.clone(),
         sums: boot.disk.saved().unwrap_or_default(),
     };
-    Cluster::service("adder", boot, Sum, |draw| 1 + draw % 1000).voters(|_: &Adder| vec![1])
+    let random_request = |random: u64| 1 + random % 1000;
+    Cluster::service("adder", boot, Sum, random_request).voters(|_: &Adder| vec![1])
 }
 
 #[test]

@@ -2,6 +2,9 @@
 //!
 //! `new_test(workload, nodes)` makes requests for 4 s, and the final polls follow 10 s later. A node is a closure, and
 //! `node.increment(name)` counts in its state. Offsets are 5, 15, 25, …, and a log gets the messages 1 to 16.
+//!
+//! `node.body` is the current request, and `node.kind()` its type. `list_mut` borrows a JSON value as an array. `assert_invalid` and
+//! `assert_warning` take the name of the expected finding, and `unknown_reasons` returns why a run has no verdict.
 use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{CheckedRun, Timing, workloads::Name};
@@ -78,6 +81,7 @@ fn polls_may_be_stale_or_refused_for_a_while() {
         1 => *reply = json!({"type": "error", "code": error_code::TEMPORARILY_UNAVAILABLE}),
         _ => reply["msgs"] = json!({}),
     }));
+    // Maelstrom's schema would refuse an offset that is written as a float.
     assert_warning(
         &run_with_bug("send", |_, reply| reply["offset"] = reply["offset"].as_f64().into()),
         "refused reply",
@@ -156,6 +160,7 @@ fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
 #[test]
 fn the_final_polls_go_on_for_ten_seconds() {
     let mut test = new_test(Name::Kafka, 1);
+    // The seed draws the start times, the clock offsets and the gaps between messages.
     test.timing = Timing::Seeded;
     let hides_until = |second: u64| {
         run_random_plan(&test, move |node| {

@@ -4,6 +4,8 @@
 //! A node records an attempt when it receives it, and a response when it sends it. A paused node may thus receive an attempt long after the
 //! call was answered, and two nodes may answer one call. The merge moves such an attempt before the end of its call, and counts a second
 //! response as lost.
+//!
+//! A step has the form `{"place": WHERE, "what": {KIND: FIELDS}}`, of which `kind_and_fields` returns the last two parts.
 use std::collections::HashMap;
 
 use serde_json::{Value as Json, json};
@@ -74,6 +76,7 @@ impl CallOrder {
                 json!({ "place": "network", "what": { "dropped": { "packet": attempt.packet, "why": "down" } } }),
             ];
         } else if fields["answer"].get("Done").is_some() {
+            // Only a result (`Done`) ends the call. A redirect leaves the call open.
             steps = self.open.remove(&call.client).map(|open| self.late_attempts(&open)).unwrap_or_default();
         }
         steps.push(step);

@@ -13,10 +13,12 @@ pub(crate) struct ToyNarrator {
     candidacy_term: BTreeMap<NodeId, u64>,
 }
 
+/// Names the trace of one candidacy. An `attempt` is an operation that can succeed or fail.
 fn election(node: NodeId, term: u64) -> TraceKey {
     TraceKey::attempt(node, format!("election term={term} {node}"))
 }
 
+/// Names the trace of a leader's heartbeats in one term. A `background` trace holds periodic work.
 fn heartbeats(node: NodeId, term: u64) -> TraceKey {
     TraceKey::background(node, format!("heartbeats term={term} {node}"))
 }
@@ -40,7 +42,7 @@ impl Narrator<ToyNode> for ToyNarrator {
         })
     }
 
-    /// Returns the traces that a message belongs to. A `Store` appears in the trace of each call whose entry it carries.
+    /// Returns the traces that a message belongs to. A `Store` replicates log entries, and appears in the trace of each entry's call.
     fn message_stories(&mut self, _: NodeId, _: NodeId, message: &Message) -> Vec<TraceKey> {
         match message {
             Message::Store { entries, .. } => {
@@ -71,7 +73,7 @@ impl Narrator<ToyNode> for ToyNarrator {
         }
     }
 
-    /// Names the kind of request that a message makes, for the summary traces.
+    /// Names a request's span in the summary trace, the short form of an election or a call. `None` omits the span.
     fn question(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::RequestVote { .. } => Some("vote"),

@@ -4,6 +4,9 @@
 //! parks the thread until the awaited event: `Wait::Files` is any change of a pipe, socket or timer, and `Wait::Child` any process's end.
 //!
 //! The kernel ends threads in an order of its own. The driver therefore waits until an exit is complete before it runs another thread.
+//!
+//! `self.group` is the program's process group, whose leader is the first process. `self.ready` queues the threads that can run. `execute`
+//! has the kernel run a system call in place of the intercepted one, and `Decision::Answer` gives the thread its result.
 use std::rc::Rc;
 
 use nix::{
@@ -141,6 +144,7 @@ impl TracedProgram {
         }
         self.thread(child)?.core = self.thread(parent)?.core;
         if event == libc::PTRACE_EVENT_VFORK {
+            // After `vfork`, the parent waits until the child calls `exec` or ends.
             self.parked.push(Parked { call, wait: Wait::Vfork(child) });
         }
         Ok(event != libc::PTRACE_EVENT_VFORK)

@@ -39,8 +39,9 @@ impl Memory {
         if address == 0 {
             return Ok(None);
         }
-        let seconds = self.u64(address, 0)?;
-        let fraction = self.u64(address, 8)?;
+        let (seconds_offset, fraction_offset) = (0, 8);
+        let seconds = self.u64(address, seconds_offset)?;
+        let fraction = self.u64(address, fraction_offset)?;
         if seconds.cast_signed() < 0 || fraction.cast_signed() < 0 {
             return Err(Errno::EINVAL);
         }
@@ -82,7 +83,7 @@ impl TracedProgram {
         match call.number {
             libc::SYS_clock_gettime => call.memory.write_time(second_argument, NANOS, self.now)?,
             libc::SYS_gettimeofday => call.memory.write_time(first_argument, MICROS, self.now)?,
-            // This is `time`, which also stores its result unless the pointer is null.
+            // The remaining call is `time`, which also stores its result unless the pointer is null.
             _ if first_argument != 0 => call.memory.write(first_argument, &seconds.to_le_bytes())?,
             _ => {}
         }
@@ -117,16 +118,18 @@ impl TracedProgram {
                 return Ok(Decision::Park(Wait::Futex));
             }
             libc::FUTEX_WAKE => value as u32 as usize,
-            // These choose among the waiters, or move them to another futex. Waking all is correct too, because a waiter checks its word.
+            // These operations choose among the waiters, or move them to another futex. Waking all is correct too, because a waiter
+            // checks its word.
             libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
             command => return unsupported(&format!("futex operation {command}")),
         };
         let timed_out = false;
         let woken = self.wake(max_woken, timed_out, &|Parked { call: waiter, wait }| {
+            let [waiter_address, waiter_operation, ..] = waiter.arguments;
             // Memory that `fork` has shared is at the same address in both processes.
             let shares_memory =
-                waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);
-            *wait == Wait::Futex && waiter.arguments[0] == address && shares_memory
+                waiter.process == call.process || is_shared(operation) && is_shared(waiter_operation);
+            *wait == Wait::Futex && waiter_address == address && shares_memory
         });
         Ok(Decision::Answer(woken as i64))
     }
