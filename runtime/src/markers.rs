@@ -1,5 +1,5 @@
 //! Phrases of a node's log lines, errors and status that another process searches for, such as the torture test. These texts have no
-//! fields, so the node and the reader share the constants.
+//! fields, so the node and the reader share the constants. The first members are the nodes that a cluster began with.
 
 /// In the line that a node logs once per boot, when it begins to serve.
 pub(crate) const LISTENS_ON: &str = " listens on ";
@@ -9,7 +9,7 @@ pub(crate) const WAITS_FOR_MEMBERS: &str = " waits for ";
 pub(crate) const MEMBERS_DIFFER: &str = "the first members differ";
 /// In the line of a node with an empty folder that has found its cluster running without it.
 pub(crate) const AWAITS_ADDITION: &str = " is not a first member, and takes part once it is added";
-/// In the error of a process whose node has a later disk.
+/// In the error of a process that runs on an old disk, after its node's disk was replaced.
 pub(crate) const WAS_REPLACED: &str = " was replaced";
 /// Names the detail of a status that lists the peers at whose addresses another cluster answers.
 pub const OTHER_CLUSTER_DETAIL: &str = "other_cluster_at";

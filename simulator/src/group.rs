@@ -51,6 +51,7 @@ pub(crate) fn choose_healed_nodes(
     lost: &[NodeId],
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let mut nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
+    // `Site::Core` is the random stream for this choice, so the order depends only on the seed.
     Draws::new(config.seed, Site::Core, 0, 0).shuffle(&mut nodes);
     let is_byzantine = |id: &NodeId| config.liars.plan.is_liar(*id);
     let is_always_healed =
@@ -65,6 +66,7 @@ pub(crate) fn choose_healed_nodes(
             others.push(id);
         }
     }
+    // The cluster as a whole needs a quorum too, which is a majority by default.
     let missing = config.nodes_needed().saturating_sub(healed.len());
     healed.extend(others.drain(..missing));
     healed.sort_unstable();

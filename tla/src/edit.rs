@@ -62,6 +62,7 @@ impl Edit {
             path: specs.folder().join(model.algorithm()).join("edits.toml"),
             why: format!("{}: {why}", self.what),
         };
+        // Some models are meant to violate a property, which their `breaks` names. `model.cfg` is the name of the model.
         if model.breaks.is_some() {
             return Err(bad(format!("{} breaks without the edit, too; name a model that holds", model.cfg)));
         }
@@ -76,13 +77,17 @@ impl Edit {
         let copy = specs.copy(model.algorithm())?;
         copy.write(&self.file, &text.replace(&self.replace, &self.by))?;
         let cfg_file = format!("{}.cfg", model.cfg);
-        let whole = specs.read(&cfg_file)?;
+        let original_cfg = specs.read(&cfg_file)?;
         let mut unnoticed = Vec::new();
         for property in self.properties() {
-            let found = cfg::checked_properties(&whole).find(|(_, name)| *name == property);
+            let found = cfg::checked_properties(&original_cfg).find(|(_, name)| *name == property);
+            // The section is the keyword under which the cfg lists the property, such as `INVARIANT`.
             let (section, _) =
                 found.ok_or_else(|| bad(format!("{} does not check {property}", model.cfg)))?;
-            copy.write(&cfg_file, &format!("{}{section} {property}\n", cfg::without_properties(&whole)))?;
+            copy.write(
+                &cfg_file,
+                &format!("{}{section} {property}\n", cfg::without_properties(&original_cfg)),
+            )?;
             if engine.run(&copy, model)?.verdict == Verdict::Holds {
                 unnoticed.push(property);
             }

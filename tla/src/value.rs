@@ -30,7 +30,7 @@ const MAX_SCAN: usize = 64;
 
 struct Node {
     data: Data,
-    /// The number of this value in the store of its search, once that is known.
+    /// The number of this value in the table in which a search interns values for all its threads, once that is known.
     stored_as: Cell<Option<u32>>,
     /// The results of [`Value::nested_count`] and [`Value::depth`], or 0 before the first call.
     nested_count: Cell<u32>,
@@ -40,6 +40,7 @@ struct Node {
 #[derive(PartialEq)]
 enum Data {
     Str(Text),
+    /// A model value: an opaque name from the cfg, which equals only itself.
     Model(Text),
     Set(Vec<Value>),
     Function(Value, Vec<Value>),
@@ -48,6 +49,7 @@ enum Data {
 
 struct Text {
     text: Box<str>,
+    /// The cached position of this text in TLC's order of strings, if that is known.
     rank: OnceCell<Option<u32>>,
 }
 

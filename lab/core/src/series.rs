@@ -124,6 +124,7 @@ fn add_at(sums: &mut Vec<u64>, row: usize, amount: u64) {
 pub(crate) struct SeriesRecorder<N: Node> {
     /// The algorithm's function that adds an event to its own counts.
     count: fn(&N::Event, &mut Series),
+    /// Says whether a response is a success, and not a refusal.
     takes_effect: fn(&N::Response) -> bool,
     pub(crate) builder: SeriesBuilder,
 }
@@ -167,6 +168,7 @@ impl<N: Node> Observer<N> for SeriesRecorder<N> {
             }
             _ if let Some(event) = step.fault_event(nodes) => builder.on_fault(step.at, &event),
             (StepKind::Booted { .. }, Place::Node(node)) => builder.outages.set_up(node, true),
+            // `Ended` means that the node has stopped permanently, because its disk failed.
             (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
                 builder.outages.set_up(node, false)
             }

@@ -8,8 +8,8 @@
 //!   restart loses two of them.
 //!
 //! A `Scope` bounds a search: its `scripts` are each client's requests, and `cursors` is its crash model. A `Cluster` adds a `Watch` with
-//! the invariants, and optionally a check of the clients' history. A result lists the coverage goals in `sometimes`, and `did` marks
-//! those that were reached.
+//! the invariants, and a `Promise` or `None` as the history check. A result lists the coverage goals in `sometimes`, and `did` marks
+//! those that were reached. `unique` counts distinct states, and `generated` includes repeats. `Engine::Simulation` walks at random.
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
@@ -50,6 +50,7 @@ fn check_all<N: Node, W: Watch<N>>(cluster: Cluster<N, W>, engine: Engine) -> Ch
     cluster.check(engine, ONE_THREAD, &Limits::default(), &keep_going).expect("the node can be checked")
 }
 
+/// Parses the limits for each path: `crashes=1,timers=2` allows one crash and two expired timers in the whole cluster.
 fn budget(text: &str) -> Budget {
     text.parse().expect("a budget")
 }
@@ -382,6 +383,7 @@ fn a_quiet_state_of_the_opening_is_judged() {
 /// The scope asks that a Byzantine n1 alters its messages, but the cluster is given no function that could alter them.
 #[test]
 fn mutations_that_nothing_carries_out_are_refused() {
+    // The rule inverts a flag in every message (`one_in: 1`) of any kind from n1 to n2.
     let rule = Mutation {
         liar: NodeId(1),
         kind: None,
@@ -443,6 +445,7 @@ fn responses_are_checked_in_every_state() {
 #[test]
 fn a_request_on_its_way_may_come_twice() {
     let scope = Scope {
+        // Requests cross the network like messages, instead of arriving at once.
         requests_travel: true,
         ..counter(&[Command::IncrementSilently], "requests=1,duplicates=1,drops=1")
     };

@@ -1,4 +1,7 @@
 //! The client for programs without an async runtime.
+//!
+//! The client blocks on the async `Connections`. Its `call_in_new_session` repeats an attempt until the deadline, under a session by which
+//! the cluster recognises retries. `may_write` tells it whether an unanswered attempt may have changed anything.
 use std::time::Duration;
 
 use synod_protocol::NodeId;
@@ -75,6 +78,7 @@ impl Client {
                 let request = proto::ListRequest {
                     prefix: prefix.into(),
                     after: after.map(Into::into),
+                    // Zero asks for the largest page.
                     limit: 0,
                     session: Some(session),
                 };

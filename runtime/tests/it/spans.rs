@@ -44,7 +44,8 @@ fn the_disk_and_the_connections_have_spans_at_the_level_debug() {
     // The test opens a stream as the peer n2 (`inbound`).
     let handshake_of_n2 = hello();
     let no_messages = Vec::new();
-    block_on(async { deliver(channel(&config, None), handshake_of_n2, no_messages).await });
+    let no_certificate = None;
+    block_on(async { deliver(channel(&config, no_certificate), handshake_of_n2, no_messages).await });
     let names = ["accept", "connect", "inbound", "outbound", "recovery", "snapshot", "sync"];
     let spans = SPANS.lock().expect("no thread panics with the lock").clone();
     assert_eq!(spans, names.map(|name| (name, Level::DEBUG)).into());

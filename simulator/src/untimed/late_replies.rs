@@ -45,6 +45,7 @@ pub fn with_late_replies<N: Node, O: Observer<N>>(
     reuse_response: Option<ReuseResponse<N>>,
     lost_disks: Option<&LostDisks<'_, N>>,
 ) -> Vec<Action<N>> {
+    // The recorder hides the types of the algorithm behind `ErasedCluster`, and lists each action that the generator executes.
     let mut recorder = ActionRecorder::new(cluster, options, reuse_response, lost_disks);
     run(&mut recorder, seed);
     recorder.into_actions()
@@ -58,6 +59,7 @@ const MAX_HELD: usize = 24;
 
 fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     let all_nodes = cluster.ids();
+    // Each kind of untimed run derives its own random generator from the seed.
     let mut draws = Purpose::LateReplies.draws(seed);
     let client = cluster.any_client(&mut draws);
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
@@ -66,6 +68,7 @@ fn run(cluster: &mut dyn ErasedCluster, seed: u64) {
     generator.collect_sent();
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn, so an episode gets four attempts.
+        // No attempt is made once the cluster has violated an invariant.
         let _ = (0..4).any(|_| generator.cluster.has_failed() || generator.run_episode());
     }
 }
@@ -133,6 +136,7 @@ impl RunGenerator<'_> {
         let chance_of_preferred = if stimulus == Stimulus::Call { 0.8 } else { 0.1 };
         let asker = self.pick_node(&all_nodes, chance_of_preferred);
         let call_seed = self.draws.bits();
+        // The seed alone tells these generators apart, so the other parts of the key are constant.
         let call_draws = Draws::new(call_seed, Site::Workload, 0, 0);
         let loses_disk = self.cluster.may_wipe(asker) && self.draws.chance(0.8);
         let episode = Episode { asker, stimulus, call_draws, loses_disk };

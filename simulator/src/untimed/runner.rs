@@ -101,14 +101,15 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
             .unwrap_or_else(|| request.clone())
     }
 
-    /// Returns an untimed cluster in which the list can be executed.
+    /// Returns an untimed cluster in which the list can be executed. `random_choices` supplies the nodes' random numbers, and
+    /// `RandomChoices::of` presets those that a list fixes for the first boots.
     fn cluster<'w>(
         &self,
         nodes: u32,
         random_choices: RandomChoices,
         observer: DynObserver<'w, N>,
     ) -> UntimedCluster<N, DynObserver<'w, N>> {
-        // Removing an action must not change the choices that no action pins.
+        // Every step draws the same numbers, so that removing an action does not change the choices that no action fixes.
         self.judge.world(nodes, observer, random_choices.same_in_every_step())
     }
 
@@ -161,6 +162,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                     timers.into_iter().for_each(|timer| _ = cluster.act(&Action::Fire { node, timer }));
                     cluster.flights().next_ticket != sent_before || cluster.violation().is_some()
                 }),
+                // The loss of a disk is skipped unless the algorithm has to survive it in this state.
                 (Action::Wipe { node }, _) if !self.judge.may_wipe(cluster.nodes(), nodes, *node) => false,
                 // An action is skipped if it is not enabled, or if it quotes a response that no call so far has received.
                 (action, _) => self
@@ -281,9 +283,9 @@ impl PacketOrigins {
 impl<N: Node> Observer<N> for PacketOrigins {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         match &step.what {
-            StepKind::Sent { packet, cause, .. } => self.sent(*packet, Some(*cause)),
+            StepKind::Sent { packet, cause: sending_step, .. } => self.sent(*packet, Some(*sending_step)),
             StepKind::Called { packet, .. } => self.sent(*packet, Some(step.number)),
-            StepKind::Duplicated { packet, twin } => self.sent(*twin, self.sending_step(*packet)),
+            StepKind::Duplicated { packet, twin: copy } => self.sent(*copy, self.sending_step(*packet)),
             StepKind::Handled { packet: Some(packet), .. }
             | StepKind::Returned { packet, .. }
             | StepKind::Dropped { packet, .. } => {

@@ -4,6 +4,9 @@
 //! Each pass proposes candidate lists for a cluster of `nodes` nodes. `keep_if_failing` executes a candidate, skips the actions that
 //! cannot happen, and replaces `actions` if the same violation occurs. `keep_if_failing_unskipped` also requires that no action was
 //! skipped.
+//!
+//! An `InternedAction` has numbers in place of the algorithm's timers and requests. A `Deliver` selects its packet by an `Address`: link,
+//! kind and age. A `Request` or `Retry` goes to the node `via`, and needs a separate `Deliver` unless `arrives` is set.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Place};
@@ -270,6 +273,7 @@ fn simpler_forms(actions: &[InternedAction], index: usize) -> Vec<InternedAction
             forms.push(Action::Deliver(Address { older: 0, again: false, ..address.clone() }));
         }
         Action::Crash { node, lose } => {
+            // `lose` is the number of unsynced records that the crash loses.
             forms.extend((0..(*lose).min(4)).map(|lose| Action::Crash { node: *node, lose }));
         }
         Action::Request { via, request, .. } => {

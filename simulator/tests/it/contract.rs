@@ -11,11 +11,14 @@ use crate::toys::{LedgerConfig, MajorityHoldsAcked, run, short_config};
 fn check(config: Config) -> Counts {
     let seed = config.seed;
     let checker = Checker::new(LedgerConfig::correct(&config));
+    // The invariant `MajorityHoldsAcked` fails if an acknowledged value is lost.
     let outcome = run(config, (checker, MajorityHoldsAcked::default()));
     assert_eq!(outcome.violation, None, "seed {seed}");
     assert!(matches!(outcome.liveness, Liveness::Live { .. }), "seed {seed}: {:?}", outcome.liveness);
+    // Each packet has one fate. `down` counts those whose receiver was down or no longer waited for them.
     let Counts { sent, duplicated, delivered, lost, partitioned, down, in_flight, .. } = outcome.counts;
     assert_eq!(sent + duplicated, delivered + lost + partitioned + down + in_flight, "seed {seed}");
+    // Each call returned (`ok`), never reached a node (`failed`), or may have taken effect (`unknown`).
     let Counts { ok, failed, unknown, .. } = outcome.counts;
     assert_eq!(ok + failed + unknown, outcome.calls.len() as u64, "seed {seed}");
     outcome.counts

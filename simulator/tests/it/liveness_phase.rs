@@ -25,13 +25,14 @@ fn after_random_walk(
     unsettled: UnfinishedWork,
     disagreement: Option<Disagreement<Ledger>>,
 ) -> (Liveness, Option<String>) {
+    // Without `redirects`, each node serves its clients itself.
     let node_config = LedgerConfig { nodes: 3, redirects: false, bug };
     let mut cluster = UntimedCluster::new(
         3,
         node_config.clone(),
         (Checker::new(node_config), MajorityHoldsAcked::default()),
     );
-    // Any node may crash, and none is a preferred target.
+    // No node is `spared` from crashes, and none is a favourite target of faults. Each request stores a new value.
     let options = WalkOptions {
         clients: 3,
         spared: &BTreeSet::new(),
@@ -40,6 +41,7 @@ fn after_random_walk(
     };
     random_walk(&mut cluster, seed, &options);
     assert_eq!(cluster.violation(), None, "seed {seed}");
+    // The cluster gets this much virtual time to answer a new call of each client.
     let within = Duration::from_secs(20);
     let check = LivenessCheck { clients: 3, request: &unique_values, unsettled, disagreement, within };
     let (liveness, _) = run_fault_free(&mut cluster, &check);
@@ -61,6 +63,7 @@ fn everybody_is_answered_in_the_end() {
 fn missing_answers_unfinished_work_and_divergence_are_reported() {
     let seed = 1;
     let (silent, _) = after_random_walk(seed, Some(Bug::Silent), NO_UNFINISHED_WORK, None);
+    // One successful call is `wanted` from each of the three clients.
     assert!(matches!(silent, Liveness::Stuck { succeeded: 0, wanted: 3, .. }), "{silent:?}");
     let (unfinished, _) =
         after_random_walk(seed, None, |ledger| Some(format!("{} owes something", ledger.id())), None);

@@ -17,6 +17,7 @@ fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
         let StepKind::Fault { what } = &step.what else { continue };
         if what.starts_with("cut") || what.starts_with("one-way") || what.starts_with("ring") {
             let healed = format!("healed: {what}");
+            // The announcement of the liveness phase also ends a cut.
             let is_end = |what: &str| what == healed || what.starts_with("liveness");
             let end = steps[index..].iter().find(|later| fault_text(later).is_some_and(is_end));
             cuts.push((step.at, end.map_or(Time(u64::MAX), |step| step.at), what.to_string()));
@@ -31,6 +32,7 @@ fn parse_nodes(names: &str) -> Vec<NodeId> {
 
 /// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the others.
 fn full_length_config(seed: u64) -> Config {
+    // A goal of zero calls turns that phase off. The `operations` of `Config` is the number of calls after which a run ends early.
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     Config { operations: u64::MAX, liveness, ..short_config(seed) }
 }
@@ -186,17 +188,17 @@ fn delays_keep_to_their_distribution() {
         }
         assert!(delays.len() > 2_000);
         let mean = delays.iter().sum::<f64>() / delays.len() as f64;
-        let far = delays.iter().filter(|&&delay| delay > 50.0).count() as f64 / delays.len() as f64;
+        let slow_share = delays.iter().filter(|&&delay| delay > 50.0).count() as f64 / delays.len() as f64;
         let max = delays.iter().copied().fold(0.0, f64::max);
-        (mean, far, max)
+        (mean, slow_share, max)
     };
     let (mean, _, max) = delays(Delay::Uniform(ms(2)..ms(4)));
     assert!((2.9..3.1).contains(&mean) && max < 4.0, "uniform: {mean} {max}");
     let (mean, _, max) = delays(Delay::Exponential { least: ms(1), mean: ms(5), most: ms(40) });
     assert!((5.6..6.3).contains(&mean) && max > 30.0 && max <= 40.0, "exponential: {mean} {max}");
-    let (_, far, _) =
+    let (_, slow_share, _) =
         delays(Delay::Bimodal { near: ms(1)..ms(2), far: ms(60)..ms(90), far_probability: 0.2 });
-    assert!((0.18..0.22).contains(&far), "bimodal: {far}");
+    assert!((0.18..0.22).contains(&slow_share), "bimodal: {slow_share}");
 }
 
 #[test]
@@ -212,6 +214,7 @@ fn a_message_to_a_node_that_is_down_is_lost() {
 fn half_of_the_faults_hit_the_preferred_target() {
     let mut config = Config { operations: u64::MAX, safety: Duration::from_secs(300), ..short_config(1) };
     let ms = Duration::from_millis;
+    // `Fault::Disk` slows one disk down for `lasts`, and the next such fault follows after `pause`.
     let schedule = Strikes { pause: ms(100)..ms(200), lasts: ms(100)..ms(200) };
     config.nemesis.strikes.insert(Fault::Disk, schedule);
     let steps = trace_of(config);
@@ -221,7 +224,7 @@ fn half_of_the_faults_hit_the_preferred_target() {
     assert!(favourite > 3 * other && other > 50, "n1 {favourite}, n2 {other}");
 }
 
-/// Whenever a packet is lost to a partition, `Partitions` knows of one.
+/// Whenever a packet is lost to a partition, `Partitions` knows of one. That type tracks the current cuts from the steps of a run.
 #[test]
 fn partitions_are_known_while_they_last() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping] {

@@ -9,9 +9,12 @@ use crate::toys::{run, short_config};
 #[test]
 fn it_keeps_the_last_steps_in_order_and_describes_them() {
     let mut recording = Recording::default();
+    // `Tail::of` takes the number of steps to keep.
     let mut all = Tail::of(1 << 20);
     let mut few = Tail::of(100);
-    run(short_config(5).with_faults(&Fault::DEFAULT), (&mut recording, (&mut all, &mut few)));
+    let seed = 5;
+    let observers = (&mut recording, (&mut all, &mut few));
+    run(short_config(seed).with_faults(&Fault::DEFAULT), observers);
     let steps = recording.steps();
     assert!(steps.len() > 1_000, "{} steps", steps.len());
     assert_eq!(all.lines().count(), steps.len());

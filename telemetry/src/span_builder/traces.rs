@@ -23,8 +23,9 @@ pub(super) struct OpenTraces {
     services: Vec<String>,
     traces: Vec<Trace>,
     service_of: BTreeMap<RootOwner, usize>,
+    /// The index in `traces` for the identifying text of each key, `TraceKey::key`.
     trace_index: HashMap<String, usize>,
-    /// The traces that will have an outcome and have none yet.
+    /// The traces that still await their outcome, such as a call's response or an election's result.
     open: BTreeMap<usize, TraceKey>,
 }
 
@@ -68,6 +69,7 @@ impl OpenTraces {
     /// Begins a trace with its root span, and returns its index.
     pub(super) fn begin(&mut self, trace_key: TraceKey, service: usize, at: Time) -> usize {
         let index = self.traces.len();
+        // The root's name is the trace's title up to the first value: `election term=3 n2` gives `election`.
         // A span needs a name even if its title begins with a number, as for a call that began in a gap of the recording.
         let name = match title_without_values(&trace_key.title()) {
             "" if trace_key.trace_kind == TraceKind::Call => "call".to_owned(),
@@ -78,7 +80,7 @@ impl OpenTraces {
         let full_title = Attribute::new(key::STORY, trace_key.title().into_owned());
         root.attributes.push(full_title);
         let id = self.ids.trace(&trace_key.key());
-        // An export may leave out background traces.
+        // An export may leave out background traces, which show periodic work such as heartbeats.
         let background = trace_key.trace_kind == TraceKind::Background;
         self.traces.push(Trace { id, background, spans: vec![root] });
         self.trace_index.insert(trace_key.key().into_owned(), index);

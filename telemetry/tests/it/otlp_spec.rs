@@ -61,7 +61,7 @@ fn a_200_response_that_is_not_otlp_is_an_error() {
     http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with application/json, which is not an OTLP response; is this its HTTP port (4318 by default)?
     ");
     // Collectors send these responses, although not all of them follow the specification.
-    let answers: [(Script, u64); 5] = [
+    let scripts_and_rejected_spans: [(Script, u64); 5] = [
         (|_| Reply::HttpOk("application/x-protobuf", ""), 0),
         (|_| Reply::HttpOk("application/json", "{}"), 0),
         (|_| Reply::HttpOk("application/json", r#"{"partialSuccess":{}}"#), 0),
@@ -73,7 +73,7 @@ fn a_200_response_that_is_not_otlp_is_an_error() {
         ),
         (|_| Reply::HttpOk("text/plain", ""), 0),
     ];
-    for (script, rejected) in answers {
+    for (script, rejected) in scripts_and_rejected_spans {
         let (_, address) = http_collector(script);
         let delivery = deliver(&target_at(traces_url(address)), &spans).expect("it accepts");
         assert_eq!((delivery.accepted + rejected, delivery.rejected), (spans.count() as u64, rejected));
@@ -151,8 +151,8 @@ fn retry_after_is_a_lower_bound_on_the_backoff() {
     let (received, address) =
         http_collector(|_| Reply::HttpStatus("503 Service Unavailable", "Retry-After: 0\r\n"));
     let mut target = target_at(traces_url(address));
+    // The delay begins at `first` and doubles, and `in_all` limits the sum of the delays, here to three retries.
     target.backoff.first = Duration::from_millis(1);
-    // The delay doubles, so this total allows three retries.
     target.backoff.in_all = Duration::from_millis(1 + 2 + 4);
     let error = deliver(&target, &spans).expect_err("it never accepts");
     assert_snapshot!(redacted_message(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
@@ -205,6 +205,7 @@ fn the_environment_chooses_json_compression_and_headers() {
         });
         deliver(&target.expect("it makes sense"), &spans).expect("it accepts");
         assert_received_run(&spans, &received.requests().split_off(before));
+        // `heads` has the headers of each request as one text, with a line for each header.
         let request_headers = received.heads().split_off(before);
         assert_eq!(received.heads().len(), received.requests().len());
         for header in [header, "x-key: a b"] {

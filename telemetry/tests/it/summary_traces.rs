@@ -3,6 +3,9 @@
 //! `simulate(seed)` runs a toy election algorithm on three nodes under faults, and `spans_of` converts its steps to spans. Each span of a
 //! summary is one row in a viewer. A row's first link leads to the detailed message trace, which has a span for each packet and step. The
 //! attribute `key::STORY` holds a trace's title. A packet's span is a `Kind::Producer`, and its receiving step a `Kind::Consumer`.
+//!
+//! The summaries of leader changes belong to the service `toy`, and those of calls to `clients`. The service of n1 is `toy-n1`, and that of
+//! its packets `toy-n1 messages`. `key::STEP` and `key::PACKET` hold the number of a step or packet in the run. Times are in nanoseconds.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};
@@ -232,6 +235,7 @@ fn a_call_lasts_as_long_as_its_client_waited() {
         assert!(!trace.is_summary() && has_attribute(root_of(call), key::STORY, &title(trace)));
     }
     let names: BTreeSet<&str> = calls.iter().map(|call| &*root_of(call).name).collect();
+    // The toy's only request is `add`. A call is `open` if the run ended first, and `unknown` if its client gave up.
     assert_eq!(names, BTreeSet::from(["add", "add: open", "add: unknown"]));
 }
 
@@ -324,6 +328,7 @@ fn siblings_keep_their_order() {
 #[test]
 fn each_level_of_detail_keeps_only_its_traces() {
     let all = spans_of(1, &simulate(1));
+    // `Stories` keeps only the summaries. `Messages` adds their messages, but no `background` traces, such as heartbeats.
     let [summaries, messages] =
         [Detail::Stories, Detail::Messages].map(|detail| all.clone().with_detail(detail));
     assert!(summaries.traces.iter().all(Trace::is_summary));

@@ -5,6 +5,8 @@
 //!
 //! A model has far more states than any few of its variables have values, and most conjuncts of an invariant or a guard read only a few.
 //! A cache never changes a result, since it compares its keys in full. One that costs more work than it saves is bypassed.
+//!
+//! The evaluator serves either a model check (`is_model_check`), or the validation of a trace, which gains much less from caches.
 use std::cell::{Cell, OnceCell, RefCell};
 
 use super::{
@@ -29,6 +31,7 @@ const MAX_CREDIT: i64 = 8_000;
 const BYPASSED_CALLS: u32 = 200_000;
 
 /// Returns whether the time for an expression grows with the size of a set.
+/// `Subset` is `\subseteq`, and `Implicit` is a set that is given by a rule, such as `SUBSET S`.
 pub(super) fn is_loop(expr: &Expr) -> bool {
     use Expr::*;
     matches!(
@@ -87,6 +90,7 @@ impl Compiler {
         // The compiler's `size` counts the subexpressions that it has compiled as values so far.
         let size_before = self.size;
         let (predicate, inputs) = self.with_inputs(|it| it.compile_predicate(formula));
+        // `with_inputs` took what the body reads out of `self.inputs`, but the enclosing expression depends on that too.
         self.inputs.extend(&inputs);
         let size = self.size - size_before;
         // The first slots hold the variables and their next values. Bound names follow.
@@ -128,8 +132,8 @@ impl Compiler {
     }
 }
 
-/// Returns whether the result depends on whether all variables have their next values. As in TLC, these expressions short-circuit only
-/// after that, and so may skip an operand that would fail.
+/// Returns whether the result depends on whether all variables have their next values. As in TLC, a strict quantifier or disjunction
+/// short-circuits only after that, and so may skip an operand that would fail.
 fn depends_on_assignments(expr: &Expr) -> bool {
     matches!(expr, Expr::StrictQuantifier(..) | Expr::StrictOr(_))
 }

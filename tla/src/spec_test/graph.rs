@@ -1,6 +1,7 @@
 //! The state graph that a model-based test walks: the states and labelled transitions of a model, computed on demand.
 //!
-//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values.
+//! States and labels are interned in `Rows`, as lists of the numbers that the `Codec` gives to their values. The `Store` holds each
+//! value once.
 //!
 //! Unlike the model checker's search, this graph keeps self-loops, parallel edges, and edges that violate the cfg's constraints.
 use std::{
@@ -113,12 +114,15 @@ impl<'a> Graph<'a> {
         let (mut next_edge, mut expanded) = (0, 1);
         while let Some(&Edge { target, is_within_constraints, .. }) = self.edges.get(next_edge) {
             if is_within_constraints && self.edge_ranges[target as usize].is_none() {
+                // `fits` fails unless this many bytes are still free.
                 if self.edges.len() > max_edges || self.budget.fits(self.budget.limits.memory / 2).is_err() {
                     return Ok(false);
                 }
                 self.edges_of(target)?;
                 expanded += 1;
-                self.budget.set_progress(self.states.len() - 1, Some(self.states.len() - expanded));
+                let found_states = self.states.len() - 1;
+                let unexplored_states = self.states.len() - expanded;
+                self.budget.set_progress(found_states, Some(unexplored_states));
             }
             next_edge += 1;
         }
@@ -154,6 +158,7 @@ impl<'a> Graph<'a> {
     /// Evaluates the spec to list the edges that leave a state.
     fn expand(&mut self, state: u32) -> EvalResult<Vec<Edge>> {
         if state == START {
+            // Without a state to start from, `states` lists the initial ones. Their edges all have the name `Init`, and no arguments.
             let all = self.evaluator.states(&self.init, None)?;
             return all
                 .iter()
@@ -181,6 +186,7 @@ impl<'a> Graph<'a> {
     ) -> EvalResult<Edge> {
         let mut label = vec![name as u32];
         label.extend(arguments.map(|all| self.codec.encode(&Value::tuple(all))).transpose()?);
+        // The machine runs compiled formulas. `load` sets its unprimed variables, and `load_next` its primed ones.
         let machine = &mut self.evaluator.machine;
         let mut is_within_constraints = true;
         for constraint in &self.constraints {

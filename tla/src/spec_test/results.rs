@@ -1,4 +1,7 @@
 //! The results of a model-based test, and their text: the `Coverage` of one that passes, and the `TestError` of one that fails.
+//!
+//! The test follows paths through a TLA+ model. For each path, the user's driver creates an object of the code under test, applies the
+//! path's actions to it, and shows its state as variables of the spec.
 use std::{collections::BTreeMap, fmt};
 
 use thiserror::Error;
@@ -114,8 +117,9 @@ impl fmt::Debug for TestError {
 
 impl From<SpecError> for TestError {
     fn from(spec_error: SpecError) -> Self {
-        TestError::Spec(match spec_error.error(None) {
-            // The usual remedy for a refusal is TLC, which does not help here.
+        let tlc_failure = None;
+        TestError::Spec(match spec_error.error(tlc_failure) {
+            // The built-in engine refuses constructs that it does not support. The usual remedy is TLC, which does not help here.
             TlaError::Refused { refusal, .. } => TlaError::BadModule {
                 path: format!("{}:{}", refusal.file, refusal.line).into(),
                 why: format!(

@@ -5,6 +5,9 @@
 //!
 //! The functions here build expressions, and evaluate nothing. `after_evaluating(parts, test)` has the value of `test`, but fails if a part
 //! cannot be evaluated. `HasShape` tests the outermost form of a value, and `Shape::Model` is that of TLC's model values.
+//!
+//! `Lowering` translates the syntax tree to `Expr`, and `self.at` is its place in the source. `SetEnum` is `{a, b}`, `SetFilter` is
+//! `{x \in S : p}`, `SetMap` is `{e : x \in S}`, and `BigUnion` is `UNION S`.
 use super::{
     build::{after_evaluating, and, binary_op, guarded, int, truth, unary_op},
     lower::Lowering,
@@ -51,7 +54,7 @@ impl Lowering<'_> {
         let is_in = |set: Expr| binary_op(Expr::In, element.clone(), set);
         match set {
             _ if !is_tested_by_parts(&set) => is_in(set),
-            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`.
+            // `Shared` and `Scope` only mark subexpressions for caching, and have the value of `inner`. `unshared` strips both.
             Expr::Shared(_, inner) => self.member(element, (*inner).clone()),
             Expr::Scope(numbers, inner) => Expr::Scope(numbers, self.member(element, *inner).into()),
             Expr::Implicit(_, set) => self.member_of_implicit(element, *set),
@@ -94,6 +97,7 @@ impl Lowering<'_> {
         let has_shape = |shape: Shape| Expr::HasShape(element.clone().into(), shape);
         let value_at = |key: Expr| binary_op(Expr::FnApp, element.clone(), key);
         match set {
+            // The set is `Nat`, `Int` or `STRING`.
             ImplicitSet::All(shape) => has_shape(shape),
             ImplicitSet::Range(low, high) => and([
                 has_shape(Shape::Int),

@@ -1,7 +1,8 @@
 //! Trace validation of chain replication and CRAQ: the TLA+ specs accept the traces of simulated runs under faults, and reject corrupted
 //! traces.
 //!
-//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the index `start` on.
+//! A trace has a JSON event for each action of the spec. A corruption edits the first suitable event from the index `start` on, and returns
+//! `None` if there is none.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -18,10 +19,14 @@ use crate::conform::{
     validate_without_branching,
 };
 
+/// Eight runs take the cluster sizes in turn. Each makes 60 client calls, and its trace is cut off after `max_events`.
 const RUNS: Runs =
     Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 
 /// These actions of the TLA+ spec must occur in the traces, because any spec accepts a run in which little happens.
+///
+/// The tail answers updates (`Commit`). The master removes servers (`Exclude`), and a server adopts the new chain (`Configure`). A read
+/// arrives (`AskRead`), and waits until the master has confirmed that the chain is current (`AskMaster`, `Confirm`).
 const REQUIRED_ACTIONS: &[&str] = &[
     "Restart",
     "ClientRequest",
@@ -37,6 +42,8 @@ const REQUIRED_ACTIONS: &[&str] = &[
     "AnswerReads",
 ];
 
+/// The master lets a server join (`Admit`). The tail sends it the state, and then answers only what both have (`HandOver`). Finally the
+/// master appends the server to the chain (`Promote`).
 const REQUIRED_JOIN_ACTIONS: &[&str] =
     &["Exclude", "Admit", "SendState", "HandleState", "HandOver", "SendJoined", "Promote"];
 
@@ -69,24 +76,25 @@ fn runs_with_many_joins_are_behaviours_of_the_spec() {
     );
 }
 
-/// Servers lose their disks, and receive the state again.
+/// Servers lose their disks, and receive the state again. `losing_disks` turns on the setting that lets them rejoin.
 #[test]
 #[ignore = "slow"]
 fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
+    // The master learns of a server's first disk in `NameFirst`, and of a replacement in `Name`.
     const REQUIRED_DISK_LOSS_ACTIONS: &[&str] =
         &["NameFirst", "Wipe", "Name", "Admit", "HandleState", "Promote"];
     let faults = &[Fault::Loss, Fault::Duplication, Fault::Crash, Fault::Wipe];
     let runs = Runs { operations: 40, faults, ..RUNS };
-    let time = Duration::from_secs(20);
+    let run_length = Duration::from_secs(20);
     assert_runs_conform_for_duration::<Chain>(
         &runs,
-        time,
+        run_length,
         |nodes| Chain::losing_disks(Chain::config(nodes)),
         REQUIRED_DISK_LOSS_ACTIONS,
     );
     assert_runs_conform_for_duration::<Craq>(
         &runs,
-        time,
+        run_length,
         |nodes| Craq::losing_disks(Craq::config(nodes)),
         REQUIRED_DISK_LOSS_ACTIONS,
     );
@@ -97,6 +105,7 @@ fn runs_in_which_disks_are_lost_are_behaviours_of_the_spec() {
 #[ignore = "slow"]
 fn runs_of_the_eventual_mode_are_behaviours_of_the_spec() {
     let eventual = |nodes| Config { reads: Reads::Eventual, ..Craq::config(nodes) };
+    // In `AnswerAnyhow`, a server answers a read with its newest version, committed or not.
     let required_actions = ["AnswerAnyhow", "Commit"];
     assert_runs_conform_with_config::<Craq>(&Runs { seeds: 4, ..RUNS }, eventual, &required_actions);
 }
@@ -112,6 +121,7 @@ fn dirty_reads_are_behaviours_of_the_spec() {
         faults: &[Fault::Loss, Fault::Crash],
         max_events: 1_500,
     };
+    // A server with an uncommitted version asks the tail, which tells it how far the updates are committed.
     let required_actions = ["AskTail", "TellVersion", "AnswerReads"];
     assert_runs_conform::<Craq>(&runs, &required_actions);
 }
@@ -152,8 +162,8 @@ const RUNS_TO_CORRUPT: Runs = Runs {
     max_events: 300,
 };
 
-/// A trace must be rejected if it lacks an event of `actions_to_drop`. The generic corruption that moves a receipt before its send gets no
-/// actions, because `received_before_sent` does that here.
+/// A trace must be rejected if it lacks an event of `actions_to_drop`. `message_sending_actions` would pair message types with the actions
+/// that send them, to move a receipt before its send. The list is empty, because `received_before_sent` does that here.
 const CORRUPTIONS: Corruptions = Corruptions {
     actions_to_drop: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
     message_sending_actions: &[],
@@ -172,6 +182,7 @@ fn with_eager_failure_detection(config: Config) -> Config {
 /// A server takes an update before its predecessor sent it.
 fn received_before_sent(events: Vec<Json>, start: usize) -> Option<Vec<Json>> {
     let received_at = find_event_from(&events, start, |event| has_action(event, &["HandleUpdate"]))?;
+    // The send and the receipt name the same position in the history of updates, as `upTo` and as `index`.
     let index = events[received_at]["index"].clone();
     let sent_at = (0..received_at)
         .find(|at| has_action(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;

@@ -22,6 +22,8 @@ use crate::simulated::{self, Invariants, Simulated};
 
 /// Searches a model, and checks the algorithm's invariants if it has any. `verdicts` gets `Holds` for each invariant, or the
 /// reason why it was not checked. A violation is part of the returned result.
+///
+/// The model's `Watch` has further invariants, which the model checker tests itself.
 pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     model: Model<A::Node, M>,
     goal: &str,
@@ -36,6 +38,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
         return model.check_with_goal_path(goal, engine, threads, limits, progress);
     };
     // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
+    // Such nodes declare a bound on the error of their clocks.
     if A::Node::clock_bound(&model.scope().config).is_some() {
         return Err(CheckError::InvariantsWithClocks);
     }

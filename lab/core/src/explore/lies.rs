@@ -16,6 +16,7 @@ pub(super) fn split(budget: &str) -> (String, Vec<&str>) {
 
 /// Chooses the Byzantine nodes and their behaviour as the settings ask, or returns `default_liars` if there are no settings. `model` says
 /// how the algorithm's nodes can misbehave, and `liars.seed` seeds the choice of each node's mutation rule.
+/// `tolerance` says which failures the cluster is meant to survive.
 pub(super) fn plan(
     model: &ByzantineModel,
     default_liars: Liars,
@@ -24,6 +25,7 @@ pub(super) fn plan(
     tolerance: &Tolerance,
 ) -> Result<Liars, String> {
     let mut config = Config { nodes, ..Config::new(0) };
+    // `config.liars` (a `Lying`) holds the user's settings, and its `plan` the concrete liars. The mutator alters messages.
     config.liars.plan = Liars { mutator: model.mutator, ..default_liars };
     for part in settings {
         match part.trim().split_once('=').ok_or_else(|| format!("{part}: write NAME=VALUE"))? {
@@ -36,9 +38,11 @@ pub(super) fn plan(
     let rng = &mut Draws::new(config.seed, Site::Swarm, 0, 0);
     // The model checker has no clock, so the misbehaviour has no end time.
     let faults_end = None;
+    // A drawn plan replaces the settings that asked for it.
     if let Some(plan) = model.draw_plan(&config.liars, nodes, tolerance, faults_end, rng) {
         config.liars = synod_simulator::Lying { plan, ..Default::default() };
     }
     config.check().map_err(|error| error.to_string())?;
+    // `untimed` removes the parts of the plan that depend on time.
     Ok(config.liars.plan.untimed())
 }

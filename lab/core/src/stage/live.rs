@@ -32,6 +32,7 @@ const STRICT_SERIALIZABILITY: &str = "Strict Serializability";
 
 /// Boots the nodes of a run, and executes none of its actions.
 pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
+    // `subject` is an algorithm without its type, and this entry of its function table is `start` for that algorithm.
     (subject.table().boot_debugger)(run)
 }
 
@@ -63,6 +64,7 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
 struct TypedCluster<A: Simulated> {
     cluster: UntimedCluster<A::Node, DynObserver<'static, A::Node>>,
     recorder: &'static RefCell<Recorder<A::Node>>,
+    /// The properties on which the debugger shows verdicts.
     properties: Properties,
     /// The cached verdict on the clients' history, and the number of responses that it covers.
     consistency: HistoryVerdict,
@@ -130,6 +132,7 @@ impl<A: Simulated> TypedCluster<A> {
                 value
             });
         }
+        // `promise` returns the algorithm's consistency model.
         // A value can be appended to a list only once, so the workload of transactions leaves the single digits to the user.
         let first = if A::promise().is_of_transactions() { 10 } else { 1 };
         (first..).filter(move |value| !written.contains(value))
@@ -169,6 +172,7 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
 
     /// Describes a packet in flight for the debugger's page.
     fn content(&self, packet: &Address) -> Option<Content> {
+        // An algorithm may supply its own short texts for the timeline.
         let captions = A::captions();
         if let (Some((caller, answer)), Place::Client(client)) =
             (self.cluster.answer_on_its_way(packet), packet.to)
@@ -221,14 +225,15 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
     /// Draws the client's next request from the algorithm's workload.
     fn request(&self, client: ClientId, seed: u64) -> Json {
         let (client, nth) = self.cluster.next_call(client);
+        // The random numbers depend only on the seed, the client and the number of its call.
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
         let mut request = A::request(client, nth, &mut draws);
         // The workload's long values are replaced by small ones, which are easier to read.
         let mut unwritten = self.unwritten_values();
         A::renumber(&mut request, &mut |value| unwritten.next().unwrap_or(value));
-        // Some requests quote an earlier response, such as a fencing token.
-        if let Some(repeat) = A::repeats() {
-            request = repeating(repeat, request, client, self.cluster.calls(), &mut draws);
+        // Some requests quote an earlier response, such as a fencing token. `repeating` takes that response from the calls so far.
+        if let Some(insert_response) = A::repeats() {
+            request = repeating(insert_response, request, client, self.cluster.calls(), &mut draws);
         }
         to_json(&request).unwrap_or_default()
     }
@@ -261,8 +266,8 @@ impl<A: Simulated> Cluster for TypedCluster<A> {
             requirements: None,
             has_answers: self.answered_calls > 0,
         };
-        let not_checked = |name: &str| self.recorder.borrow().invariants.as_ref()?.not_checked(name);
-        let mut verdicts = self.properties.verdicts(&end, Some(&self.consistency.result()), &not_checked);
+        let why_not_checked = |name: &str| self.recorder.borrow().invariants.as_ref()?.not_checked(name);
+        let mut verdicts = self.properties.verdicts(&end, Some(&self.consistency.result()), &why_not_checked);
         if let Some(violation) = self.shown_violation() {
             if violation.property == STRICT_SERIALIZABILITY {
                 let consistency_property = A::promise().property();

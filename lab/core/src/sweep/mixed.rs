@@ -2,6 +2,9 @@
 //!
 //! Each seed has one ordinary simulation, its timed run. A share of the seeds add a mixed run, in which nodes restart with new values of
 //! some settings while the others keep the old ones. Only settings that the algorithm declares free to change are varied.
+//!
+//! `subject` is the algorithm under test, and `overrides` has the user's scenario and settings. A configuration's `extra().mixed` holds its
+//! settings `mixed.*`, and `new_values` lists the node settings that change in its run.
 use std::collections::BTreeSet;
 
 use synod_simulator::Config;
@@ -42,10 +45,12 @@ impl Options {
     /// Tells a user who has set `mixed.share` which free settings the mixed runs leave alone.
     pub(super) fn mixed_note(&self, subject: &Subject) -> Option<String> {
         self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED_PREFIX))?;
+        // The algorithm declares which of its settings may differ between nodes. Those are the free ones.
         let change_rules = (subject.table().mixing.declared)();
         let mut unchanged = BTreeSet::new();
         let mut changed = BTreeSet::new();
         for seed in 0..SAMPLED_SEEDS {
+            // `try_draw` returns the configurations of the simulator and of the nodes that the sweep uses for this seed.
             let (timed, node_settings) = try_draw(subject, seed, &self.faults, &self.overrides).ok()?;
             // No note is needed if mixed runs are off, or if the settings already give the new values.
             timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;

@@ -2,6 +2,8 @@
 //!
 //! Each seed picks one value of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick
 //! is 75 ms by default.
+//!
+//! `assert_seeds_pass(cluster, n)` sweeps n seeds, and `failure_report` requires that some seed fails. A library sends through its `Io`.
 use std::{
     sync::{
         Arc,
@@ -28,9 +30,12 @@ type Hook = dyn Fn(&mut Counter, Input<'_>, &mut Io) + Send + Sync;
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Input<'a> {
+    /// The sender's id, and the bytes.
     Message(u64, &'a [u8]),
     Tick,
+    /// The harness asks for queued outputs: after each input, or with the built-in setting `batch_inputs=1` after several.
     Flush,
+    /// The workload changes the local replica.
     Edit,
     Reconnected(u64),
     Chore(&'a str),
@@ -42,6 +47,7 @@ pub(crate) fn counter_cluster(
     let hook: Arc<Hook> = Arc::new(hook);
     let boot =
         move |boot: &Boot| Counter { count: 0, peers: boot.peers(), hook_state: [0; 16], hook: hook.clone() };
+    // The label is the text of a message in a diagram.
     Cluster::data_type("counter", boot).label(|bytes| decode_u64(bytes).to_string())
 }
 

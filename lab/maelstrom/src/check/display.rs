@@ -24,6 +24,7 @@ pub(super) fn describe_actions(
     };
     let describe_packet = |packet: &Packet<NodeState>| {
         let body = match &packet.content {
+            // A message wraps the id of a JSON object with `src` and `body`.
             Content::Input(Input::Message(_, message)) => summarise_body(&cache.value(message.0)["body"]),
             Content::Answer(_, Answer::Done(body)) => cache.summarise(*body),
             _ => packet.kind().into(),
@@ -33,7 +34,7 @@ pub(super) fn describe_actions(
     // Clients are numbered in the order of their first calls. Each entry has a script and the number of its calls so far.
     let mut clients: Vec<(u8, usize)> = Vec::new();
     let mut describe_action = |action: &Action<NodeState>| match action {
-        Action::Call { script, via } => {
+        Action::Call { script, via: receiver } => {
             let client = clients.iter().position(|(other, _)| other == script).unwrap_or_else(|| {
                 clients.push((*script, 0));
                 clients.len() - 1
@@ -41,7 +42,7 @@ pub(super) fn describe_actions(
             let (_, calls_made) = &mut clients[client];
             let request = scripts[usize::from(*script)][*calls_made];
             *calls_made += 1;
-            format!("{} receives {} from c{}.", node_name(*via), cache.summarise(request), client + 1)
+            format!("{} receives {} from c{}.", node_name(*receiver), cache.summarise(request), client + 1)
         }
         Action::Deliver { packet, again: is_duplicated } => {
             let (from, to, body) = describe_packet(packet);
@@ -57,6 +58,7 @@ pub(super) fn describe_actions(
         Action::Fire { node: id, timer } => {
             format!("The timer `{}` of {} expires.", cache.text(*timer), node_name(*id))
         }
+        // `lose` counts the unsynced records that the crash loses.
         Action::Crash { node: id, lose: 0, .. } => format!("{} crashes.", node_name(*id)),
         Action::Crash { node: id, .. } => {
             format!(

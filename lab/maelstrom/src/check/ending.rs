@@ -66,16 +66,17 @@ pub(super) fn judge(
             });
         }
         if recovery.has_failed_step {
-            // The failure is reported where it first happened, which may be in another state.
+            // A node's `verdict` is an error if its own step failed. A failure in another state of the search is reported there.
             let step_failure = recovery.nodes.iter().try_for_each(NodeState::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
             return step_failure.map_err(|violation| Violation { story: explanation, ..violation });
         }
         if !are_all_read {
+            // This violation leaves the verdict open, and does not accuse the program.
             return Err(Violation::new(NO_LAST_READ, explanation));
         }
     }
-    // The property of the violation is the checker's finding.
+    // The workload's checker judges the history. Its first finding names the violated property, and `story` is the violation's message.
     clients
         .judge(steps, &history)
         .map_err(|finding| Violation { property: finding.into(), story: explanation })

@@ -28,7 +28,7 @@ pub(super) struct Input {
     pub(super) state: TextId,
     /// The message's `src` and `body`, as a JSON object.
     pub(super) message: TextId,
-    /// The `now` and `records` of an `init`.
+    /// The node's clock and its durable records, if the message is the `init` that boots it.
     pub(super) boot: Option<(u64, TextId)>,
 }
 
@@ -57,7 +57,7 @@ pub(super) struct StepOutcome {
 #[derive(Clone, Debug)]
 pub(super) struct Failure {
     pub(super) input: Input,
-    /// The verdict is `Unknown` if the program may be right, and `Broken` otherwise.
+    /// The verdict is `Unknown` if the program may be right, and `Broken` if it has stopped or violated the protocol.
     pub(super) verdict: Verdict,
     pub(super) sentence: String,
 }
@@ -188,6 +188,7 @@ impl StepCache {
             let verdict = if has_timed_out { Verdict::Unknown } else { Verdict::Broken };
             (verdict, stopped.to_string())
         })?;
+        // The program may state in its `done` message why it cannot be model-checked.
         if let Some(reason) = step.done["uncheckable"].as_str() {
             return Err((Verdict::Unknown, format!("reported that it {reason:.200}")));
         }
@@ -196,6 +197,7 @@ impl StepCache {
             self.intern(state.ok_or((Verdict::Unknown, "returned no `state` with its `done`".into()))?);
         let mut outcome = StepOutcome { state, ..StepOutcome::default() };
         let mut sent = Vec::new();
+        // Each line that the program printed in this step is a message.
         for line in step.lines.iter().filter(|line| !line.trim().is_empty()) {
             let bad = |why| (Verdict::Broken, Stopped::BadLine { line: line.clone(), why }.to_string());
             let Message { dest, body, .. } = Message::read(line).map_err(bad)?;

@@ -129,7 +129,7 @@ fn launcher(handler: Handler) -> impl Fn(&Launch) -> Result<Box<dyn Program>, St
     }
 }
 
-/// Returns a test of about 200 requests in 4 s.
+/// Returns a test of about 200 requests: 50 per second for 4 s.
 pub(crate) fn new_test(workload: Name, nodes: usize) -> Test {
     new_test_with(workload, Options::default(), nodes)
 }
@@ -140,6 +140,7 @@ pub(crate) fn new_test_with(workload: Name, options: Options, nodes: usize) -> T
     test.rate = 50.0;
     test.clients = 2 * nodes;
     test.nemesis_interval = Duration::from_secs(1);
+    // The time limit for shrinking is so long that no result depends on the speed of the machine.
     test.shrink_for = Duration::from_secs(3600);
     test
 }
@@ -150,6 +151,7 @@ pub(crate) fn run_random_plan(test: &Test, handler: impl Fn(&mut Node) + 'static
     run_plan(test, &Plan::draw(test), handler)
 }
 
+/// Runs the plan once on nodes with this handler, and checks the history.
 pub(crate) fn run_plan(test: &Test, plan: &Plan, handler: impl Fn(&mut Node) + 'static) -> CheckedRun {
     let output_folder = None;
     test.play(plan, Some(&launcher(Rc::new(handler))), output_folder, &ignore_progress).unwrap()
@@ -196,7 +198,7 @@ pub(crate) fn empty_folder(name: &str) -> PathBuf {
     folder
 }
 
-/// Requires a valid run without a warning.
+/// Requires a valid run without a warning. A failure also prints `run.broken`, which says why the run could not go on.
 #[track_caller]
 pub(crate) fn assert_valid(result: &CheckedRun) {
     let is_clean = result.verdict == Verdict::Valid && result.findings.doubts.is_empty();

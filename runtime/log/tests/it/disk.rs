@@ -61,7 +61,7 @@ impl Disk {
         state.synced_names.retain(|name, _| state.names.contains_key(name) || !keeps());
         state.synced_names.extend(state.names.clone().into_iter().filter(|_| keeps()));
         state.names = state.synced_names.clone();
-        // A rename is atomic, so no file has two names.
+        // The log writes `NAME.new` and renames it to `NAME`. A rename is atomic, so no file keeps both names.
         let renamed =
             |name: &str, file: &usize| state.synced_names.get(name.trim_end_matches(".new")) == Some(file);
         state.names.retain(|name, file| !name.ends_with(".new") || !renamed(name, file));

@@ -43,6 +43,7 @@ fn handler(number: i64) -> Option<Handler> {
         SYS_connect => TracedProgram::connect,
         SYS_flock => TracedProgram::lock_file,
         SYS_close | SYS_close_range | SYS_dup2 | SYS_dup3 | SYS_shutdown | SYS_epoll_ctl => |traced, _| {
+            // These calls may make a pipe or socket ready, so the threads that wait for one must look again.
             traced.wake_file_waiters();
             Ok(Decision::Pass)
         },
@@ -54,6 +55,7 @@ fn handler(number: i64) -> Option<Handler> {
             TracedProgram::send_signal
         }
         SYS_pause | SYS_rt_sigsuspend | SYS_rt_sigtimedwait => TracedProgram::wait_for_signal,
+        // A program sees virtual process ids, which are the same in every run. `call_with_real_id` translates one back for the kernel.
         SYS_getpid => |traced, call| Ok(Decision::Answer(traced.process(call.process)?.virtual_pid.into())),
         SYS_getppid => TracedProgram::getppid,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => TracedProgram::call_with_real_id,
