@@ -105,7 +105,7 @@ pub struct Strike {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum StrikeKind {
-    /// A crash, either at once or at the next crash point.
+    /// A crash, either at once or at the next `point`: within a step that writes a record, or between two outputs after an fsync.
     Crash {
         #[serde(rename = "falls")]
         point: Option<CrashPoint>,
@@ -122,6 +122,7 @@ pub(crate) enum StrikeKind {
 }
 
 /// Runs a configuration. Returns a configuration that describes the same run by its deviations, and the outcome.
+/// `prepare` may adjust the simulation before it starts.
 ///
 /// # Errors
 /// Fails if the configuration is invalid.
@@ -157,6 +158,7 @@ fn nominal_config(config: &Config) -> Config {
     network.delay = Delay::Uniform(network.delay.usual_range());
     nominal.clock.drift_ppm = 0;
     nominal.clock.offset = Duration::ZERO;
+    // The injected faults are deviations now, so nothing else may schedule any.
     nominal.clear_schedules();
     // The scenario's heal time is not a deviation, so it stays.
     nominal.scenario.iter_mut().for_each(|scenario| scenario.rules.clear());

@@ -1,5 +1,7 @@
 //! Applies faults to links, disks, clocks and processes. A [`FaultAction`] says what a fault does, and an [`OngoingFault`] keeps what the
 //! engine needs to toggle and end it. The module `nemesis` has chosen its time and victims.
+//!
+//! The engine keeps each node's disk, clock and timers in `servers`, and `announce` tells the run's observers about a fault.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -232,6 +234,7 @@ impl Engine<'_> {
         until: Time,
         mut draws: Draws,
     ) -> OngoingFault {
+        // Only an algorithm with TCP-like links has connections to break.
         if action == FaultAction::Disconnect && self.connections.is_none() {
             victims.clear();
         }
@@ -258,6 +261,7 @@ impl Engine<'_> {
             action.count(&mut self.counts);
             let disk = &mut self.servers[node_index(victim)].disk;
             disk.fails_next_sync |= action == FaultAction::FailedSync;
+            // `store` holds the bytes of the records, in runs whose faults can damage them.
             if let Some(store) = &mut disk.store {
                 action.damage(store, &mut draws);
             }
@@ -286,7 +290,7 @@ impl Engine<'_> {
             }
             if action == FaultAction::CrashLoop {
                 self.servers[node_index(victim)].crash_loop = Some(draws.clone());
-                // This is the loop's first crash.
+                // The loop begins with a crash.
                 self.crash_again(victim);
             }
         }
@@ -325,6 +329,7 @@ impl Engine<'_> {
                 continue;
             }
             match &action {
+                // The messages that the clog has held are sent now, unless another clog holds them.
                 FaultAction::Clog => self.release_held(),
                 FaultAction::Filter(Some(kind)) => {
                     let filter = Filter { kind: kind.clone(), node: victim };
@@ -335,7 +340,8 @@ impl Engine<'_> {
                     self.set_clock(victim, &|clock, now| clock.end_strobe(now))
                 }
                 FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
-                    // A node notices damage only when it reads its disk at boot, so restart it.
+                    // A node notices damage only when it reads its disk at boot, so crash it and schedule its boot.
+                    // The boot has no `fault_source`, because no rule or schedule of crashes has caused it.
                     self.take_down(victim);
                     let fault_source = None;
                     self.stay_down(victim, nanos(RESTARTS_AFTER), fault_source);

@@ -3,7 +3,8 @@
 //! A message or reply is identified by its `cause`, the number of the step that produced it, and by its index among the effects of that
 //! step. Its content stays in `self.cluster`, and the packet has only a handle (`Payload`), which must be delivered or freed.
 //!
-//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for links like TCP.
+//! `links.cuts` says which links are partitioned. `connections` is present only if the algorithm asks for links like TCP. `emit` shows
+//! a step to the run's observers. Delays (`after`) are in nanoseconds.
 use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
 use crate::cluster::{Packet, Payload};
@@ -13,7 +14,7 @@ use crate::server::{Output, Receiver};
 use crate::stream::UntypedStep;
 
 impl Engine<'_> {
-    /// Sends an output that has waited for records.
+    /// Sends a message or reply that has waited for its node's disk records to become durable.
     pub(crate) fn send(&mut self, id: NodeId, Output { cause, effect, to, payload, .. }: Output) {
         match to {
             Receiver::Node(to) => self.send_message(id, cause, effect, to, payload),
@@ -77,7 +78,8 @@ impl Engine<'_> {
         if let Some(traffic) = &mut self.traffic {
             let is_carried = matches!(delivery, Delivery::Carried { .. });
             let interferes = is_carried && traffic.interferes(self.now, self.cluster.kind(message));
-            // A deviation log records or replaces the delivery of every message, even if no fault affects it.
+            // While a timed run is shrunk, `deviation_log` records or replaces each message's delay or loss. `carry_in_traffic` consults
+            // that log, so it then gets every message.
             if interferes || self.deviation_log.is_some() {
                 return self.carry_in_traffic(packet, from, to, delivery);
             }

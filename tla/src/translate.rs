@@ -3,6 +3,9 @@
 //!
 //! The checker must never disagree with TLC. So an unsupported construct is refused, with its file and line. Where the evaluator would
 //! accept something that TLC rejects, the translation adds a run-time guard that ends the check without a verdict.
+//!
+//! `tokens`, `syntax` and `expressions` parse a module into units, its top-level declarations and definitions, and `config` parses the cfg.
+//! `scope` resolves names, and `lower` turns syntax into `Expr`s. `model` puts the results together as a `TranslatedModel`.
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 
 use crate::expr::{Expr, Name};
@@ -171,6 +174,7 @@ pub(crate) fn translate(
         let root = read_module(module, read(module)?, &mut modules, &mut Vec::new())?;
         let (file, text) = read(cfg)?;
         let mut config = config::Config::parse(&file, &text)?;
+        // A log is not confined to the model's search, so the cfg's settings for that search are dropped, and noted.
         let notes = if purpose.is_log() { config.drop_search_settings() } else { Vec::new() };
         let mut model = model::translate(&modules, &modules[&root], &config, purpose)?;
         model.notes.extend(notes);
@@ -244,10 +248,12 @@ fn read_module(
             }
             _ if modules.contains_key(imported) => {}
             (false, true) => drop(read_module(&sibling, read(&sibling)?, modules, importers)?),
+            // `Bags` is not built into the evaluator, so this crate supplies its text.
             (false, false) if imported == "Bags" => {
                 let bags = ("Bags".into(), include_str!("translate/bags.tla").into());
                 read_module(&sibling, bags, modules, importers)?;
             }
+            // The module does not exist, and the error may suggest another name.
             (false, false) => return Err(unknown::module(&unit.at, imported, path)),
             _ => {}
         }

@@ -45,6 +45,7 @@ impl<N: Node> Observer<N> for EventTimes {
 }
 
 fn record_event_times<A: Simulated>(config: &Config, election_event: &'static str) -> EventTimes {
+    // `Checker` verifies that each step keeps the contract of `Node`.
     let mut observers =
         (EventTimes { election_event, ..EventTimes::default() }, Checker::new(node_config::<A>(config)));
     assert_eq!(run::<A>(config, &mut observers).violation, None, "{}, seed {}", A::NAME, config.seed);
@@ -68,7 +69,9 @@ fn run_with_slow_disks<A: Simulated>(
     let nodes = 3;
     let calls = 400;
     let seconds = 20;
-    let mut config = config::<A>(seed, &run_size(nodes, calls, seconds), &[]).with_scenario(scenario);
+    let random_faults: &[Fault] = &[];
+    let mut config =
+        config::<A>(seed, &run_size(nodes, calls, seconds), random_faults).with_scenario(scenario);
     config.set_knob("disk.slow_sync", fsync_time).expect("a knob");
     record_event_times::<A>(&config, election_event)
 }
@@ -86,7 +89,8 @@ fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election_event: &'s
         let nodes = 5;
         let calls = 1_000;
         let seconds = 25;
-        let mut config = config::<A>(seed, &run_size(nodes, calls, seconds), &[]);
+        let random_faults: &[Fault] = &[];
+        let mut config = config::<A>(seed, &run_size(nodes, calls, seconds), random_faults);
         config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
         let EventTimes { elections, answers, .. } = record_event_times::<A>(&config, election_event);
         assert!(count_in_seconds(&elections, 0..6) > 0, "{}, seed {seed}: no election was seen", A::NAME);

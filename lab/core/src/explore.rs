@@ -73,6 +73,7 @@ type ScopeWithFaults<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algor
 fn own_scope<A: Explored>(options: &Options) -> Result<ScopeWithFaults<A>, OptionError> {
     let (scope, mut faults) = select_scope::<A>(A::scopes(), A::resized_opening, options)?;
     if A::CRASHES_SPARED_NODES {
+        // `spared` lists the nodes that never crash.
         faults.spared.clear();
     }
     Ok((scope, faults))
@@ -222,6 +223,7 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
+    // `invariants::check` is the `Search` that replays paths for the simulator's invariants, which rules out symmetry reduction.
     let symmetry = None;
     let mut report =
         explore_scope::<A, M>(scope, faults, symmetry, invariants::check::<A, M>, options, should_continue)?;
@@ -314,11 +316,13 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
+    // The report lists each limit by name. A wipe is a crash that also erases the disk.
     let mut budget = scope.budget.parts().to_vec();
     budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
     let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
     let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
     let opening_steps = cluster.opening().len() as u64;
+    // `show` names a coverage goal to which the user wants a path.
     let goal = match &options.show {
         Some(asked) => find_goal::<A, M>(&cluster, scope.name, asked)?,
         None => NO_GOAL,
@@ -329,6 +333,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let Options { engine, threads, limits, .. } = options;
     let (checked, goal_path): (Checked<A::Node>, _) =
         search(cluster, goal, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
+    // `to_actions` converts the model checker's paths to the simulator's actions, which can be drawn and saved.
     let run_to_goal = goal_path.map(|actions| to_actions::run_to_goal::<A>(&scope, &actions, goal));
     let found_violation = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);

@@ -6,6 +6,14 @@
 //!
 //! The trace of a long run is too large to write in full, so its files keep only excerpts around notable steps. The summary selects those
 //! steps too: a line marks its step with `is_moment`, and `RunSummary::moments` lists them.
+//!
+//! The submodules add to the summary, and this module re-exports their items:
+//!
+//! - `first_events` keeps the first minor events of each kind after each fault, such as commits. `synod run --lecture` prints those too if
+//!   the run has few major events. `WithFirstEvents` wraps the collector to gather them.
+//! - `leaders` remembers elections (`Leaders`, `Elected`), so that a line can name a leader's voters.
+//! - `outage` reports the `LongestOutage`, with the faults that were active in it (`FaultPeriods`).
+//! - `waits` finds the call that waited longest across a change of leader (`Waits`).
 pub(crate) mod compat;
 mod first_events;
 mod leaders;
@@ -102,7 +110,7 @@ impl<N: Node> Summary<N> for FaultsOnly {
 pub struct Line {
     /// The text, without the time.
     pub text: Cow<'static, str>,
-    /// Only `--verbose` shows it.
+    /// Whether only `--verbose` shows the line.
     pub is_detail: bool,
     /// Whether the shortened trace of a long run keeps an excerpt around this line's step.
     pub is_moment: bool,
@@ -158,11 +166,12 @@ impl<N: Node> SummaryCollector<N> {
         SummaryCollector { algorithm, lines: RunSummary { verbose, ..RunSummary::default() } }
     }
 
-    /// Returns the summary of a run that ended at this time.
+    /// Returns the summary of a run that ended at this time. `series` has the run's counts for each second, for charts.
     pub(crate) fn finish(mut self, end: Time, series: Series) -> (RunSummary, Box<dyn Summary<N>>) {
         self.lines.series = series;
         // No step belongs to these lines, and none of them is a moment.
-        self.algorithm.left_open().into_iter().for_each(|line| self.lines.push(0, end, line));
+        let unused_step = 0;
+        self.algorithm.left_open().into_iter().for_each(|line| self.lines.push(unused_step, end, line));
         (self.lines, self.algorithm)
     }
 }
@@ -188,12 +197,12 @@ impl<N: Node> Observer<N> for SummaryCollector<N> {
             }
             _ => None,
         };
-        // A fault, crash or restart begins a new period, for which `first_events` again collects the first minor events.
+        // After a fault, crash or restart, `--lecture` may list each kind of minor event again.
         if line.as_ref().is_some_and(|line| !line.is_detail) {
             self.lines.first_events.start_period();
         }
         let step_line = self.algorithm.watch(step, nodes);
-        // Minor events fill up the summary only if the algorithm reports few major ones, so those are counted.
+        // `--lecture` lists minor events only if the algorithm reports few major ones, so the major ones are counted.
         self.lines.first_events.major_count += step_line.iter().filter(|line| !line.is_detail).count();
         line.into_iter().chain(step_line).for_each(|line| self.lines.push(step.number, step.at, line));
         if let Place::Node(node) = step.place {
@@ -222,8 +231,9 @@ pub struct RunSummary {
     moments: Vec<u64>,
     /// The number of lines other than details, including those that were dropped.
     main_line_count: usize,
+    /// The numbers of calls, attempts and answers in each second, with any counters of the algorithm.
     series: Series,
-    /// The first minor events after each fault, which fill up the summary of a short run for teaching.
+    /// The extra lines for `--lecture`: the first minor events of each kind after each fault.
     first_events: first_events::FirstEvents,
     /// The verdicts and other results of the run. They are stored here because the released `Run` cannot gain a field.
     pub(crate) run_findings: compat::RunFindings,

@@ -2,6 +2,9 @@
 //!
 //! Sessions make a retried call take effect only once. A ticket identifies a read that bypasses the log: the adapter gets it in
 //! `Log::read`, and returns it in `may_read`. Confirmed Reads is the check that a majority confirmed each read that a leader answers.
+//!
+//! The adapter is the user's implementation of `Log` for the library, and `Io` is its handle to the simulated node. `note` reports an
+//! event to the invariants over all nodes, and `violate` fails the run with the named property.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -27,6 +30,7 @@ pub(crate) struct Store {
 /// The replicated part of the store, which snapshots hold.
 #[derive(Default, Serialize, Deserialize)]
 struct State {
+    /// The keys and values, with the clients' sessions.
     values: Replicated<synod_kv::Store>,
     /// A digest of the calls that took effect, in their order.
     history: u64,
@@ -120,6 +124,7 @@ impl Io {
         if state.values.seen(client, number) == Seen::Never {
             state.history = digest(&(state.history, client, number, &command));
         }
+        // Only a node at which the client still waits for this call answers it.
         let output = state.values.apply(client, number, &command);
         if let Some(output) = output
             && let Some(caller) = self.take_waiting(Call { client: client.0, number })
@@ -140,6 +145,7 @@ impl Io {
             let began_as_leader = log.leads();
             let read = Read { ticket: ticket.clone(), caller, command, began_as_leader, index: None };
             self.store.reads.insert(client, read);
+            // The adapter returns `false` if the read must go through the log like a write.
             if log.read(ticket.as_bytes(), self) {
                 return;
             }

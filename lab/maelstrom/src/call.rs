@@ -45,9 +45,10 @@ pub enum Outcome {
 impl Outcome {
     /// Returns the outcome that a reply stands for.
     pub fn of(reply: &str) -> Outcome {
-        let head = crate::message::ReservedFields::of(reply);
-        match head.code.as_u64() {
-            _ if head.kind != "error" => Outcome::Ok,
+        // The protocol reserves a body's `type`, which is `kind` here, and an error's `code`.
+        let fields = crate::message::ReservedFields::of(reply);
+        match fields.code.as_u64() {
+            _ if fields.kind != "error" => Outcome::Ok,
             // These are the codes that Maelstrom's protocol defines as definite errors.
             Some(code @ (1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)) => Outcome::Failed(code),
             _ => Outcome::Unknown,

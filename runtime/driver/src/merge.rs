@@ -4,7 +4,8 @@
 //! skew. The merge adds what no node can know: that it crashed, and that a packet never arrived.
 //!
 //! A recording covers one incarnation (`life`) of a node: a header line, and then a JSON line for each step, with the time since the boot
-//! in `at` and `{kind: fields}` in `what`.
+//! in `at` and `{kind: fields}` in `what`. The header has the time of the boot in `booted`, and in `disk` how often the node's disk was
+//! replaced. A step's `records` counts the durable records in the node's write-ahead log.
 use std::{
     collections::{BTreeMap, HashMap, HashSet, VecDeque},
     fmt,
@@ -154,7 +155,7 @@ fn kind_and_fields(step: &Json) -> (&str, &Json) {
     first.map_or(("", &Json::Null), |(name, fields)| (name, fields))
 }
 
-/// Returns the packet that this step delivers or drops.
+/// Returns the packet that this step delivers to a node (`handled`) or a client (`returned`), or drops.
 fn consumed_packet(step: &Json) -> Option<u64> {
     let (name, fields) = kind_and_fields(step);
     fields["packet"].as_u64().filter(|_| ["handled", "returned", "dropped"].contains(&name))
@@ -182,6 +183,7 @@ fn scan(
         incarnation.last_step_at =
             incarnation.header_number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         consumed.extend(consumed_packet(&step));
+        // `CallOrder` must know all attempts of a client's call in advance, to put them before the call's end.
         calls.scan(&step);
     }
     Ok((incarnation.last_step_at > 0).then_some(incarnation))

@@ -27,7 +27,7 @@ use super::{
 };
 use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 
-/// This is long enough for the side of the old process to elect a leader and to answer clients, if it could.
+/// The partition lasts long enough for the side of the old process to elect a leader and to answer clients, if it could.
 const PARTITION_DURATION: Duration = Duration::from_secs(3);
 
 impl FaultInjector<'_> {
@@ -48,6 +48,7 @@ impl FaultInjector<'_> {
         if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
         }
+        // `launch` says how the nodes' processes are started, and which folder has their logs.
         let old_machine_dir = self.launch.logs.join("old-machine");
         fs::create_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?;
         self.kill();
@@ -58,6 +59,7 @@ impl FaultInjector<'_> {
             |from, to| crosses_sides(from, to) && [from, to].contains(&id),
             |state| state.is_closed = true,
         );
+        // The node's data folder moves to the old machine, and the node starts with an empty one.
         if self.start_replacement(&config.require(id)?.data, &old_machine_dir.join("data")).await?.is_none() {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
             return Ok(Some(self.kept_disk_message()));
@@ -93,6 +95,7 @@ impl FaultInjector<'_> {
     async fn followers_for_a_majority(&self) -> Vec<NodeId> {
         let began = Instant::now();
         loop {
+            // Each node reports its view of the membership, its term, and whether it leads.
             let lists = self.connections.member_lists().await;
             let lists = Vec::from_iter(lists.into_iter().filter_map(|(_, list)| list.ok()));
             if let Some(leader) = lists.iter().filter(|list| list.leads).max_by_key(|list| list.term) {

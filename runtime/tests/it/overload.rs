@@ -2,6 +2,9 @@
 //!
 //! The first test runs a real node, which sums its requests and has room for 1,024 open calls. The others run the real client against two
 //! mock nodes, which fail its tries as a script says. They check which node gets each try, and in which session.
+//!
+//! The helpers are `request(json, session, metadata)` and `channel(config, client_certificate)`. `start_node` has the real node add 1,
+//! and `assert_still_serves` adds 2 and expects the sum 3.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, mpsc},
@@ -72,6 +75,7 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
             "one of 1,025 calls has no place"
         );
         let extra_call = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
+        // The refusal tells the client how many milliseconds to wait before a retry.
         let pushback = |it: &Status| it.metadata().get("grpc-retry-pushback-ms")?.to_str().ok()?.parse().ok();
         assert!(
             extra_call.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms))

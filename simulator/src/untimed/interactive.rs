@@ -16,6 +16,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// the actions can be saved.
     pub fn enabled_actions(&self) -> Vec<Action<N>> {
         let mut deliverable = Vec::new();
+        // The closure selects the links, here all of them.
         for address in self.in_flight_on(&|_| true) {
             let older = self.age(&address).unwrap_or_default();
             let address = Address { older, digest: None, ..address };
@@ -29,7 +30,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             enabled.extend(self.armed_timers(node).into_iter().map(|timer| Action::Fire { node, timer }));
             enabled.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
-        // On links like TCP, only the oldest message of a connection is offered.
+        // On links like TCP, only the oldest message of a connection is offered. `delivered_before` finds one that must arrive first.
         let overtakes = |action: &Action<N>| self.delivered_before(action).is_some();
         enabled.retain(|action| self.is_enabled(action) && !overtakes(action));
         enabled
@@ -82,6 +83,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
                 None if has_timer_fired => break,
                 None => {
                     has_timer_fired = true;
+                    // A timer has a range of delays, and counts as due at the start of that range.
                     let Some((_, node, timer)) =
                         self.next_due_timer(&|id| !cut_off.contains(&id), Due::Earliest)
                     else {

@@ -23,6 +23,7 @@ const N2: NodeId = NodeId(2);
 struct EarlySender {
     id: NodeId,
     disk: u64,
+    /// The number of calls so far. Each `write` to a `Stable` value also emits a disk record.
     count: Stable<Count>,
     /// The highest count that n1 has sent this node.
     heard: u64,
@@ -87,6 +88,7 @@ impl Observer<EarlySender> for NothingForgotten {
 }
 
 fn run(seed: u64, faults: &[Fault], observer: &mut dyn Observer<EarlySender>) -> Option<Violation> {
+    // Clients make up to 300 calls, and no progress is required after the faults.
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     let mut config = Config { nodes: 3, operations: 300, liveness, ..Config::new(seed) }.with_faults(faults);
     config.process.may_wipe = faults.contains(&Fault::Wipe);
@@ -136,12 +138,14 @@ fn a_run_that_loses_a_record_behind_an_early_send_fails_without_its_times_too() 
     assert!(found > 2, "found in {found} of 40 seeds");
 }
 
+/// A client's request, which reaches n1 at once.
 const CALL: Action<EarlySender> =
     Action::Request { client: ClientId(1), via: N1, request: (), arrives: true };
 
 #[test]
 fn in_an_untimed_cluster_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
     let deliver_newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
+    // The crash loses n1's last record, unless that is durable.
     let crash = || Action::Crash { node: N1, lose: 1 };
     // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1 itself is ordinary, so its
     // delivery makes the record durable.
@@ -191,14 +195,21 @@ fn the_contract_lets_an_early_send_leave_at_any_time_and_no_other() {
     assert!(broken_rule(&[EARLY], &[EARLY]).is_some_and(|rule| rule.contains("rule 5")));
 }
 
+/// Returns a manually stepped cluster of two nodes, without invariants.
+fn two_manual_nodes() -> Cluster<EarlySender, ()> {
+    Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()))
+}
+
 #[test]
 fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself() {
-    let mut cluster = Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()));
+    let mut cluster = two_manual_nodes();
+    // From now on, n1's records become durable only by `sync`.
     cluster.slow_disk(1);
     let node = 1;
     let client = 1;
     let call_number = 1;
     cluster.call(node, client, call_number, ());
+    // Only the early message from n1 to n2 is in flight, and n1's durable count is still 0.
     assert_eq!((cluster.kinds_on_the_way(), cluster.disk(1).0), (vec![(1, 2, "Count")], 0));
     cluster.isolate(1);
     cluster.sync(1);
@@ -209,7 +220,7 @@ fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself()
 
 #[test]
 fn a_node_boots_knowing_how_often_its_disk_was_replaced() {
-    let mut cluster = Cluster::<EarlySender, ()>::with((), 2, |_| Ok(()));
+    let mut cluster = two_manual_nodes();
     for id in [1, 1, 2] {
         cluster.crash(id);
         cluster.wipe(id);

@@ -4,6 +4,8 @@
 //! Most tests read a run's `announcements`, which have the time and the text of each fault's beginning and end.
 //!
 //! The range in `every` and `when` is the pause between two faults, and the range in `Action::new` is how long a fault lasts.
+//!
+//! `Moment::Share(0.5)` is halfway through the run's twenty seconds. `Fault::STRIKES` lists faults that are injected at intervals.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -16,7 +18,7 @@ use crate::toys::{
     short_config, simulation,
 };
 
-/// Returns a run of twenty seconds that does not end early.
+/// Returns a run of twenty seconds that does not end early, because its number of calls (`operations`) has no limit.
 fn config(seed: u64, scenario: Scenario) -> Config {
     Config { operations: u64::MAX, ..short_config(seed) }.with_scenario(scenario)
 }
@@ -31,6 +33,7 @@ fn predicates() -> Predicates<Ledger> {
 /// Runs the configuration and returns its steps. `Who::Favourite` selects n1, and `Who::It` the node that a predicate returns.
 fn trace_of(config: Config) -> Vec<Step<'static, Ledger>> {
     let mut recording = Recording::default();
+    // `Checker` verifies that each step keeps the contract of `Node`.
     let mut observer = (&mut recording, Checker::new(LedgerConfig::correct(&config)));
     let outcome = simulation(config, as_dyn_observer(&mut observer))
         .fault_targets(|node: &Ledger| node.id() == NodeId(1))
@@ -104,10 +107,11 @@ fn a_rule_that_hit_nobody_is_reported() {
     let scenario = Scenario::new("")
         .every(secs(1)..secs(2), [Action::new(Fault::Crash, MS(1)..MS(9))])
         .every(secs(100)..secs(200), [Action::new(Fault::Crash, MS(1)..MS(9))])
-        // There is nothing on its disk yet.
+        // The disk of n2 is still empty, so no bit can flip.
         .at(Moment::After(Duration::ZERO), rot(Who::Node(NodeId(2))))
         .at(Moment::Share(0.5), rot(Who::Any));
     let outcome = run(config(1, scenario), ());
+    // Rules count from 1, and rules 2 and 3 hit no node. Rule 4 flips one bit, which stops one node permanently (`ended`).
     assert_eq!((outcome.idle_rules, outcome.counts.flipped_bits, outcome.counts.ended), (vec![2, 3], 1, 1));
 }
 
@@ -230,6 +234,7 @@ fn only_the_kind_that_is_named_is_lost() {
 
 #[test]
 fn errors_name_the_line_and_what_would_be_right() {
+    // A scenario may name only these predicates and kinds of messages.
     let vocabulary = Vocabulary { predicates: &["holds_three", "is_sad"], kinds: &["Store"] };
     let rule = "name = \"x\"\n\n[[rule]]\nevery = \"1s\"\npick = [\n  { do = \"crash\", lasts = \"1s\" },\n";
     let refused = |text: &str, line| {
@@ -390,6 +395,7 @@ fn knobs_are_set_by_name() {
     assert_eq!((config.disk.checksums, config.disk.torn, config.disk.damaged_at_most), (false, 0.5, Some(2)));
     assert_eq!(config.network.delay, Delay::Exponential { least: ms(1), mean: ms(20), most: ms(2_000) });
     assert_eq!(config.network.loss, 0.25);
+    // A link drops to the lowest priority at 3 points among the first 1,000 deliveries.
     assert_eq!(config.network.priorities.as_ref().map(|p| (p.change_points, p.among)), Some((3, 1_000)));
     assert_eq!(config.nemesis.strikes[&Fault::Crash].pause, ms(1_000)..ms(2_000));
     assert_eq!(config.check(), Ok(()));

@@ -3,6 +3,8 @@
 //! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those of links. A node that
 //! `comes_back` may crash, but never fails for good (`Ended`). After the faults, the simulator heals the needed nodes, the `core`.
 //! `short_config(seed)` configures five nodes of a toy algorithm, `Ledger`, and `trace_and_outcome` returns a run's steps and outcome.
+//!
+//! `needed: None` means a majority. The healed nodes are `Live` if they answer calls in time, and `Stuck` otherwise.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -142,6 +144,7 @@ fn config_with_rule(fault: Fault, who: Who) -> Config {
     let scenario = Scenario::new("")
         .at(Moment::After(seconds(2)), [Action::new(fault, seconds(7)..seconds(7)).who(who)]);
     let tolerance = Tolerance { spared: BTreeSet::from([PROTECTED]), ..Tolerance::default() };
+    // The number of calls has no limit, so the run lasts its full 20 s.
     Config { operations: u64::MAX, tolerance, ..short_config(1) }.with_scenario(scenario)
 }
 
@@ -165,6 +168,7 @@ fn a_rule_that_hits_a_node_that_never_fails_is_refused() {
     let scheduled_faults = Fault::striking();
     for fault in scheduled_faults {
         let mut config = config_with_rule(fault, Who::Node(PROTECTED));
+        // Without this permission, a rule that erases a disk would be refused at any node.
         config.process.may_wipe = true;
         let is_accepted = config.check().is_ok();
         let link_faults =

@@ -2,6 +2,9 @@
 //!
 //! Each activity, such as a client's call, has an OpenTelemetry trace. Its [`TraceKey`] gives its `TraceName` and the node that owns its
 //! root. Only calls and *attempts*, a node's own operations that can fail (such as elections), end with an outcome.
+//!
+//! A step is one run of a node's handler, and its outputs are the messages and replies among its effects. A `Context` has the fields of a
+//! W3C `traceparent`: the trace id, the span id and the sampling flag.
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -14,7 +17,7 @@ use synod_protocol::{Caller, Digest, Loss, NodeId, Time};
 use super::{
     Batch, Context, Headers, Method, Rules, Settings,
     elections::{Elections, SpanWriter},
-    encode::{Head, Kind, Service},
+    encode::{Head as SpanHeader, Kind, Service},
     note::ElectionNote,
     span_ids::{SpanIds, root_of as root_encoded_in_span_id},
 };
@@ -63,6 +66,7 @@ pub(super) struct OpenSpans {
     outputs: BTreeMap<(u64, u32), PendingOutput>,
     /// The packet of the last step, and when it left. The next step may say that it was dropped.
     last_packet: Option<(PendingOutput, u64)>,
+    /// Builds the traces of leader changes, which have a span for each vote.
     elections: Elections,
 }
 
@@ -81,7 +85,7 @@ impl BuildHasher for FastHasher {
 #[derive(Clone)]
 pub(super) struct SpanScope {
     pub(super) context: Context,
-    /// The parent of the packets' spans. `None` if the sender runs an earlier release, which does not name it.
+    /// The parent of the packets' spans. `None` if the sender runs an earlier release, whose span ids do not encode their root.
     root: Option<u64>,
     headers: Option<Rc<Headers>>,
 }
@@ -201,7 +205,8 @@ impl OpenSpans {
         }
     }
 
-    /// Finds the root of a trace. A trace of this node begins if it is not open. Other traces have their roots elsewhere.
+    /// Finds the root of a trace. A trace of this node begins if it is not open. Returns `None` if the root is not open here and
+    /// belongs to another node, the clients or the network.
     pub(super) fn find_or_begin_trace(&mut self, trace_key: TraceKey) -> Option<SpanScope> {
         if let Some(root) = self.open_roots.get(&trace_key.id) {
             return Some(root.scope.clone());
@@ -214,6 +219,7 @@ impl OpenSpans {
             &scope,
             None,
             trace_key.trace_kind,
+            // A span's name must be generic, so the title is cut before its first number or other value.
             title_without_values(&trace_key.title()).to_owned(),
         );
         // A trace without an outcome is written at once, because its root would be lost if the process were killed.
@@ -260,6 +266,7 @@ impl OpenSpans {
         let parent = parent.filter(|_| self.rules.takes_trace_context);
         let high = mix(mix(self.cluster_hash ^ u64::from(caller.client.0)) ^ caller.number);
         let trace = parent.map_or(u128::from(high) << 64 | u128::from(mix(high) << 8), |parent| parent.trace);
+        // With parent-based sampling, the client's flag overrides the ratio.
         let parent_is_sampled = parent.filter(|_| self.rules.is_parent_based).map(|parent| parent.is_sampled);
         let scope = self.root(trace, parent_is_sampled.unwrap_or_else(|| self.is_in_ratio(trace)), headers);
         let name = if scope.context.is_sampled { name() } else { String::new() };
@@ -329,6 +336,7 @@ impl OpenSpans {
         if !scope.context.is_sampled {
             return;
         }
+        // A viewer groups spans by service. The three parts of the name are concatenated.
         let (service, kind, name) = match (root.trace_kind, outcome) {
             (TraceKind::Call, _) if root.name.is_empty() => {
                 (Service::Clients, Kind::Server, ["call", "", ""])
@@ -343,7 +351,7 @@ impl OpenSpans {
         let answered_at = root.answered.filter(|_| outcome == Some(NO_OUTCOME)).map(|(_, at)| at);
         let end = answered_at.unwrap_or(self.now);
         self.batch.add(
-            &Head { service, context, tracestate, parent, name: &name, kind, start, end },
+            &SpanHeader { service, context, tracestate, parent, name: &name, kind, start, end },
             |span| {
                 // This attribute holds the title of the trace.
                 span.displayed(key::STORY, id);
@@ -402,6 +410,7 @@ impl OpenSpans {
         }
         let mut scope = chosen_root.unwrap_or_else(|| step.clone());
         let parent = scope.root.unwrap_or(step.context.span);
+        // The id of a packet's span encodes its root, so that the receiver can attach its own packets to that root.
         scope.context.span = self.ids.packet(scope.context.trace, scope.root);
         if scope.context.is_sampled && step.context.is_sampled && step.context.span != parent {
             links.push(step.context);
@@ -436,8 +445,8 @@ impl OpenSpans {
     }
 
     /// Marks an output as sent, and returns the trace context and the headers for its packet.
-    pub(super) fn mark_sent(&mut self, cause: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
-        let output = self.outputs.remove(&(cause, effect))?;
+    pub(super) fn mark_sent(&mut self, step_number: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
+        let output = self.outputs.remove(&(step_number, effect))?;
         let mut headers = output.scope.headers.as_deref().cloned();
         if let Some(note) = &output.note {
             headers.get_or_insert_default().note = note.to_string().into();
@@ -466,6 +475,7 @@ impl OpenSpans {
         let context = output.scope.context;
         let tracestate = output.scope.tracestate();
         let start = output.start;
+        // `Asks` marks a candidate's request for a vote.
         if let Some(ElectionNote::Asks(request_id)) = output.note {
             self.elections.record_request_sent(request_id, context, end, loss);
         }
@@ -474,7 +484,7 @@ impl OpenSpans {
         let kind = Kind::Producer;
         let name = [output.name, " to ", &output.to.to_string()];
         self.batch.add(
-            &Head { service, context, tracestate, parent, name: &name, kind, start, end },
+            &SpanHeader { service, context, tracestate, parent, name: &name, kind, start, end },
             |span| {
                 span.attributes(&output.attributes);
                 span.attributes(&[Attribute::new(key::TO, u64::from(output.to.0))]);

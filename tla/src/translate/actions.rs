@@ -23,8 +23,11 @@ impl Action {
     }
 }
 
+/// `Lowering` turns the parser's syntax nodes into the evaluator's expressions, and `names` is its symbol table.
 impl Lowering<'_> {
     /// Wraps a translated action in its label. The same syntax node in the same `INSTANCE` always gets the same number.
+    ///
+    /// `scope` has the names that are visible at `node`. `arguments` are those of the action's call, if they can all be translated.
     pub(super) fn label(
         &mut self,
         name: Option<&str>,

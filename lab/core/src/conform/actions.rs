@@ -158,6 +158,7 @@ impl<A: Conforms> Actions<A> {
 
     fn translate(&mut self, step: &Step<'_, A::Node>) {
         let Place::Node(id) = step.place else { return };
+        // The steps of a Byzantine node need not follow the spec.
         if self.audit.liars.is_liar(id) {
             return;
         }
@@ -208,8 +209,9 @@ impl<A: Conforms> Actions<A> {
 
     /// Returns the actions in the order that the spec expects.
     pub fn finish(self) -> Vec<(u64, Json)> {
+        // The algorithm may reorder the actions, if its spec expects another order than that of the run.
         let mut actions = A::arranged(self.list.into_iter().flatten().collect());
-        // This is the earliest fault that the algorithm does not tolerate, with its step.
+        // `untolerated` is the earliest fault that the algorithm does not tolerate, with its step.
         let untolerated =
             self.untolerated_wipe.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
         let (fault_step, fault_description) = untolerated.unwrap_or((u64::MAX, String::new()));
@@ -306,6 +308,7 @@ impl<A: Conforms> Actions<A> {
     /// Adds the state after a step to the last action of the step. A step without actions must not have changed the state: if
     /// it did, an extra action `Look` shows the new state to the spec, which then notices the change.
     fn attach_post_state(&mut self, step_number: u64, id: NodeId, view: &<A::Node as Node>::View) {
+        // `post` converts the view to the fields that the spec compares, or to null if there are none.
         let post_state = A::post(view);
         if post_state.is_null() {
             return;

@@ -1,5 +1,7 @@
 //! Checks that the clients' history of a user's replicated state machine is linearizable. The machine is its own sequential
 //! specification: the checker searches for an order of the commands in which one copy of it returns the observed outputs.
+//!
+//! A `Replica` is a node that replicates such a machine. `command_in` and `output_in` extract the machine's part of a request or response.
 use std::{
     marker::PhantomData,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -7,7 +9,7 @@ use std::{
 };
 
 use synod_linearizability::{Call, Model, Options, Verdict, check_model};
-use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight};
+use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight as estimated_bytes};
 
 use super::checks::quoted;
 use crate::{Promise, promise::Judged, readable};
@@ -20,7 +22,7 @@ const MAX_STEPS: u64 = 200_000;
 pub fn linearizable<N: Replica>() -> Promise<N> {
     let name = "linearizability";
     let property = "Linearizability";
-    // The closure formats a call as a line of the history's file.
+    // `own` builds a guarantee with a custom checker. The closure formats a call as a line of the history's file.
     Promise::own(name, property, check_history::<N>, |call| {
         let returned = call.returned.as_ref();
         serde_json::json!({
@@ -98,7 +100,7 @@ impl<M: StateMachine> Model for SequentialSpec<M> {
     }
 
     fn heap_bytes(&self, state: &M) -> usize {
-        weight(state)
+        estimated_bytes(state)
     }
 
     fn describe(&self, state: &M) -> String {

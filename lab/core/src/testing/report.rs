@@ -7,7 +7,7 @@ use std::{io, path::Path};
 use super::saved_failures::{relative_path, timeline_path};
 use crate::{
     Subject,
-    counterexample::{Counterexample, MOST_ROWS},
+    counterexample::{Counterexample, MOST_ROWS as MAX_DIAGRAM_ROWS},
 };
 
 /// Formats the violation, its diagram, the command that repeats it, and its files. `unshrunk_length` is the number of actions before shrinking, and
@@ -21,10 +21,11 @@ pub(super) fn report(
     file: Option<(&Path, io::Result<()>)>,
 ) -> String {
     let mut lines = vec![String::new()];
+    // `subject` is the algorithm without its type. The counterexample is replayed on it, for the headline's notes and for the diagram.
     lines.extend(counterexample.replayed_headline(subject, unshrunk_length));
     lines.extend(note);
     lines.push(String::new());
-    let (diagram, _steps) = counterexample.diagram(subject, MOST_ROWS);
+    let (diagram, _steps) = counterexample.diagram(subject, MAX_DIAGRAM_ROWS);
     lines.extend(diagram);
     lines.push(String::new());
     lines.extend(repeat_command.map(|command| format!("  again: {command}")));

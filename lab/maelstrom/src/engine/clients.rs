@@ -138,7 +138,8 @@ impl Engine<'_> {
         // Plans in the format `synod.plan/1` have fixed timing, and must replay without retries.
         self.will_retry = self.test.timing != Timing::Fixed;
         if self.will_retry {
-            self.schedule(self.now + RETRY_EVERY, Event::Retries(self.now + RETRY_FOR));
+            let retry_until = self.now + RETRY_FOR;
+            self.schedule(self.now + RETRY_EVERY, Event::Retries(retry_until));
         }
     }
 
@@ -249,7 +250,7 @@ impl Engine<'_> {
                 }
             }
         }
-        // If this reply ends a node's `init`, the messages that were held back meanwhile can now be delivered.
+        // `held_senders` says whose messages must wait while a node starts. If this reply ends its `init`, they can now be delivered.
         if self.processes.get(index).is_some_and(|process| process.held_senders != Senders::None) {
             self.release_held_messages(index)?;
         }

@@ -5,7 +5,7 @@
 //! With one node, the first client is named `c2`, because `c1` sends `init`.
 //!
 //! The nodes run `echo`, which returns each request's payload, or `forward_broadcast`, which forwards each new value once to its
-//! neighbours. Faults name nodes by their index from 0.
+//! neighbours. Faults name nodes by their index from 0. `wake_in` sets a node's timer in milliseconds, and a client times out after 5 s.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;
@@ -160,6 +160,7 @@ fn a_snapshot_replaces_the_records_before_it() {
     let mut items: Vec<Planned> = (0..3).map(|at| echo_request_at(at, 0)).collect();
     items.extend([fault_between(5, 6, Fault::Kill(vec![0])), echo_request_at(10, 0)]);
     let result = run_plan(&new_test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
+        // The nth request since the boot writes the nth record to disk. The reply lists the records with which the node booted.
         let record = ["1", r#"{"synod_snapshot":2}"#, "3"][node.increment("n") as usize - 1];
         node.output.records.push(record.into());
         node.reply(json!({"echo": node.records.join(" ")}));
@@ -211,6 +212,7 @@ fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
 fn a_run_keeps_a_bounded_amount_of_messages() {
     let mut test = new_test(Name::Echo, 2);
     test.most_kept_bytes = 1 << 20;
+    // A run whose stored messages exceed the limit ends early, with the verdict `Broken`.
     let is_flood = |test: &Test, result: CheckedRun| {
         result.verdict == Verdict::Broken && result.explain(test).contains("may take 1 MiB")
     };

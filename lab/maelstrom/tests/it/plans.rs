@@ -5,6 +5,8 @@
 //!
 //! `run_and_shrink` reports the `first` run of a plan, whether a second run `repeated` its failure, and the `shrunk` run. `unknown_reasons`
 //! returns why a run was judged neither valid nor invalid.
+//!
+//! `Plan::draw` generates a random plan with `rate` requests a second. `run_and_shrink` takes an optional folder for the run's files.
 use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;
@@ -40,6 +42,7 @@ fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
 
     let read = |name: &str| fs::read_to_string(folder.join("shrunk").join(name)).unwrap();
     let replayed = run_plan(&test, &Plan::read(&read("plan.json"), &test).unwrap(), generate_ids);
+    // A run's digest hashes all that the nodes printed, with the times.
     assert_eq!(replayed.run.digest, shrunk.run.digest);
     let history: Vec<Value> = read("history.jsonl").lines().map(|line| line.parse().unwrap()).collect();
     assert_eq!(
@@ -58,6 +61,7 @@ fn shrinking_says_when_its_time_is_over() {
     let items = [0, 1].map(|at| request_at(at, 0, json!({"type": "echo", "echo": "a"}))).into();
     test.clients = 1;
     let report = run_and_shrink(&test, &Plan { items, end: 5 * MS }, None, |_| {});
+    // The closure would format the command that repeats the run.
     assert_snapshot!(lines_labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
 }
 
@@ -100,6 +104,7 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
         let file = json!({"schema": "synod.plan/1", "workload": "broadcast", "end": 100, "items": [item]});
         Plan::read(&file.to_string(), &new_test(Name::Broadcast, 3))
     };
+    // A request is `[client, body]`, and a fault is `[fault, end time]`. Clients and nodes count from 0.
     read(0, json!({"request": [5, {"type": "broadcast", "message": -7}]})).unwrap();
     read(100, json!({"fault": [{"ring": [2, 0, 1]}, 200]})).unwrap();
     for body in [
@@ -119,6 +124,7 @@ fn a_plan_that_does_not_fit_the_test_is_refused() {
         (0, json!({"fault": [{"kill": [3]}, 1]})),
         (5, json!({"fault": [{"kill": [0]}, 1]})),
         (0, json!({"fault": [{"ring": []}, 1]})),
+        // The clock of n0 would jump by a day and a millisecond.
         (0, json!({"fault": [{"clock": [0, 86_400_001]}, 1]})),
     ] {
         insta::allow_duplicates! {
