@@ -103,6 +103,7 @@ impl<N: Node> History<N> {
                         request: &scripts[script][calls_made[script] as usize - 1],
                         called: at,
                         returned: None,
+                        // Any request may have reached a node, so an open call may have taken effect.
                         reached: true,
                     });
                 }

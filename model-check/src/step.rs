@@ -75,6 +75,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         input: Option<&Input<N>>,
         input_digest: u64,
     ) -> bool {
+        // The search passes the values of this step's choices in `state.choosing`, and gets any open choices back in the same field.
         let choosing = state.choosing.take();
         let choice_values = if let Some(Choosing::Dictated(choice_values)) = choosing.as_deref() {
             &choice_values[..]
@@ -178,7 +179,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 ..StepResult::without_successor(violated(READS_THE_CLOCK, message))
             };
         }
-        // Once no crash is left, no node will boot from this disk again. The placeholder then lets more states merge.
+        // Once no crash is left, no node will boot from this disk again. One shared placeholder then lets more states merge.
         let Some(input) = input else {
             let disk = if may_crash { &before.disk } else { &self.placeholder_disk };
             let mut after = Server::down(disk.clone(), before.wipes);
@@ -210,7 +211,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         (&state.watch, step_key).hash(&mut key);
         state.servers.iter().for_each(|server| key.word(server.digest()));
         self.watch_cache.get_or_insert_with(key.finish(), || {
-            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, follow the checker's own.
+            // Each coverage goal has a bit. The watch's goals, `SOMETIMES`, begin at the bit `from`, after the checker's own.
             let mut reached_goals = Seen { names: W::SOMETIMES, from: goal::NAMES.len() as u32, bits: 0 };
             let mut watch = W::clone(&state.watch);
             let is_byzantine = transition.liars.is_liar(transition.node);
@@ -231,9 +232,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         id: NodeId,
         outputs: &[(Arc<Packet<N>>, Option<u32>)],
     ) -> bool {
+        let crash_model = &self.scope.cursors;
         // The order of outputs matters only if a crash can still cut them off at any point. With `CrashModel::Records`, it cuts only the
         // records.
-        let tracks_send_order = state.budget_left.crashes > 0 && self.scope.cursors != CrashModel::Records;
+        let tracks_send_order = state.budget_left.crashes > 0 && *crash_model != CrashModel::Records;
         let mut has_output = false;
         for (packet, awaited_records) in outputs {
             match packet.to {
@@ -246,6 +248,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 continue;
             }
             has_output = true;
+            // A node's outputs that a crash can still cut off are numbered from 1, and all others have 0.
             let send_order = if tracks_send_order && awaited_records.is_some() {
                 let from_this_node =
                     state.network.iter().filter(|flight| flight.packet.from == Place::Node(id));

@@ -25,6 +25,7 @@ struct Walks<'a> {
     start: &'a AnyState,
     seed: u64,
     limits: &'a Limits,
+    /// The callback receives the counts after a walk, and returns `false` to stop the search.
     progress: &'a Progress<'a>,
     /// The number of walks that all threads have started, which is also the number of the next one.
     started: AtomicU64,
@@ -131,6 +132,7 @@ impl<'a> Walks<'a> {
                 }
                 random = mix64(random);
                 let action = actions.swap_remove((random % actions.len() as u64) as usize);
+                // An action that changes nothing has no successor, so the walk draws another.
                 if let Some(after) = state.0.successor(action) {
                     break (action, after);
                 }

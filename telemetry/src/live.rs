@@ -171,7 +171,7 @@ pub struct Exporter {
     client: Client,
     /// Whether the collector has ever answered.
     has_answered: bool,
-    /// The ids of the last export.
+    /// The mapping from a run's ids to those of the last export.
     ids: Option<ExportIds>,
 }
 
@@ -260,6 +260,7 @@ impl Exporter {
         };
         let leaders = spans.leaders().map(leader_change).collect();
         let mut delivery = Delivery { run: ids.to_string(), leaders, ..Delivery::default() };
+        // The epoch converts the run's virtual times to wall-clock times.
         let epoch = Epoch::ending_at(run_ends_at, spans);
         let is_json = self.target.is_json && self.target.protocol == Protocol::Http;
         for batch in otlp::batches(spans, ids, if is_json { REQUEST_BYTES_FOR_JSON } else { REQUEST_BYTES }) {
@@ -307,6 +308,7 @@ impl Exporter {
                     return Err(ExportError::NoAnswer { endpoint, waited: request_timeout, accepted });
                 }
             };
+            // A refusal counts as an answer, unlike a failed connection.
             self.has_answered |= !failure.is_unanswered;
             if let Some(wait) = self.back_off(&failure, attempt, waited, self.target.time_left(began)) {
                 waited += wait;

@@ -33,6 +33,7 @@ fn explore_scope<A: Explored>(
     engine: Engine,
     max_states: Option<u64>,
 ) -> ScopeCounts {
+    // The search keeps the scope's own fault budget, and shows no path to a coverage goal.
     let options = Options {
         scope: Some(scope.to_owned()),
         nodes,
@@ -48,7 +49,9 @@ fn explore_scope<A: Explored>(
         return ScopeCounts { nodes, violates, ..ScopeCounts::default() };
     }
     assert!(explored.is_exhausted || max_states.is_some());
-    let never = explored.sometimes.iter().filter(|goal| !goal.did).map(|goal| goal.name.to_owned());
+    let coverage_goals = explored.sometimes.iter();
+    let unreached_goals = coverage_goals.filter(|goal| !goal.did);
+    let never = unreached_goals.map(|goal| goal.name.to_owned());
     let counts = explored.counts;
     let states = counts.unique;
     let steps = counts.generated;

@@ -18,12 +18,13 @@ use synod_protocol::{
 use synod_simulator::{Action, Config, Delay, Draws, Fault, LivenessGoal, Moment, Scenario, Who};
 
 use crate::{
-    load,
+    load::Load as RequestGenerator,
     promise::Kind,
     simulated::{Simulated, simulation_of},
 };
 
 mod measured;
+// `by_piece` computes the throughput in each interval of a run.
 pub use measured::{Measured, by_piece};
 
 /// An algorithm that replicates the key–value store, and the servers whose crash is worth measuring.
@@ -102,7 +103,7 @@ pub struct Load {
 const SEED: u64 = 2014;
 
 fn measure<A: Replicates>(load: &Load) -> Measured {
-    // The smallest cluster that has `load.servers` nodes besides those that never fail.
+    // An algorithm's fault `tolerance` lists the nodes that never fail as `spared`. The cluster needs `load.servers` nodes besides them.
     let spared_count = |nodes: u32| A::tolerance(nodes).spared.len() as u32;
     let nodes =
         (load.servers..).find(|&nodes| nodes - spared_count(nodes) == load.servers).unwrap_or(load.servers);
@@ -110,7 +111,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
     let config = Config { tolerance: A::tolerance(nodes), ..config };
     let workload = Workload::new(load.keys, Skew::Uniform, load.reads_percent, Values::Unique);
     let requests =
-        load::Load::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
+        RequestGenerator::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
     let traffic = RefCell::new(Traffic {
         window: load.window.clone(),
         answers_dirty: A::answers_dirty,
@@ -132,7 +133,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         bytes: traffic.bytes,
         ..Measured::default()
     };
-    // The algorithm's consistency guarantee maps calls to operations, which distinguishes reads from writes.
+    // The guarantee `Objects` is linearizability. Its checker maps calls to operations, which tells reads from writes.
     let Kind::Objects { operation, .. } = A::promise().kind else { return measured };
     for call in &outcome.calls {
         let Some((at, _)) = call.returned else { continue };

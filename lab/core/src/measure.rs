@@ -106,7 +106,8 @@ pub fn table(
 }
 
 fn seed_count(Plan { seeds, .. }: &Plan) -> Result<u64, String> {
-    match seeds.count(None) {
+    let shard = None;
+    match seeds.count(shard) {
         count @ 1..=MOST_SEEDS => Ok(count),
         count => Err(format!("{seeds} has {count} seeds; a measurement takes 1 to {MOST_SEEDS}")),
     }

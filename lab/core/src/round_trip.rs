@@ -41,6 +41,7 @@ impl ShortTimers {
             short
                 .extend(self.timers.iter().map(|(kind, after)| (format!("the timer {kind}"), after.clone())));
         }
+        // A client has a timeout for each attempt (`try_for`), and one for the whole call (`give_up_after`).
         let client = [
             ("client.try_for", config.client.try_for),
             ("client.give_up_after", config.client.give_up_after),

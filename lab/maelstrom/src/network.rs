@@ -16,7 +16,7 @@ pub enum Latency {
     Exponential,
 }
 
-/// The links between nodes and services. Services are numbered after the nodes.
+/// The links between nodes and services. Maelstrom's built-in services, such as `lin-kv`, are numbered after the nodes.
 pub(crate) struct Network<'a> {
     test: &'a Test,
     /// The faults that have begun and not ended.
@@ -36,6 +36,7 @@ impl<'a> Network<'a> {
     pub(crate) fn delays(&mut self, from: usize, to: usize) -> Vec<Duration> {
         let nth = &mut self.messages_per_link[from * self.endpoints + to];
         *nth += 1;
+        // Each message has its own random stream, keyed by its link and number. `around(mean)` is uniform from zero to twice the mean.
         let mut random = Random::new(self.test.seed, &[purpose::LINKS, from as u64, to as u64, *nth]);
         let mut copies = 1;
         let mut max_extra_delay = Duration::ZERO;

@@ -50,6 +50,7 @@ impl Source {
                 slices.insert(name.clone(), slice(path.join(name), 0..u64::MAX));
             }
         } else {
+            // A backup is one file. Verifying it also yields the byte range of each log file inside.
             let checked = archive::check(path).map_err(failed)?;
             taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
             slices.extend(checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))));
@@ -72,8 +73,10 @@ impl Source {
     /// The log is damaged, or is from a later release.
     pub fn replay(&self, replay: &mut dyn Replay) -> Result<(), Error> {
         let Identity { cluster, algorithm, node, .. } = self.identity.clone();
+        // A log opens only for the node that wrote it, so the reader takes that identity.
         let owner = Owner { cluster, algorithm, node, replaced_disk: None };
-        match Log::open(self.files.clone(), &owner, usize::MAX, replay) {
+        let segment_bytes = usize::MAX;
+        match Log::open(self.files.clone(), &owner, segment_bytes, replay) {
             Ok(_) => Ok(()),
             // The log's own advice is for a node that can catch up from others.
             Err(LogError::Damaged { path, offset, what }) => Err(Error::Setup(format!(

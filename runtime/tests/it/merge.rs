@@ -44,6 +44,7 @@ fn boot_with_recorder(
         node_config: Json::Null,
         node: NodeId(id),
         life: incarnation,
+        // The node's disk was never replaced.
         disk: 0,
         booted,
     };
@@ -57,9 +58,11 @@ fn record_run(folder: &Path) {
     let mut n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 1, unix_seconds: 100 });
     let mut n2 = boot_with_recorder(folder, NodeBoot { id: 2, incarnation: 1, unix_seconds: 90 });
     let mut outbox = Outbox::default();
-    n1.request(Time(5), CALLER, "7", None, &mut outbox).expect("it is a request");
-    n1.request(Time(6), CALLER, "7", None, &mut outbox).expect("it is a request");
-    n2.deliver(Time(9), NodeId(1), &outbox.parcels[0], &mut Outbox::default()).expect("it is a message");
+    let parent_span = None;
+    n1.request(Time(5), CALLER, "7", parent_span, &mut outbox).expect("it is a request");
+    n1.request(Time(6), CALLER, "7", parent_span, &mut outbox).expect("it is a request");
+    let first_message = &outbox.parcels[0];
+    n2.deliver(Time(9), NodeId(1), first_message, &mut Outbox::default()).expect("it is a message");
     let restarted_n1 = boot_with_recorder(folder, NodeBoot { id: 1, incarnation: 2, unix_seconds: 105 });
     for mut node in [n1, n2, restarted_n1] {
         node.flush(Time(9)).expect("the folder takes it");

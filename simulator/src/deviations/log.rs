@@ -123,7 +123,7 @@ impl DeviationLog {
         self.decide(site, draw_id, drawn as i64, nominal as i64).max(0) as u64
     }
 
-    /// Decides on the loss, the delay and the duplication of a packet.
+    /// Decides on the loss, the delay and the duplication of a packet. A `Carried` packet arrives with the delay `after`.
     pub(crate) fn packet(&mut self, draw_id: DrawId, drawn: Delivery) -> Delivery {
         let (is_lost, after, duplicate) = match drawn {
             Delivery::Lost => (true, self.nominal_delay, None),
@@ -214,16 +214,15 @@ impl DeviationLog {
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
     fn clock(&mut self, node: NodeId, incarnation: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
+        let draw_index = 0;
+        let offset_id = DrawId::of_node(node, incarnation, draw_index);
         let (nominal_drift, nominal_offset) = (0, 0);
         let drift = match (&self.mode, incarnation) {
             // The first boot has already recorded the drift.
             (Mode::Record { .. }, 2..) => drift,
             _ => self.decide(Site::Clock, DrawId::of_drift(node), drift, nominal_drift),
         };
-        (
-            drift,
-            self.decide_unsigned(Site::Clock, DrawId::of_node(node, incarnation, 0), offset, nominal_offset),
-        )
+        (drift, self.decide_unsigned(Site::Clock, offset_id, offset, nominal_offset))
     }
 
     /// Decides the delivery of a packet with the request of the client's call of this number.
@@ -253,6 +252,7 @@ impl DeviationLog {
             Mode::Replay { calls, .. } => {
                 let Call { client, number, .. } = drawn;
                 let (_, call) = calls.range((client, number)..=(client, u64::MAX)).next()?;
+                // The node that the client asks first must still exist in a shrunk cluster.
                 let via = NodeId(call.via.0.clamp(1, self.nodes as u32));
                 Some(Call { via, ..*call })
             }
@@ -277,10 +277,12 @@ impl DeviationLog {
         let Strike { lasts, victims, kind, .. } = self.strikes().get(usize::from(number))?.clone();
         let down_for = nanos(lasts);
         Some(match kind {
+            // `draws` is the random generator for the fault's remaining details.
             StrikeKind::Fault { action, draws } => {
                 Injection::Fault { action, victims, until: now.after(lasts), draws }
             }
             StrikeKind::Wipe => Injection::Wipe { victim: victims.first().copied(), down_for },
+            // A crash with a `point` waits until its victim reaches that point, such as a step that writes.
             StrikeKind::Crash { point: Some(point) } => Injection::CrashSoon { victims, down_for, point },
             StrikeKind::Crash { point: None } => {
                 let victims = victims.into_iter().map(|victim| (victim, down_for)).collect();

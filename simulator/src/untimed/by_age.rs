@@ -17,6 +17,7 @@ pub fn named_by_age<N: Node>(nodes: u32, config: N::Config, actions: &mut [Actio
         nodes,
         config,
         &no_observer,
+        // The nodes boot with the random choices that the list has recorded.
         RandomChoices::of(&*actions),
     )
     .name_by_age(actions);

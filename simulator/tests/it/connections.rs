@@ -124,6 +124,7 @@ impl Node for Counter {
     fn view(&self) {}
 }
 
+/// Configures 3 s in which faults may occur (`safety`). Five calls must then succeed within 5 s.
 fn short_config(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 5, within: MS(5_000) };
     let mut config =
@@ -265,15 +266,18 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
 #[test]
 fn untimed_schedules_break_connections_and_never_reorder_them() {
     let request = &|_, _, _: &mut Draws| ();
+    // No node is spared from crashes, and clients favour all nodes equally.
     let options = WalkOptions { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
+    // The check requires only answers to the calls: the toy has no background work to finish, and no state that must converge.
     let check =
         LivenessCheck { clients: 2, request, unsettled: |_| None, disagreement: None, within: MS(5_000) };
     let mut notices = 0;
     for seed in 0..100 {
         let mut cluster = UntimedCluster::new(3, CORRECT, (Recording::default(), Checker::new(CORRECT)));
+        let (reuse_response, lost_disks) = (None, None);
         let mut actions = match seed % 2 {
             0 => random_walk(&mut cluster, seed, &options),
-            _ => with_late_replies(&mut cluster, seed, &options, None, None),
+            _ => with_late_replies(&mut cluster, seed, &options, reuse_response, lost_disks),
         };
         let (liveness, _actions) = run_fault_free(&mut cluster, &check);
         assert!(!liveness.is_stuck(), "seed {seed}");
@@ -291,6 +295,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         for action in actions {
             cluster.act(&match (action, draws.below(10)) {
                 (Action::Deliver(address), 0) => Action::Drop(address),
+                // `again` leaves a duplicate in flight.
                 (Action::Deliver(address), 1) => Action::Deliver(Address { again: true, ..address }),
                 (action, _) => action,
             });
@@ -318,7 +323,9 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
         let observers = || (Recording::default(), Checker::new(settings));
         let mut cluster =
             UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::seeded(seed));
-        let actions = with_late_replies(&mut cluster, seed, &options, None, None);
+        let (reuse_response, lost_disks) = (None, None);
+        let actions = with_late_replies(&mut cluster, seed, &options, reuse_response, lost_disks);
+        // The second cluster takes its random choices from the list instead of the seed.
         let mut again =
             UntimedCluster::with_random_choices(3, settings, observers(), RandomChoices::of(&actions));
         for action in &actions {
@@ -327,6 +334,9 @@ fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
         assert_eq!(chosen(&again.observer().0), chosen(&cluster.observer().0), "seed {seed}");
     }
 }
+
+/// How many actions the shrinker may execute in all its trials.
+const SHRINK_BUDGET: u64 = 100_000;
 
 const PANICS_ON_RECONNECT: Settings = Settings { panics_after: Some(3), ..CORRECT };
 
@@ -346,7 +356,7 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
     let counterexamples: Vec<_> = (0..10).filter_map(counterexample_of).collect();
     assert!(counterexamples.len() > 5);
     for counterexample in counterexamples {
-        let shrunk = minimise(&panic_judge(), counterexample, 100_000).expect("the list fails").tale;
+        let shrunk = minimise(&panic_judge(), counterexample, SHRINK_BUDGET).expect("the list fails").tale;
         let message = &shrunk.violation.story;
         assert!(
             message.starts_with("a used connection broke; n") && message.contains("connections.rs:"),
@@ -373,9 +383,9 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
         counted.set(counted.get() + 1);
         false
     });
-    let cut = minimise(&panic_judge(), counterexample.clone(), 100_000).expect("the list fails");
+    let cut = minimise(&panic_judge(), counterexample.clone(), SHRINK_BUDGET).expect("the list fails");
     drop(monitoring);
-    let whole = minimise(&panic_judge(), counterexample, 100_000).expect("the list fails");
+    let whole = minimise(&panic_judge(), counterexample, SHRINK_BUDGET).expect("the list fails");
     assert!(cut.is_cut_short && !whole.is_cut_short && cut.tale.actions.len() > whole.tale.actions.len());
     assert_snapshot!(redacted(&cut.tale.violation.story), @"a used connection broke; n1 at 0.162s, handling Reconnected from n2 (simulator/tests/it/connections.rs:[line])");
     assert_eq!((cut.tries, calls.get()), (2, 2), "only the first and the last run are made");

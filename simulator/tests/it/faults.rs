@@ -148,6 +148,7 @@ fn oversized_settings_are_refused_by_name() {
     let among = format!("3 changes in {} every 50us..500us", u64::MAX);
     assert_eq!(run(with_setting("network.priorities", &among), ()).violation, None);
 
+    // Each rule of a scenario injects a fault at a given moment.
     let crash = || [Action::new(Fault::Crash, Duration::ZERO..Duration::ZERO)];
     let rule = |scenario: Scenario, _| scenario.at(Moment::After(Duration::ZERO), crash());
     let rules = (0..70_000).fold(Scenario::new("far too many"), rule);
@@ -155,6 +156,7 @@ fn oversized_settings_are_refused_by_name() {
     assert_eq!(error, "the number of rules is 70000; it may be at most 65535");
 
     let too_long = "300000000000m";
+    // The loop tries every setting. Each `nemesis.KIND` schedules one kind of fault, and errors name them all `nemesis.strikes`.
     for name in Config::knobs() {
         let value = match name.as_str() {
             "network.delay" => format!("1ms..5ms but 10ms..{too_long} at 5%"),
@@ -177,6 +179,7 @@ fn clocks_stay_within_their_bounds_and_differ() {
     let config = short_config(3).with_faults(&[Fault::Clock, Fault::Crash]);
     let max_drift = f64::from(config.clock.drift_ppm) / 1e6;
     let offset = config.clock.offset;
+    // For each node's latest boot, the map has pairs of the true time and the node's clock, in nanoseconds.
     let mut readings = std::collections::BTreeMap::<Place, Vec<_>>::new();
     for step in trace_of(config) {
         match step.what {

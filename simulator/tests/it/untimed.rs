@@ -3,6 +3,9 @@
 //! The nodes run `Ledger`, a toy set. A node that gets a value writes it, sends `Store` to its peers, and answers once a majority has it,
 //! which they report with `Stored`. The invariant `MajorityHoldsAcked` fails if an acknowledged value is lost. `Checker` verifies the
 //! contract of `Node` for disks, timers and links. `UntimedCluster::act` returns `false` if it skips an action that is not enabled.
+//!
+//! `play` executes a list in a new cluster, and `minimise` returns the shrunk list in its field `tale`. A crash's `lose` is the number of
+//! unsynced records that it drops. `Bug::AcknowledgesFirst` acknowledges a value before writing it, and `PanicsOn13` panics on 13.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{

@@ -1,4 +1,4 @@
-//! The resource attributes of a real node: its own, and those that OpenTelemetry's variables give.
+//! The resource attributes of a real node: its own, and those that OpenTelemetry's environment variables give.
 //!
 //! One node exports under several services: its own, the algorithm's (changes of leader), the clients', and a peer's, for the span that a
 //! candidate writes about that peer's vote.
@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use super::{encode::Service, variables::Variables};
 use crate::{
     attribute::key,
-    live::unescaped,
-    resource::{SCOPE, VERSION},
+    live::unescaped as percent_decoded,
+    resource::{SCOPE as CRATE_NAME, VERSION},
 };
 
 const INSTANCE: &str = "service.instance.id";
@@ -40,7 +40,7 @@ impl Resources {
             (key::ALGORITHM, &own.algorithm),
             (key::HOST, &own.host),
             (key::ADDRESS, &own.host),
-            ("telemetry.sdk.name", SCOPE),
+            ("telemetry.sdk.name", CRATE_NAME),
             ("telemetry.sdk.language", "rust"),
             ("telemetry.sdk.version", VERSION),
         ];
@@ -72,7 +72,7 @@ impl Resources {
 
 /// One invalid pair makes the whole list invalid, as the specification asks.
 fn pairs(list: &str) -> Option<Vec<(String, String)>> {
-    let decoded = |text: &str| String::from_utf8(unescaped(text.trim())?).ok();
+    let decoded = |text: &str| String::from_utf8(percent_decoded(text.trim())?).ok();
     let pair = |pair: &str| {
         let (key, value) = pair.split_once('=')?;
         Some((decoded(key).filter(|key| !key.is_empty())?, decoded(value)?))

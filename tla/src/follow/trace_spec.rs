@@ -52,6 +52,7 @@ impl<'a> TraceSpec<'a> {
             || !model.spec.has_only_invariants()
         {
             return Err(to_tla_error(
+                // The error points at the SPECIFICATION or INIT.
                 model.at.unsupported("a cfg with a CONSTRAINT, or a PROPERTY that is not an invariant"),
             ));
         }
@@ -65,6 +66,7 @@ impl<'a> TraceSpec<'a> {
 
 /// Converts an error of the translation. An unsupported construct is reported as a mistake in the trace spec.
 pub(super) fn to_tla_error(spec_error: SpecError) -> TlaError {
+    // Unless `is_invalid` already blames the spec, `what` names an unsupported construct. `at` is the source location.
     let what = format!("trace validation does not support {}", spec_error.what);
     let mistake = if spec_error.is_invalid { spec_error } else { spec_error.at.invalid(what) };
     let why_tlc_is_unavailable = None;

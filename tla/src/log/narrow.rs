@@ -125,6 +125,7 @@ impl Narrowing<'_> {
     /// only after the action's conjuncts, so it is compared there again.
     fn with_argument_checks(&self, label: &Label, action: Expr) -> Expr {
         let arguments = label.arguments.clone().unwrap_or_default();
+        // `register` returns the `HostQuery` expression that asks the query about these operands.
         let test_before =
             self.queries.register(Query::HasArguments { is_after_action: false }, arguments.clone());
         let test_after =
@@ -139,6 +140,7 @@ impl Narrowing<'_> {
         let variable =
             |left: &Expr| assigned_variable(left, self.action.is_none(), self.model).map(LogField::Variable);
         match formula {
+            // If the body never reads the bound name, the set only has to be non-empty.
             // In `\E k \in Keys, v \in Nat : Put(k, v) \/ Delete(k)`, any one `v` will do for `Delete`.
             Expr::Exists(name, set, body) if !compiler.reads(body, name) => {
                 and(is_nonempty(name, set), self.with_logged_choices(body, compiler))
@@ -150,6 +152,7 @@ impl Narrowing<'_> {
                     _ => None,
                 });
                 let fields_in_arguments = log_fields(body, &|it| match it {
+                    // The first pass has inserted this query, whose operands are the action's arguments.
                     Expr::HostQuery(_, arguments) => arguments
                         .iter()
                         .zip(0..)
@@ -209,7 +212,7 @@ fn log_fields(formula: &Expr, of_conjunct: &dyn Fn(&Expr) -> Option<LogField>) -
 /// Returns where the log has the value of a bound name, given that it has `expr` in the field `whole`. The expression may be the name, or a
 /// record or tuple with it.
 fn log_field_of_name(expr: &Expr, name: &Name, whole: LogField) -> Option<LogField> {
-    // `unshared` strips the wrappers that only cache a value.
+    // `unshared` strips the wrappers that only cache a value. `ValueOnly` forbids assignments, and keeps the value too.
     let mut fields: Vec<_> = match expr.unshared() {
         Expr::Var(it) => return (it == name).then_some(whole),
         Expr::ValueOnly(inner) => return log_field_of_name(inner, name, whole),

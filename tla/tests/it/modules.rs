@@ -1,4 +1,4 @@
-//! On users' modules, the built-in engine gives TLC's verdict or none.
+//! On users' modules, the built-in engine (`Engine::TlaChecker`) gives TLC's verdict or none.
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
 //!
@@ -358,6 +358,7 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
                 Next == l' = l + 1 /\\ Trace[l].n \\in Nat /\\ Trace[l].square = -Trace[l].n^2\n====";
     specs.write("own/OwnTrace.tla", spec).expect("it can be written");
     specs.write("own/OwnTrace.follow.cfg", "INIT Init NEXT Next").expect("it can be written");
+    // `follow` validates events against `OwnTrace.tla`, which gets them as `Trace` and reads the one at the position `l`.
     let followed = |square: i64| {
         follow(&specs, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
     };

@@ -2,7 +2,8 @@
 //! rejects traces that were edited to break a rule of these features.
 //!
 //! `record_trace` converts a run to JSON events, one per action of the spec. In an event, `m` is the handled message, and `post` is the
-//! node's state afterwards. `Original::follow` validates a trace, and `accepts_copy` validates an edited copy of it.
+//! node's state afterwards. `Original::follow` validates a trace, and returns `None` if the spec rejects it. `accepts_copy` validates an
+//! edited copy. Each of a test's `required_actions` must occur at least five times in its runs.
 //!
 //! A server that has lost its disk restarts blank, with a new disk number, and asks to join. The leader appends an admission entry for that
 //! disk. Once admitted, the server may not campaign until its log has reached a given position, its floor.
@@ -42,6 +43,7 @@ fn with_all_features(nodes: u32) -> Settings {
     settings.snapshot_after_bytes = Some(1);
     settings.max_bytes_per_message = Some(100);
     settings.max_entries_per_apply = Some(3);
+    // A bound on clock drift turns lease reads on.
     settings.lease_drift_ppm = Some(0);
     settings.follower_reads = true;
     settings.session_timeout = Some(Duration::from_millis(700));
@@ -58,6 +60,7 @@ fn default_runs_under_all_faults_are_behaviours_of_the_spec() {
         faults: &Fault::WITH_WIPE,
         max_events: 1_500,
     };
+    // `Sync` is an fsync, and `Stored` is the message by which a leader learns that its own entries are durable.
     let required_actions = ["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"];
     assert_runs_conform::<FullRaft>(&runs, &required_actions);
 }
@@ -214,6 +217,7 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     ("an old snapshot is installed", "InstallSnapshot", |trace, at| {
         append_action(trace, at, "InstallSnapshot")
     }),
+    // Joint consensus must keep the old voters in `outgoing` until that entry is committed.
     ("voters change in one step", "AppendMembers", |trace, at| {
         trace[at]["members"] =
             json!({ "voters": { "$set": ["n1"] }, "outgoing": { "$set": [] }, "learners": { "$set": [] } });
@@ -227,6 +231,7 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     ("a server campaigns below its floor", "HandleAdmit", |trace, at| {
         append_action(trace, at, "StartPreVote")
     }),
+    // `StartRound` begins the round of heartbeats in which a quorum confirms the leader.
     ("a lease begins before its round is confirmed", "StartRound", read_by_lease),
     ("a lease outlasts TimeoutNow", "SendTimeoutNow", read_by_lease),
     ("a follower reads by an index of its own", "AnswerFollowerRead", |trace, at| {
@@ -271,6 +276,7 @@ fn each_action_is_defined_in_the_module_that_the_lab_names() {
 /// Returns the actions that the trace spec follows, without `Look` and `Receive`, which only check the state.
 fn spec_actions(specs: &SpecDir) -> Vec<String> {
     let text = module_text(specs, "FullRaftTrace");
+    // The trace spec matches each event by `Is("ActionName")`.
     let names = text.split("Is(\"").skip(1).filter_map(|rest| rest.split('"').next());
     let names: Vec<_> = names.filter(|name| !["Look", "Receive"].contains(name)).map(str::to_owned).collect();
     assert!(names.len() > 40, "only {names:?}");

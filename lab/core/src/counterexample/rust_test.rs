@@ -2,13 +2,16 @@
 use super::{Counterexample, Schedule};
 use crate::subject::Subject;
 
+/// Returns the source of a test that embeds the replay file, and passes once the algorithm `subject` no longer fails on it. The test's
+/// header lists the schedule, and `found_by`, the command that found it.
 pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by: Option<&str>) -> String {
     let violation = &counterexample.violation;
     let mut text = format!("//! {violation}\n");
     if let Some(command) = found_by {
         text += &format!("//!\n//! Found by `{command}`.\n");
     }
-    if let Schedule::Actions(actions) = &counterexample.course {
+    let schedule = &counterexample.course;
+    if let Schedule::Actions(actions) = schedule {
         text += "//!\n//! ```text\n";
         for (action, number) in actions.iter().zip(1..) {
             text += &format!("//! {number:>3}  {}\n", action.text);
@@ -29,13 +32,14 @@ pub(super) fn text(counterexample: &Counterexample, subject: &Subject, found_by:
     // The name of a function cannot begin with a digit, as `2pc` does.
     let name = if name.starts_with(|c: char| c.is_ascii_digit()) { format!("in_{name}") } else { name };
     let seed = counterexample.seed.map(|seed| format!("_seed_{seed}")).unwrap_or_default();
-    let file = counterexample.text(subject);
+    let replay_file = counterexample.text(subject);
     let path = public_path(subject.type_path());
     // The raw string needs more `#` signs than follow any quotation mark in the file.
-    let fence = (1..).map(|count| "#".repeat(count)).find(|fence| !file.contains(&format!("\"{fence}")));
+    let fence =
+        (1..).map(|count| "#".repeat(count)).find(|fence| !replay_file.contains(&format!("\"{fence}")));
     let fence = fence.unwrap_or_default();
     text += &format!(
-        "\n#[test]\nfn {name}{seed}() {{\n    const FOUND: &str = r{fence}\"{file}\"{fence};\n    \
+        "\n#[test]\nfn {name}{seed}() {{\n    const FOUND: &str = r{fence}\"{replay_file}\"{fence};\n    \
          synod::holds::<{path}>(FOUND).expect(\"the replay violates nothing\");\n}}\n"
     );
     text

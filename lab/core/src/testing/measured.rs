@@ -31,9 +31,11 @@ pub(super) fn try_measure(
     // The runs also count the bytes of messages, and use all cores. A run with a violation is left out of the averages.
     let plan = Plan { over: varied, seeds, bytes: true, keeps_violated: false, jobs: None };
     let setting = &plan.over.setting;
+    // The closure returns the simulator's and the nodes' configuration for one run of the algorithm `subject`.
     let configure_run = |value: &str, seed| {
         let mut settings = Settings::new(RunDefaults::default());
         settings.faults = Some(Vec::new());
+        // A setting given as `node.NAME` becomes `load.NAME` if only the workload has that name.
         settings.set = node_knobs::with_corrected_names(
             subject,
             fixed.iter().cloned().chain([(setting.clone(), value.to_owned())]),

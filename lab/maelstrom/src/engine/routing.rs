@@ -3,6 +3,8 @@
 //! `on_arrival` delivers a packet, and `wake` fires a node's timer. Both run one `step` of the node's program. `on_output` parses the
 //! lines that the program prints, `send` records them in the trace, and `post` schedules their arrival. A program that exits, floods the
 //! network or prints an invalid line causes the error `Broken`.
+//!
+//! `ReservedFields` parses the fields of a body that Maelstrom's protocol defines, such as `type` (as `kind`) and `in_reply_to`.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -80,6 +82,7 @@ impl Engine<'_> {
         // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
+            // Faults may overlap, so a process counts those that keep it down (`active_kills`) or paused (`pauses`).
             _ if process.active_kills > 0 => self.drop_packet(&packet, Loss::Down),
             Endpoint::Server(from) if self.network.is_cut(from, to) => {
                 self.drop_packet(&packet, Loss::Partitioned)
@@ -147,6 +150,7 @@ impl Engine<'_> {
     ) -> Result<(), Broken> {
         let (line, input) = input.unzip();
         let process = &mut self.processes[node];
+        // The host runs the nodes' programs.
         let output = self.host.step(node, self.now + process.clock_offset, line.as_deref());
         process.last_input = line.or(process.last_input.take());
         let output = output.map_err(|why| self.broken(node, why))?;
@@ -218,6 +222,7 @@ impl Engine<'_> {
             |field| bad(format!("has a `{field}` that is not a node, client or service of this test"));
         self.endpoint(&message.src).ok_or_else(|| unknown("src"))?;
         let to = self.endpoint(&message.dest).ok_or_else(|| unknown("dest"))?;
+        // Maelstrom would refuse a reply with further top-level fields. The run notes the first one, and still sends it.
         if matches!(to, Endpoint::Client(_))
             && self.run.schema_violation.is_none()
             && !Message::has_plain_envelope(line)
@@ -277,6 +282,7 @@ impl Engine<'_> {
                     .then_some("a request got a second reply"),
                     None => (!in_reply_to.is_null()).then_some("`in_reply_to` must be an integer"),
                 };
+                // Maelstrom's clients would only ignore such a reply, so the run notes the first one and goes on.
                 if let Some(why) = protocol_error {
                     self.run
                         .ignored_reply

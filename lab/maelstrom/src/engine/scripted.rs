@@ -44,9 +44,10 @@ impl Test {
         script: &mut dyn FnMut(&mut Scripted<'_>),
     ) -> io::Result<CheckedRun> {
         let plan = Plan { items: Vec::new(), end: 0 };
-        let logs = folder.map(files::prepare).transpose()?;
+        let records_trace = folder.is_some();
+        let log_folder = folder.map(files::prepare).transpose()?;
         let mut engine =
-            self.engine(&plan, Some(start_program), logs.as_deref(), Trace::new(folder.is_some()));
+            self.engine(&plan, Some(start_program), log_folder.as_deref(), Trace::new(records_trace));
         // The other nodes count as killed, so messages to them are lost.
         engine.processes[up..].iter_mut().for_each(|process| process.active_kills = 1);
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
@@ -58,7 +59,7 @@ impl Test {
             scripted.engine.finish(scripted.broken),
             is_real_time,
             folder,
-            &|_| {},
+            &|_progress| {},
         )?;
         // The empty plan would not repeat this run.
         folder.map(|folder| fs::remove_file(folder.join(files::PLAN))).transpose()?;
