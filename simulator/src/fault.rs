@@ -11,8 +11,8 @@ use crate::{Config, Delay, Strikes, config::names, suggestion::did_you_mean};
 
 /// A class of faults that the simulator injects. Each class controls its own settings of the simulator.
 ///
-/// Programs match on this enum, so it gains no variants. Its variants mirror the first of [`FaultKind`], in their order. Later kinds are
-/// enabled by the setting that [`Config::fault_setting`] returns.
+/// Programs match on this enum, so it gains no variants. Its variants mirror the first variants of [`FaultKind`], in their order. Later
+/// kinds are enabled by the setting that [`Config::fault_setting`] returns.
 ///
 /// ```
 /// # use synod_simulator::Fault;

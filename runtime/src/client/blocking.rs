@@ -1,7 +1,7 @@
 //! The client for programs without an async runtime.
 //!
-//! The client blocks on the async `Connections`. Its `call_in_new_session` repeats an attempt until the deadline, under a session by which
-//! the cluster recognises retries. `may_write` tells it whether an unanswered attempt may have changed anything.
+//! The client blocks on the async `Connections`. `call_in_new_session` repeats an attempt until the deadline, under a session by which
+//! the cluster recognises retries. `may_write` says whether an unanswered attempt may have changed anything.
 use std::time::Duration;
 
 use synod_protocol::NodeId;

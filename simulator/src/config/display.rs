@@ -100,7 +100,7 @@ impl fmt::Display for Config {
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
-        // `schedules` has all enabled kinds of fault: those above, and those of extra settings.
+        // `schedules` has all scheduled kinds of fault: those above, and those of extra settings.
         if extra.schedules.is_empty() {
             writeln!(f, "nemesis.strikes = none")?;
         }

@@ -58,7 +58,7 @@ impl Node for Alarms {
 fn each_of_thousands_of_timers_fires_once_and_as_itself() {
     const TICKS: u32 = 1_000;
     for faults in [&[][..], &[Fault::Pause]] {
-        // The run has no clients, and so no liveness phase after its faults.
+        // The run has no clients, so a goal of zero calls turns its liveness phase off.
         let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
         let fault_phase = Duration::from_secs(120);
         let config = Config {

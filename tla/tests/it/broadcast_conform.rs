@@ -12,7 +12,7 @@ use crate::conform::{
     Corruptions, Runs, assert_corruptions_rejected, assert_runs_conform_with_config, duplicate_next_action,
 };
 
-/// Each of three runs has up to 60 client calls, and its trace is cut off after 300 events.
+/// Each of three runs has faults for up to 60 client calls, and its trace is cut off after 300 events.
 const RUNS: Runs =
     Runs { seeds: 3, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 300 };
 

@@ -19,7 +19,7 @@ use crate::conform::{
     validate_without_branching,
 };
 
-/// Eight runs take the cluster sizes in turn. Each makes 60 client calls, and its trace is cut off after `max_events`.
+/// Eight runs take the cluster sizes in turn. Each has faults for up to 60 client calls, and its trace is cut off after `max_events`.
 const RUNS: Runs =
     Runs { seeds: 8, cluster_sizes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 

@@ -228,7 +228,7 @@ impl<N: Node> Observer<N> for Recorder {
 /// Nodes crash often, so that short runs have crashes too.
 const FREQUENT_CRASHES: &[(&str, &str)] = &[("nemesis.crash", "every 50ms..400ms for 20ms..100ms")];
 
-/// Validates the first `max_events` events of each run. The nodes are configured to rejoin after losing a disk, and the runs must take
+/// Validates the first `max_events` events of each run. `losing_disks` adapts the nodes' settings to lost disks, and the runs must take
 /// the spec's action `Restart`.
 fn short_runs_conform<A: Conforms>(cluster_sizes: &'static [u32]) {
     let runs = Runs { seeds: 50, cluster_sizes, operations: 12, faults: A::FAULTS, max_events: 150 };

@@ -16,7 +16,7 @@ use crate::conform::{
     find_event_from, has_action, move_event, validate_without_branching,
 };
 
-/// Each of the six runs has up to 60 client calls, and its trace is cut off after 600 events.
+/// Each of the six runs has faults for up to 60 client calls, and its trace is cut off after 600 events.
 const RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 600 };
 

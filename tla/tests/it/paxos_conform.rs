@@ -25,7 +25,7 @@ use crate::conform::{
 /// No client of a run asks for this value.
 const UNREQUESTED_VALUE: &str = "c99#1";
 
-/// Each of the six runs has up to 60 client calls, and its trace is cut off after 1,500 events.
+/// Each of the six runs has faults for up to 60 client calls, and its trace is cut off after 1,500 events.
 const MULTI_PAXOS_RUNS: Runs =
     Runs { seeds: 6, cluster_sizes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, max_events: 1_500 };
 

@@ -217,7 +217,7 @@ const CORRUPTIONS: &[(&str, &str, Corruption)] = &[
     ("an old snapshot is installed", "InstallSnapshot", |trace, at| {
         append_action(trace, at, "InstallSnapshot")
     }),
-    // Joint consensus must keep the old voters in `outgoing` until that entry is committed.
+    // Joint consensus must keep the old voters in `outgoing` until the entry with both sets of voters is committed.
     ("voters change in one step", "AppendMembers", |trace, at| {
         trace[at]["members"] =
             json!({ "voters": { "$set": ["n1"] }, "outgoing": { "$set": [] }, "learners": { "$set": [] } });

@@ -30,7 +30,7 @@ pub fn model<A: Simulated>(
     let model = parse_budget(budget, total_requests).and_then(|(budget, lost_disks)| {
         // The scope describes the cluster, which has three nodes unless the algorithm needs more.
         let mut scope = test_scope::<A>(budget, scripts);
-        // If the budget allows lost disks (wipes), this call adds that fault, and adapts the nodes' settings to it.
+        // If the budget allows lost disks (wipes), `with_wipes` adds that fault, and adapts the nodes' settings to it.
         let faults = with_wipes::<A>(&mut scope, lost_disks)?;
         // The type `()` means that the state includes no monitor of invariants.
         Ok(cluster::<A, ()>(scope).with_faults(faults))

@@ -222,7 +222,7 @@ impl Engine<'_> {
             |field| bad(format!("has a `{field}` that is not a node, client or service of this test"));
         self.endpoint(&message.src).ok_or_else(|| unknown("src"))?;
         let to = self.endpoint(&message.dest).ok_or_else(|| unknown("dest"))?;
-        // Maelstrom would refuse a reply with further top-level fields. The run notes the first one, and still sends it.
+        // Maelstrom would refuse a reply with further top-level fields. The run notes the first such reply, and still sends it.
         if matches!(to, Endpoint::Client(_))
             && self.run.schema_violation.is_none()
             && !Message::has_plain_envelope(line)

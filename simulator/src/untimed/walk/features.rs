@@ -94,7 +94,7 @@ impl Features {
         }
         if let Some(recorded) = &mut self.recorded {
             recorded.clear();
-            // This call makes the cluster collect the kinds of the nodes' effects, and discards those from before the segment.
+            // `take_effect_kinds` makes the cluster collect the kinds of the nodes' effects, and discards those from before the segment.
             cluster.take_effect_kinds();
         }
         self.moves = 0;
