@@ -105,6 +105,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         });
         // A step with open choices also carries the violation `TOO_MANY_CHOICES`, until it is repeated with values for them.
         if result.open_choices.is_some() && !self.has_met_choice.load(Ordering::Relaxed) {
+            // The engine then starts again, and branches over the choices.
             self.has_met_choice.store(true, Ordering::Relaxed);
         }
         if state.violation.is_none() {

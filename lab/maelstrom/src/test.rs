@@ -17,7 +17,7 @@ pub struct Test {
     pub clients: usize,
     /// The seed of requests, faults, delays and, in virtual time, the programs' random numbers.
     pub seed: u64,
-    /// The mode, or `None` for the best one that works.
+    /// Whether the nodes run unchanged in virtual time, stepped by a library, or in real time. `None` prefers virtual time.
     pub mode: Option<Mode>,
     /// The time during which clients make requests.
     pub time_limit: Duration,
@@ -41,7 +41,7 @@ pub struct Test {
     pub topology: Topology,
     /// The least fraction of requests that must be served.
     pub availability: Option<f64>,
-    /// Whether [doubts](crate::Findings::doubts) count as violations.
+    /// Whether [warnings](crate::Findings::doubts) count as violations.
     pub is_strict: bool,
     /// The real time that a program may spend on one input in virtual time.
     pub step_timeout: Duration,
@@ -49,7 +49,7 @@ pub struct Test {
     pub shrink_for: Duration,
     /// The most bytes of messages that a run keeps: those in flight, and the replies in the history.
     pub most_kept_bytes: u64,
-    /// Whether the first run prints each message on stderr as it is sent, and as it is received.
+    /// Whether the run prints each message on stderr as it is sent, and as it is received. Repetitions of the run print none.
     pub logs_network: (bool, bool),
 }
 

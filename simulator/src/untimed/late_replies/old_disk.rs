@@ -82,7 +82,7 @@ impl RunGenerator<'_> {
         connected.truncate(self.one_of(&[majority(all_nodes.len()), all_nodes.len()]));
         connected.push(victim);
         if self.draws.chance(0.75) {
-            // A large cluster has many timers to fire before it notices the new disk.
+            // A large cluster has many timers to fire before it notices the new disk, and each wait gives up after 40 of them.
             self.wait_until_joined(victim, &connected);
             self.wait_until_joined(victim, &connected);
         } else {
