@@ -82,11 +82,40 @@ mod graded {
         Project::cut(&checkout, &checkout.lab(lab).unwrap()).unwrap()
     }
 
+    /// Each of these labs has so many solutions that it gets a test of its own, which can run alone.
+    const LARGE_SETS: [&str; 4] = ["paxos", "raft-log", "raft-project", "swim"];
+
     #[test]
-    fn only_right_solutions_get_all_points_and_unsafe_ones_get_less_than_harmless_ones() {
+    fn solutions_of_paxos_get_fair_points() {
+        assert_fair_points(|lab| lab == "paxos");
+    }
+
+    #[test]
+    fn solutions_of_raft_log_get_fair_points() {
+        assert_fair_points(|lab| lab == "raft-log");
+    }
+
+    #[test]
+    fn solutions_of_raft_project_get_fair_points() {
+        assert_fair_points(|lab| lab == "raft-project");
+    }
+
+    #[test]
+    fn solutions_of_swim_get_fair_points() {
+        assert_fair_points(|lab| lab == "swim");
+    }
+
+    #[test]
+    fn solutions_of_other_labs_get_fair_points() {
+        assert_fair_points(|lab| !LARGE_SETS.contains(&lab));
+    }
+
+    /// Asserts that only right solutions get all points, and that unsafe ones get fewer than harmless ones.
+    fn assert_fair_points(is_selected: impl Fn(&str) -> bool) {
         let mut found = 0;
         let mut flaws = Vec::new();
-        for lab in Checkout::open(None).unwrap().labs().unwrap() {
+        let labs = Checkout::open(None).unwrap().labs().unwrap();
+        for lab in labs.into_iter().filter(|lab| is_selected(&lab.name)) {
             let all: Vec<_> = ["", "-2", "-3", "-4"]
                 .iter()
                 .flat_map(|end| solutions(&format!("{}{end}", lab.name)))
@@ -120,7 +149,7 @@ mod graded {
             }
         }
         assert!(flaws.is_empty(), "{}", flaws.join("\n"));
-        assert!(found > 60, "{found}");
+        assert!(found > 30, "{found}");
     }
 
     /// Sends each message again that a function has sent once since the effect number `first`.
