@@ -153,6 +153,11 @@ impl Docs {
                 let name = defined.or_else(|| value["path"].as_str()?.rsplit("::").next());
                 json!({ "path": name.map(released_name), "args": self.normalised(&value["args"]) })
             }
+            // A function pointer lists pairs of a name and a type, and the names are no part of its type.
+            Value::Object(fields) if fields.contains_key("is_c_variadic") => {
+                let inputs: Vec<_> = list(&value["inputs"]).map(|input| &input[1]).collect();
+                self.normalised(&json!([inputs, value["output"], value["is_c_variadic"]]))
+            }
             Value::Object(fields) => {
                 Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.normalised(it))).collect())
             }
@@ -188,6 +193,16 @@ mod tests {
             );
             assert_eq!(signatures.len(), expected, "{visibility}");
         }
+    }
+
+    #[test]
+    fn a_function_pointer_may_rename_a_parameter_but_not_change_its_type() {
+        let pointer = |name: &str, primitive: &str| {
+            let inputs = json!([[name, { "primitive": primitive }]]);
+            Docs(Value::Null).normalised(&json!({ "inputs": inputs, "is_c_variadic": false }))
+        };
+        assert_eq!(pointer("_", "u8"), pointer("size", "u8"));
+        assert_ne!(pointer("size", "u8"), pointer("size", "u16"));
     }
 
     #[test]
