@@ -158,6 +158,8 @@ impl Docs {
                 let inputs: Vec<_> = list(&value["inputs"]).map(|input| &input[1]).collect();
                 self.normalised(&json!([inputs, value["output"], value["is_c_variadic"]]))
             }
+            // rustdoc names an `impl Trait` parameter by its source text, which may spell a renamed type. `kind` has its bounds.
+            _ if value["kind"]["type"]["is_synthetic"] == true => self.normalised(&value["kind"]),
             Value::Object(fields) => {
                 Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.normalised(it))).collect())
             }
@@ -203,6 +205,16 @@ mod tests {
         };
         assert_eq!(pointer("_", "u8"), pointer("size", "u8"));
         assert_ne!(pointer("size", "u8"), pointer("size", "u16"));
+    }
+
+    #[test]
+    fn an_impl_trait_parameter_counts_by_its_bounds() {
+        let parameter = |name: &str, bound: &str| {
+            let kind = json!({ "type": { "bounds": [bound], "is_synthetic": true } });
+            Docs(Value::Null).normalised(&json!({ "name": name, "kind": kind }))
+        };
+        assert_eq!(parameter("impl Old", "A"), parameter("impl New", "A"));
+        assert_ne!(parameter("impl Old", "A"), parameter("impl Old", "B"));
     }
 
     #[test]
