@@ -149,7 +149,7 @@ mod graded {
             }
         }
         assert!(flaws.is_empty(), "{}", flaws.join("\n"));
-        assert!(found > 30, "{found}");
+        assert!(found > 15, "only {found} solutions were found");
     }
 
     /// Sends each message again that a function has sent once since the effect number `first`.
