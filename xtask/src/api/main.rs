@@ -17,7 +17,6 @@ use synod_xtask::command::{self, Missing, cargo};
 mod manifests;
 mod paths;
 mod programs;
-mod renames;
 mod signatures;
 mod build_dir;
 
@@ -69,11 +68,11 @@ fn check(
 
     eprintln!("[2/3] cargo-semver-checks on {crates} crates");
     let baseline = baseline(&released, commit, folder)?;
-    let imports = paths::imports(&released, &baseline)?;
+    let imports = paths::imports(&released.json_files(&baseline)?)?;
     let build = Build::prepare(folder, &current, &released, &imports)?;
     let docs = build.document()?;
+    breaks.extend(signatures::changed(&released.json_files(&baseline)?, &released.json_files(&docs)?)?);
     for package in released.published() {
-        breaks.extend(signatures::changed(&package.json(&baseline)?, &package.json(&docs)?)?);
         let compatible = compare(&package.json(&baseline)?, &package.json(&docs)?);
         if !compatible.with_context(|| format!("cannot compare {}", package.name))? {
             breaks.push(format!("{}: cargo-semver-checks found the breaks above", package.name));

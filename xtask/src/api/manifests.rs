@@ -84,6 +84,11 @@ impl Workspace {
         self.packages.iter().filter(|it| it.publish != Some(Vec::new()) && it.library().is_some())
     }
 
+    /// Returns rustdoc's file in `docs` for each published crate.
+    pub(crate) fn json_files(&self, docs: &Path) -> Result<Vec<PathBuf>> {
+        self.published().map(|package| package.json(docs)).collect()
+    }
+
     /// Finds a published crate.
     pub(crate) fn find(&self, name: &str) -> Option<&Package> {
         self.published().find(|it| it.name == name)

@@ -1,68 +1,105 @@
-//! Every public path of the release, read from rustdoc's JSON, through the re-exports between its crates.
+//! Lists the public paths in rustdoc's JSON, and follows each to its definition, through the re-exports between crates.
 //!
 //! The crates `synod` and `synod-lab` consist mostly of re-exports, and their tests name only some of them.
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::PathBuf,
 };
 
 use anyhow::{Context, Result};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::{manifests::Workspace, read};
+use crate::read;
 
-/// Returns Rust code with one line for each path.
-pub(crate) fn imports(released: &Workspace, docs: &Path) -> Result<String> {
+/// A path that another crate can name.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Export {
+    pub(crate) path: String,
+    /// A primitive type has no definition.
+    pub(crate) definition: Option<Definition>,
+    /// The item or a module on the path is hidden, so a release does not promise the path.
+    is_hidden: bool,
+}
+
+impl Export {
+    fn within(self, module: &str) -> Export {
+        Export { path: format!("{module}::{}", self.path), ..self }
+    }
+}
+
+/// The place where an item is defined, which may be a private module.
+#[derive(Clone, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Definition {
+    pub(crate) path: Vec<String>,
+    /// Rustdoc's word for the item, such as `struct`. A function and a module can have the same path.
+    pub(crate) kind: String,
+}
+
+/// Returns Rust code with one line for each promised path.
+pub(crate) fn imports(files: &[PathBuf]) -> Result<String> {
+    let promised = exports(files)?.into_iter().filter(|it| !it.is_hidden);
+    let paths: BTreeSet<String> = promised.map(|it| it.path).collect();
+    Ok(paths.iter().map(|path| format!("use {path} as _;\n")).collect())
+}
+
+/// Lists the public paths of these crates, also the hidden ones.
+pub(crate) fn exports(files: &[PathBuf]) -> Result<Vec<Export>> {
     let mut crates = Crates::new();
-    for package in released.published() {
-        let file = package.json(docs)?;
-        let json = serde_json::from_str(&read(&file)?);
+    for file in files {
+        let json = serde_json::from_str(&read(file)?);
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         crates.insert(name, json.with_context(|| format!("{} has an unknown format", file.display()))?);
     }
-    let paths = crates.iter().flat_map(|(name, json)| {
-        below(&crates, (name, json.root), &[])
-            .into_iter()
-            .map(move |path| format!("use {name}::{path} as _;\n"))
+    let exports = crates.iter().flat_map(|(name, json)| {
+        below(&crates, (name, json.root), &[]).into_iter().map(|export| export.within(name))
     });
-    Ok(paths.collect())
+    Ok(exports.collect())
 }
 
 /// Lists the public paths below `module`, relative to it. Re-exports can form a cycle, which `above` ends.
-fn below(crates: &Crates, module: Id<'_>, above: &[Id<'_>]) -> BTreeSet<String> {
-    let index = &crates[module.0].index;
+fn below(crates: &Crates, module: Id<'_>, above: &[Id<'_>]) -> BTreeSet<Export> {
+    let Crate { index, paths, .. } = &crates[module.0];
     let items =
         index.get(&module.1).and_then(|it| it.inner.module.as_ref()).filter(|_| !above.contains(&module));
     let Some(Module { items }) = items else { return BTreeSet::new() };
     let above = [above, &[module]].concat();
-    let mut paths = BTreeSet::new();
+    let mut exports = BTreeSet::new();
     let mut globbed = BTreeSet::new();
-    let mut modules = BTreeSet::new();
+    let mut named = BTreeSet::new();
     for (id, item) in items.iter().filter_map(|id| Some((*id, index.get(id)?))) {
         let import = item.inner.import.as_ref();
         let Some(name) = import.map(|it| &it.name).or(item.name.as_ref()) else { continue };
-        // A hidden definition is no promise. A hidden re-export is one: it keeps an old name, or a second path.
-        let is_hidden = import.is_none() && item.attrs.iter().any(|it| it["other"] == "#[doc(hidden)]");
-        if item.visibility != "public" || is_hidden || name == "_" {
+        if item.visibility != "public" || name == "_" {
             continue;
         }
-        let inner = import.map_or(Some(id), |it| it.id).and_then(|id| definition(crates, (module.0, id)));
+        let target = import.map_or(Some(id), |it| it.id);
+        let inner = target.and_then(|id| find_module(crates, (module.0, id)));
         let inner = inner.map(|inner| below(crates, inner, &above)).unwrap_or_default();
         if import.is_some_and(|it| it.is_glob) {
             globbed.extend(inner);
-        } else {
-            modules.extend((!inner.is_empty()).then_some(&**name));
-            paths.extend(inner.iter().map(|path| format!("{name}::{path}")).chain([name.clone()]));
+            continue;
+        }
+        // A hidden definition is no promise. A hidden re-export is one: it keeps an old name, or a second path.
+        let is_hidden = import.is_none() && item.attrs.iter().any(|it| it["other"] == "#[doc(hidden)]");
+        let definition = target.and_then(|id| paths.get(&id));
+        named.extend(definition.map(|it| (name.as_str(), it.kind.as_str())));
+        exports.insert(Export { path: name.clone(), definition: definition.cloned(), is_hidden });
+        for export in inner {
+            exports.insert(Export { is_hidden: is_hidden || export.is_hidden, ..export.within(name) });
         }
     }
-    // A module that is named here shadows one of the same name from a glob.
-    globbed.retain(|path| path.split_once("::").is_none_or(|(first, _)| !modules.contains(first)));
-    &paths | &globbed
+    // An item that is named here shadows one of the same name and kind from a glob.
+    globbed.retain(|Export { path, definition, .. }| match path.split_once("::") {
+        Some((first, _)) => !named.contains(&(first, "module")),
+        None => definition.as_ref().is_none_or(|it| !named.contains(&(path, &it.kind))),
+    });
+    exports.extend(globbed);
+    exports
 }
 
 /// Finds a module in the JSON of the crate that defines it, because each file has ids of its own.
-fn definition<'a>(crates: &'a Crates, (name, id): Id<'a>) -> Option<Id<'a>> {
+fn find_module<'a>(crates: &'a Crates, (name, id): Id<'a>) -> Option<Id<'a>> {
     if crates[name].index.contains_key(&id) {
         return Some((name, id));
     }
@@ -80,13 +117,7 @@ type Id<'a> = (&'a str, u32);
 struct Crate {
     root: u32,
     index: BTreeMap<u32, Item>,
-    paths: BTreeMap<u32, Summary>,
-}
-
-#[derive(Deserialize, PartialEq)]
-struct Summary {
-    path: Vec<String>,
-    kind: String,
+    paths: BTreeMap<u32, Definition>,
 }
 
 #[derive(Deserialize)]

@@ -3,60 +3,115 @@
 //! Every change counts, also one that accepts more than before, because it can break type inference in a caller.
 use std::{
     collections::{BTreeMap, BTreeSet},
-    path::Path,
+    path::PathBuf,
 };
 
 use anyhow::{Context, Result};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::{read, renames::released_name};
+use crate::{
+    paths::{Definition, exports},
+    read,
+};
 
-/// For each public item's path, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
-type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
+/// For each public item, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
+type Signatures = BTreeMap<Definition, BTreeSet<(String, String)>>;
+
+/// The name under which both sides compare a definition.
+type Names = BTreeMap<Definition, String>;
 
 /// These modules were hidden in the release, and no crate re-exported their items. Other hidden modules have items that users can reach.
 const INTERNAL: &[&[&str]] = &[&["synod_lab_core", "stage", "live"]];
 
-/// Names what differs between two files of rustdoc's JSON. An item that is gone, or has moved to another module, is not compared.
-pub(crate) fn changed(released: &Path, current: &Path) -> Result<Vec<String>> {
-    let released = signatures(released)?;
-    let current = signatures(current)?;
-    let mut changed = Vec::new();
-    for (path, old) in &released {
-        let lost = current.get(path).into_iter().flat_map(|new| old.difference(new));
-        changed.extend(
-            lost.map(|(member, _)| format!("`{path}{member}` is gone, or has other types or bounds")),
-        );
+/// Names what differs between two sets of rustdoc's JSON files. A public path that is gone is left to the check of the imports.
+pub(crate) fn changed(released: &[PathBuf], current: &[PathBuf]) -> Result<BTreeSet<String>> {
+    let successors = successors(released, current)?;
+    let mut old_names = Names::new();
+    let mut new_names = Names::new();
+    for (old, all_new) in &successors {
+        for new in all_new {
+            old_names.insert(old.clone(), new.path.join("::"));
+            new_names.insert(new.clone(), new.path.join("::"));
+        }
+    }
+    let released = signatures(released, &old_names, |item| !is_hidden(item))?;
+    let current = signatures(current, &new_names, |_| true)?;
+
+    let mut changed = BTreeSet::new();
+    for (old, old_members) in &released {
+        let path = old.path.join("::");
+        // A type without a public path can still be the result of a public function.
+        let in_place = current.contains_key(old).then(|| old.clone()).into_iter().collect();
+        for new in successors.get(old).unwrap_or(&in_place) {
+            if new.kind != old.kind {
+                changed.insert(format!("`{path}` has changed from {} to {}", old.kind, new.kind));
+            } else if let Some(new_members) = current.get(new) {
+                for (member, _) in old_members.difference(new_members) {
+                    changed.insert(format!("`{path}{member}` is gone, or has other types or bounds"));
+                }
+            } else {
+                let place = new.path.join("::");
+                changed.insert(format!("`{path}` was not compared, because `{place}` has no documentation"));
+            }
+        }
     }
     Ok(changed)
 }
 
-fn signatures(file: &Path) -> Result<Signatures> {
-    let docs = Docs(read(file)?.parse().with_context(|| format!("{} is no JSON", file.display()))?);
-    let items = docs.0["index"].as_object().with_context(|| format!("{} has no index", file.display()))?;
+/// Maps each released definition to those that its public paths lead to now, so that a renamed or moved item is still compared.
+fn successors(
+    released: &[PathBuf],
+    current: &[PathBuf],
+) -> Result<BTreeMap<Definition, BTreeSet<Definition>>> {
+    let mut by_path = BTreeMap::<String, Vec<Definition>>::new();
+    for export in exports(current)? {
+        by_path.entry(export.path).or_default().extend(export.definition);
+    }
+    let mut successors = BTreeMap::<Definition, BTreeSet<Definition>>::new();
+    for export in exports(released)? {
+        let (Some(old), Some(found)) = (export.definition, by_path.get(&export.path)) else { continue };
+        let new = found.iter().find(|new| new.kind == old.kind).or(found.first());
+        successors.entry(old).or_default().extend(new.cloned());
+    }
+    Ok(successors)
+}
+
+fn signatures(files: &[PathBuf], names: &Names, is_wanted: fn(&Value) -> bool) -> Result<Signatures> {
     let mut all = Signatures::new();
-    for (id, item) in items.iter().filter(|(_, item)| item["visibility"] == "public" && !is_hidden(item)) {
-        let path: Vec<_> =
-            list(&docs.0["paths"][id]["path"]).filter_map(Value::as_str).map(released_name).collect();
-        let is_internal = INTERNAL.iter().any(|module| path.starts_with(module));
-        if !path.is_empty() && !is_internal && item["inner"]["module"].is_null() {
-            docs.add(item, "", &Value::Null, all.entry(path.join("::")).or_default());
+    for file in files {
+        let json = read(file)?.parse().with_context(|| format!("{} is no JSON", file.display()))?;
+        let docs = Docs { json, names };
+        let items =
+            docs.json["index"].as_object().with_context(|| format!("{} has no index", file.display()))?;
+        for item in items.values().filter(|item| item["visibility"] == "public" && is_wanted(item)) {
+            let Some(definition) = docs.definition(&item["id"]) else { continue };
+            let path: Vec<&str> = definition.path.iter().map(String::as_str).collect();
+            let is_internal = INTERNAL.iter().any(|module| path.starts_with(module));
+            if !is_internal && definition.kind != "module" {
+                docs.add(item, "", &Value::Null, all.entry(definition).or_default());
+            }
         }
     }
     Ok(all)
 }
 
-/// One crate's rustdoc JSON. `index` maps ids to items, and `paths` maps them to their full paths.
-struct Docs(Value);
+struct Docs<'a> {
+    /// One crate's rustdoc JSON. `index` maps ids to items, and `paths` maps them to their definitions.
+    json: Value,
+    names: &'a Names,
+}
 
-impl Docs {
+impl Docs<'_> {
     /// Adds an item under `name`, and its members. `around` has the bounds of the `impl` that the item stands in.
     fn add(&self, item: &Value, name: &str, around: &Value, to: &mut BTreeSet<(String, String)>) {
         let Some((kind, inner)) = item["inner"].as_object().and_then(|it| it.iter().next()) else { return };
         let inputs: Vec<_> = list(&inner["sig"]["inputs"]).map(|input| &input[1]).collect();
+        let is_method = inner["sig"]["inputs"][0][0] == "self";
+        let function = json!([is_method, inputs, inner["sig"]["output"]]);
         let field = (kind == "struct_field").then_some(inner);
         // One list serves every kind of item, because indexing JSON with a missing key gives null.
-        let parts = json!([around, field, inner["generics"], inner["type"], inputs, inner["sig"]["output"]]);
+        let parts = json!([around, field, inner["generics"], inner["type"], function]);
         to.insert((name.to_owned(), self.normalised(&parts).to_string()));
 
         let shape = &inner["kind"];
@@ -140,18 +195,23 @@ impl Docs {
     }
 
     fn item(&self, id: &Value) -> &Value {
-        &self.0["index"][id.to_string()]
+        &self.json["index"][id.to_string()]
     }
 
-    /// Names each type by the last word of its path, because ids and the spelling of paths change without a break.
+    fn definition(&self, id: &Value) -> Option<Definition> {
+        Definition::deserialize(&self.json["paths"][id.to_string()]).ok()
+    }
+
+    /// Names each type by `names`, or else by the last word of its path, because ids and the spelling of paths change without a break.
     fn normalised(&self, value: &Value) -> Value {
         match value {
             Value::Array(items) => items.iter().map(|it| self.normalised(it)).collect(),
             Value::Object(fields) if fields.contains_key("id") => {
-                let defined =
-                    list(&self.0["paths"][value["id"].to_string()]["path"]).last().and_then(Value::as_str);
-                let name = defined.or_else(|| value["path"].as_str()?.rsplit("::").next());
-                json!({ "path": name.map(released_name), "args": self.normalised(&value["args"]) })
+                let definition = self.definition(&value["id"]);
+                let defined = definition.as_ref().and_then(|it| self.names.get(it).or(it.path.last()));
+                let name =
+                    defined.map(String::as_str).or_else(|| value["path"].as_str()?.rsplit("::").next());
+                json!({ "path": name, "args": self.normalised(&value["args"]) })
             }
             // A function pointer lists pairs of a name and a type, and the names are no part of its type.
             Value::Object(fields) if fields.contains_key("is_c_variadic") => {
@@ -181,6 +241,10 @@ fn is_hidden(item: &Value) -> bool {
 mod tests {
     use super::*;
 
+    fn docs(json: Value) -> Docs<'static> {
+        Docs { json, names: const { &Names::new() } }
+    }
+
     #[test]
     fn a_conversion_counts_only_from_a_public_type() {
         let arguments =
@@ -188,7 +252,7 @@ mod tests {
         let block = json!({ "trait": { "id": 2, "path": "From", "args": arguments } });
         for (visibility, expected) in [("public", 1), ("crate", 0)] {
             let mut signatures = BTreeSet::new();
-            Docs(json!({ "index": { "1": { "visibility": visibility } } })).add_impl(
+            docs(json!({ "index": { "1": { "visibility": visibility } } })).add_impl(
                 &block,
                 false,
                 &mut signatures,
@@ -201,7 +265,7 @@ mod tests {
     fn a_function_pointer_may_rename_a_parameter_but_not_change_its_type() {
         let pointer = |name: &str, primitive: &str| {
             let inputs = json!([[name, { "primitive": primitive }]]);
-            Docs(Value::Null).normalised(&json!({ "inputs": inputs, "is_c_variadic": false }))
+            docs(Value::Null).normalised(&json!({ "inputs": inputs, "is_c_variadic": false }))
         };
         assert_eq!(pointer("_", "u8"), pointer("size", "u8"));
         assert_ne!(pointer("size", "u8"), pointer("size", "u16"));
@@ -211,7 +275,7 @@ mod tests {
     fn an_impl_trait_parameter_counts_by_its_bounds() {
         let parameter = |name: &str, bound: &str| {
             let kind = json!({ "type": { "bounds": [bound], "is_synthetic": true } });
-            Docs(Value::Null).normalised(&json!({ "name": name, "kind": kind }))
+            docs(Value::Null).normalised(&json!({ "name": name, "kind": kind }))
         };
         assert_eq!(parameter("impl Old", "A"), parameter("impl New", "A"));
         assert_ne!(parameter("impl Old", "A"), parameter("impl Old", "B"));
@@ -224,7 +288,7 @@ mod tests {
                 "params": [{ "name": "T", "kind": { "type": { "bounds": inline } } }],
                 "where_predicates": [{ "bound_predicate": { "type": { "generic": "T" }, "bounds": in_clause } }],
             });
-            Docs(Value::Null).bounds(&generics, true)
+            docs(Value::Null).bounds(&generics, true)
         };
         assert_eq!(bounds(&["Clone", "Ord"], &[]), bounds(&["Ord"], &["Clone"]));
         assert_ne!(bounds(&["Ord"], &[]), bounds(&["Ord"], &["Clone"]));

@@ -16,7 +16,8 @@ const WORKSPACE: [(&str, &str); 8] = [
     (
         "base/src/lib.rs",
         "pub fn size() -> u8 { 1 }\n#[doc(hidden)] pub fn shared() {}\n\
-         #[cfg(feature = \"large\")] pub mod large { pub struct Scope; }\npub mod parts { pub struct Old; }\n",
+         #[cfg(feature = \"large\")] pub mod large { pub struct Scope; }\n\
+         pub mod parts { pub struct Old; impl Old { pub fn join(&self, _: Old) {} } }\n",
     ),
     (
         "front/Cargo.toml",
@@ -86,6 +87,30 @@ fn breaks_in_the_code_fail_and_other_changes_pass() {
 
 #[test]
 #[ignore = "slow"]
+fn a_renamed_or_moved_item_is_compared_through_its_released_path() {
+    let root = release("renames");
+    let file = "base/src/lib.rs";
+    let moved =
+        "mod moved { pub struct New; impl New { pub fn join(&self, _: New) {} } } pub use moved::New as Old;";
+    edit(&root, file, "pub struct Old; impl Old { pub fn join(&self, _: Old) {} }", moved);
+    edit(&root, file, "pub fn size()", "pub fn wide() -> u16 { 1 } pub use count as size; pub fn count()");
+    verdict(&root).unwrap();
+
+    for (replace, by, expected) in [
+        ("_: New", "_: &New", "`base::parts::Old::join` is gone"),
+        ("&self", "_this: &Self", "`base::parts::Old::join` is gone"),
+        ("count as size", "wide as size", "`base::size` is gone"),
+        ("use moved::New as Old", "type Old = moved::New", "from struct to type_alias"),
+    ] {
+        edit(&root, file, replace, by);
+        let error = verdict(&root).unwrap_err();
+        assert!(error.contains(expected), "{by}: {error}");
+        edit(&root, file, by, replace);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn paths_follow_re_exports_and_a_missing_json_fails() {
     let root = release("paths");
     let folder = root.join("target");
@@ -94,7 +119,7 @@ fn paths_follow_re_exports_and_a_missing_json_fails() {
     let paths = "base::large base::large::Scope base::parts base::parts::Old base::size \
                  front::large front::large::Scope front::length front::parts front::parts::Own front::size";
     let imports = paths.split(' ').map(|path| format!("use {path} as _;\n")).collect::<String>();
-    assert_eq!(paths::imports(&released, &baseline).unwrap(), imports);
+    assert_eq!(paths::imports(&released.json_files(&baseline).unwrap()).unwrap(), imports);
 
     fs::remove_file(baseline.join("front.json")).unwrap();
     assert!(verdict(&root).unwrap_err().starts_with("front was not compared"));
