@@ -53,7 +53,7 @@ mod tests {
     use tokio::{net::TcpListener, task::JoinSet};
 
     use super::*;
-    use crate::{call, message};
+    use crate::{call, put};
 
     type Server = h2::server::Connection<TcpStream, Bytes>;
     type Reply = h2::server::SendResponse<Bytes>;
@@ -90,7 +90,7 @@ mod tests {
     async fn answered(connection: &Connection, mut server: Server, count: usize) -> Result<usize> {
         let mut calls = JoinSet::new();
         for sender in vec![connection.sender.clone(); count] {
-            calls.spawn(async { call(sender, &Uri::from_static(URI), message(1, true), None).await });
+            calls.spawn(async { call(sender, &Uri::from_static(URI), put(1), None).await });
         }
         take_calls(&mut server, count).await?.into_iter().try_for_each(answer)?;
         tokio::spawn(async move { server.accept().await });
