@@ -279,7 +279,8 @@ impl<'a> Buffer<'a> {
         let to = self.next_name();
         let merged = merge_runs(&self.spilled, to, self.partitions, self.combiner)?;
         for Run { path, .. } in self.spilled.drain(..) {
-            fs::remove_file(&path).map_err(Error::file(path))?;
+            // This only frees space early: the job deletes all its temporary files at its end.
+            let _ = fs::remove_file(path);
         }
         self.spilled.push(merged);
         Ok(())

@@ -1,7 +1,8 @@
 //! The folder for the output.
 //!
-//! Everything is written to the subfolder `.tasks`. When all parts are complete, they are renamed in quick succession, and then `.tasks` is
-//! deleted. So its presence marks an incomplete output, even if the job was killed.
+//! Everything is written to the subfolder `.tasks`. When all parts are complete, they are renamed in quick succession, `_SUCCESS` is written,
+//! and `.tasks` is deleted. So `.tasks` without `_SUCCESS` marks an incomplete output, even if the job was killed. `_SUCCESS` stays if the
+//! job asks for it, or if `.tasks` cannot be deleted.
 //!
 //! A part is the output file of one reduce task.
 use std::{
@@ -26,19 +27,30 @@ pub fn part_of(out: &Path, part: u32) -> PathBuf {
     out.join(format!("part-{part:05}"))
 }
 
+/// Returns the folder of a job's temporary files. It outlasts a finished job only if it could not be deleted.
+#[doc(hidden)]
+pub fn scratch_of(out: &Path) -> PathBuf {
+    out.join(SCRATCH)
+}
+
 pub(crate) struct OutputFolder {
     out: PathBuf,
     /// Whether the job created the folder.
     is_new: bool,
     /// The files that have their final names so far.
     named: Vec<PathBuf>,
+    /// Whether the job asks for `_SUCCESS`.
+    marks_success: bool,
     /// This lock shows other processes that the job is still running.
-    _lock: Option<File>,
+    lock: Option<File>,
 }
 
 /// # Errors
 /// Fails if the folder has anything but the leftovers of a killed job, or if that job's workers still run.
 pub(crate) fn check(out: &Path) -> Result<(), Error> {
+    // The folder is listed afterwards, because another job may finish during the wait.
+    wait_until_unlocked(out)?;
+
     let entries = match fs::read_dir(out) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
         entries => entries.map_err(Error::file(out))?,
@@ -56,8 +68,12 @@ pub(crate) fn check(out: &Path) -> Result<(), Error> {
     if !names.iter().any(|name| name == SCRATCH) || !names.iter().all(is_left) {
         return Err(Error::Usage(format!("{}: the folder for the output is not empty", out.display())));
     }
-    // A worker exits as soon as it notices that its coordinator has exited.
-    let lock = out.join(SCRATCH).join(LOCK);
+    Ok(())
+}
+
+/// The wait is short, because a worker exits as soon as it notices that its coordinator has exited.
+fn wait_until_unlocked(out: &Path) -> Result<(), Error> {
+    let lock = scratch_of(out).join(LOCK);
     for _ in 0..100 {
         match File::open(&lock).map(|lock| lock.try_lock()) {
             Ok(Err(TryLockError::WouldBlock)) => thread::sleep(Duration::from_millis(20)),
@@ -83,7 +99,8 @@ impl OutputFolder {
     /// Creates the folder after [`check`] has accepted it, and deletes the leftovers of a killed job.
     pub(crate) fn create(out: &Path) -> Result<OutputFolder, Error> {
         let is_new = !out.exists();
-        let mut folder = OutputFolder { out: out.to_owned(), is_new, named: Vec::new(), _lock: None };
+        let mut folder =
+            OutputFolder { out: out.to_owned(), is_new, named: Vec::new(), marks_success: false, lock: None };
         let scratch = folder.scratch();
         if scratch.exists() {
             for entry in fs::read_dir(out).map_err(Error::file(out))? {
@@ -98,13 +115,13 @@ impl OutputFolder {
         fs::create_dir_all(&scratch).map_err(Error::file(&scratch))?;
         // The file is locked before it is renamed, so that no other job finds it unlocked.
         let unnamed = scratch.join("unnamed");
-        folder._lock = locked(File::create(&unnamed));
+        folder.lock = locked(File::create(&unnamed));
         fs::rename(&unnamed, scratch.join(LOCK)).map_err(Error::file(&unnamed))?;
         Ok(folder)
     }
 
     pub(crate) fn scratch(&self) -> PathBuf {
-        self.out.join(SCRATCH)
+        scratch_of(&self.out)
     }
 
     /// Renames the parts: "the reduce worker atomically renames its temporary output file to the final output file" (Dean and
@@ -125,13 +142,12 @@ impl OutputFolder {
         }
         // An fsync of the folder makes the names durable. The success marker is written after it.
         self.sync()?;
-        if marks_success {
-            let mark = self.out.join(SUCCESS);
-            File::create(&mark).map_err(Error::file(&mark))?;
-            self.named.push(mark);
-            self.sync()?;
-        }
-        Ok(())
+
+        let mark = self.out.join(SUCCESS);
+        File::create(&mark).map_err(Error::file(&mark))?;
+        self.named.push(mark);
+        self.marks_success = marks_success;
+        self.sync()
     }
 
     fn sync(&self) -> Result<(), Error> {
@@ -142,16 +158,54 @@ impl OutputFolder {
         File::open(&self.out).and_then(|folder| folder.sync_all()).map_err(Error::file(&self.out))
     }
 
-    /// Deletes the scratch folder and, unless all went well, the parts and the folder itself.
-    pub(crate) fn finish<T>(self, done: Result<T, Error>) -> Result<T, Error> {
-        let scratch = self.scratch();
-        let cleaned = fs::remove_dir_all(&scratch).map_err(Error::file(&scratch));
-        done.and_then(|done| cleaned.map(|()| done)).inspect_err(|_| {
-            // Errors here are ignored, because the first error is the one to report.
-            self.named.iter().for_each(|part| drop(fs::remove_file(part)));
-            if self.is_new {
-                let _ = fs::remove_dir(&self.out);
+    /// Deletes the scratch folder and, if the job has failed, its parts and the folder itself.
+    ///
+    /// Errors are ignored: a finished job keeps its output whatever is left beside it, and a failed job reports its first error.
+    pub(crate) fn clean_up(mut self, has_finished: bool) {
+        if !has_finished {
+            // `_SUCCESS` goes first and the scratch folder last, so that what a kill leaves here never looks complete.
+            for file in self.named.iter().rev() {
+                let _ = fs::remove_file(file);
             }
-        })
+        }
+
+        // On NFS and on some file systems of Windows, an open file stays in its folder when it is deleted.
+        drop(self.lock.take());
+        if fs::remove_dir_all(self.scratch()).is_err() {
+            return;
+        }
+
+        if has_finished && !self.marks_success {
+            let _ = fs::remove_file(self.out.join(SUCCESS));
+        }
+        if !has_finished && self.is_new {
+            let _ = fs::remove_dir(&self.out);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_finished_job_keeps_its_output_if_its_temporary_files_cannot_be_deleted() -> io::Result<()> {
+        let out = tempfile::tempdir()?;
+        let out = out.path();
+        let mut folder = OutputFolder::create(out).expect("the folder is empty");
+        let attempt = folder.scratch().join("attempt");
+        fs::write(&attempt, "plum")?;
+        folder.commit([attempt].into_iter(), "", false).expect("the part is there");
+
+        // With a file in place of the folder, `remove_dir_all` fails on every system, and also for root.
+        folder.lock = None;
+        fs::remove_dir_all(folder.scratch())?;
+        fs::write(folder.scratch(), "")?;
+        folder.clean_up(true);
+
+        assert!(scratch_of(out).exists());
+        assert_eq!(fs::read_to_string(part_of(out, 0))?, "plum");
+        assert!(check(out).is_err(), "the next job would delete the output as a killed job's");
+        Ok(())
     }
 }

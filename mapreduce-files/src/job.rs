@@ -154,7 +154,9 @@ fn run_work(work: Work<'_>, options: &Options, progress: &mut dyn FnMut(Progress
     }
     let mut folder = OutputFolder::create(&options.out)?;
     let done = run_in(&mut folder, &work, listing.files, options, progress);
-    let mut report = folder.finish(done)?;
+    folder.clean_up(done.is_ok());
+
+    let mut report = done?;
     let left_out = [("hidden_files", listing.hidden), ("dangling_links", listing.dangling)];
     let left_out = left_out.into_iter().filter(|(_, count)| *count > 0);
     report.finished.counters.extend(left_out.map(|(name, count)| (name.to_owned(), count)));

@@ -157,7 +157,8 @@ impl Task<'_> {
                 pairs.take(&command, None)?;
             }
             let (combined, more) = pairs.buffer.finish()?;
-            std::fs::remove_file(&printed).map_err(Error::file(printed))?;
+            // This only frees space early: the job deletes all its temporary files at its end.
+            let _ = std::fs::remove_file(printed);
             run = combined;
             spills += more;
         }

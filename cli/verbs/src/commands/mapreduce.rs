@@ -27,7 +27,7 @@ const EXAMPLES: &str = "\
 Examples:
   synod mapreduce wordcount texts/ --out counts       count the words in all files of a directory
   synod mapreduce grep --pattern error a.log b.log --out errors
-  synod mapreduce sort big.txt --out sorted --reducers 8    `cat sorted/part-*` prints the sorted text
+  synod mapreduce sort big.txt --out sorted --reducers 8    the parts, in order, are the sorted text
   synod mapreduce index texts/ --out index --kill-workers 9     kill nine workers during the job
   synod mapreduce streaming texts/ --mapper ./map.py --reducer ./reduce.py --out out    run your own programs
   synod mapreduce streaming -files map.py,reduce.py -mapper map.py -reducer reduce.py -input texts -output out
@@ -127,6 +127,7 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
             } else {
                 report::print(args.job, &options.out, extension, reduces, &report);
             }
+            report::warn_of_temporary_files(&options.out);
         }
         Err(Error::Interrupted) => {
             anstream::eprintln!("{}", Error::Interrupted);

@@ -5,7 +5,7 @@ use anstream::println;
 use serde_json::json;
 use synod_lab_core::styles;
 use synod_mapreduce::Phase;
-use synod_mapreduce_files::{Progress, Report, part_of};
+use synod_mapreduce_files::{Progress, Report, part_of, scratch_of};
 
 use super::super::grouped;
 
@@ -13,6 +13,17 @@ use super::super::grouped;
 pub(super) fn show(Progress { phase, completed, of }: Progress) {
     eprint!("\r\x1b[K{phase}: {completed} of {of} tasks");
     let _ = std::io::stderr().flush();
+}
+
+/// Warns if a finished job could not delete its temporary files, which may be as large as its input.
+pub(super) fn warn_of_temporary_files(out: &Path) {
+    let scratch = scratch_of(out);
+    if scratch.exists() {
+        let scratch = scratch.display();
+        anstream::eprintln!(
+            "warning: the output is complete, but {scratch} could not be deleted; you may delete it"
+        );
+    }
 }
 
 /// Prints the summary of a finished job, with the paths of its first three output files (parts). Runs are the sorted intermediate files.
