@@ -67,11 +67,9 @@ impl Folder {
         fs::create_dir_all(&self.path)?;
         let probe = self.path.join(".synod.partial");
         File::create(&probe)?;
-        // Several shards of a sweep may open the same folder at the same time, and another one may have removed the probe.
-        match fs::remove_file(&probe) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
+        // A probe that stays does no harm, and another shard of the same sweep may have removed it already.
+        let _ = fs::remove_file(&probe);
+        Ok(())
     }
 
     /// Writes one file, under a temporary name.
@@ -94,7 +92,10 @@ impl Folder {
     /// Writes these texts, each under its name, and finishes the folder.
     pub(crate) fn finish_with(mut self, files: &[(String, String)]) -> Result<Vec<PathBuf>> {
         for (name, text) in files {
-            self.write(name, |mut file| Ok(file.write_all(text.as_bytes())?))?;
+            self.write(name, |mut file| {
+                file.write_all(text.as_bytes())?;
+                Ok(file.flush()?)
+            })?;
         }
         self.finish()
     }

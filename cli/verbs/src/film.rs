@@ -186,12 +186,15 @@ fn with_run_results(film: Film, run: &Run) -> Film {
 /// The file cannot be written, or it exists and is not an HTML page.
 pub(crate) fn check(page: &Path) -> Result<(), Failure> {
     refuse_other_file(page)?;
+    if page.is_dir() {
+        return Err(unwritable("--html", page, &io::ErrorKind::IsADirectory.into()));
+    }
+
     let partial = partial(page);
-    let tried = match page.is_dir() {
-        true => Err(io::ErrorKind::IsADirectory.into()),
-        false => File::create(&partial).and_then(|_| fs::remove_file(&partial)),
-    };
-    tried.map_err(|error| unwritable("--html", page, &error))
+    File::create(&partial).map_err(|error| unwritable("--html", page, &error))?;
+    // If the empty file stays, the page is written over it.
+    let _ = fs::remove_file(&partial);
+    Ok(())
 }
 
 pub(crate) fn refuse_other_file(page: &Path) -> Result<(), Failure> {

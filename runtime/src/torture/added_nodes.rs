@@ -102,7 +102,7 @@ pub(super) async fn add_nodes(
     }
     drop(added);
     if failures.is_empty() {
-        fs::remove_dir_all(&folder).map_err(&io_error)?;
+        super::mistakes::discard_folder(&folder).map_err(&io_error)?;
     }
     Ok(Some((count, failures)))
 }

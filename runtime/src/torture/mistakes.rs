@@ -70,7 +70,7 @@ impl FaultInjector<'_> {
                 copy_folder(data_folder, &copy).map_err(&file_error)?;
                 self.local.restart(id)?;
                 if !self.wait_until_peers_know_boot().await {
-                    return fs::remove_dir_all(&copy).map(|()| None).map_err(file_error);
+                    return discard_folder(&copy).map(|()| None).map_err(file_error);
                 }
                 self.kill();
                 fs::rename(data_folder, &original)
@@ -84,9 +84,7 @@ impl FaultInjector<'_> {
         };
         self.local.restart(id)?;
         self.must_exit(EXIT_REFUSED, &format!("with {what}")).await;
-        fs::remove_dir_all(data_folder)
-            .and_then(|()| fs::rename(&original, data_folder))
-            .map_err(file_error)?;
+        discard_folder(data_folder).and_then(|()| fs::rename(&original, data_folder)).map_err(file_error)?;
         Ok(Some(format!("{id} was started with {what}")))
     }
 
@@ -125,7 +123,7 @@ impl FaultInjector<'_> {
         let Some(disk) = self.start_replacement(data_folder, original).await? else {
             return Ok(Some(self.kept_disk_message()));
         };
-        fs::remove_dir_all(original).map_err(Error::file(original))?;
+        discard_folder(original).map_err(Error::file(original))?;
         self.must_rejoin().await;
         Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
     }
@@ -145,7 +143,7 @@ impl FaultInjector<'_> {
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
             match self.local.exit_status(self.id) {
                 Some(status) if status.code() == Some(EXIT_REFUSED) => {
-                    let _ = fs::remove_dir_all(data_folder);
+                    let _ = discard_folder(data_folder);
                     return fs::rename(aside, data_folder).map(|()| None).map_err(file_error);
                 }
                 Some(_) => break,
@@ -292,6 +290,20 @@ fn is_chain_whole(statuses: &[StatusResponse]) -> bool {
     let masters = usize::from(chain.len() == statuses.len());
     chain.iter().all(|view| view["epoch"] == chain[0]["epoch"] && view["role"] != "joining")
         && chain.iter().filter(|view| view["role"] == "outside").count() <= masters
+}
+
+/// Frees a folder's name for the next fault. A folder that cannot be deleted is moved aside, so that the run still gets its verdict.
+pub(super) fn discard_folder(folder: &Path) -> io::Result<()> {
+    if fs::remove_dir_all(folder).is_ok() {
+        return Ok(());
+    }
+
+    let aside = |number: u32| folder.with_extension(format!("discarded-{number}"));
+    let mut number = 1;
+    while aside(number).exists() {
+        number += 1;
+    }
+    fs::rename(folder, aside(number))
 }
 
 fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {

@@ -84,7 +84,9 @@ impl FaultInjector<'_> {
             Some(what) => {
                 self.report.missing.push(format!("the old disk of {id} {what}; see {}", old.log.display()))
             }
-            None => fs::remove_dir_all(&old_machine_dir).map_err(Error::file(&old_machine_dir))?,
+            None => {
+                super::mistakes::discard_folder(&old_machine_dir).map_err(Error::file(&old_machine_dir))?
+            }
         }
         let names = String::from_iter(old_side.iter().map(|node| format!(" {node}")));
         let with = if old_side.is_empty() { "" } else { ", cut off with" };

@@ -2,6 +2,7 @@
 //!
 //! `TraceWriter` stands in for the code under test, the `SystemUnderTest`, and records each planned edge of the model's state graph.
 use std::{
+    collections::BTreeSet,
     fs::{self, File},
     io::{self, Read},
     iter,
@@ -30,7 +31,7 @@ pub(super) struct TraceWriter<'a> {
     folder: &'a Path,
     /// New files wait here, so that an error in the model leaves the old ones as they are.
     staging: TempDir,
-    old_files: Vec<PathBuf>,
+    old_files: BTreeSet<PathBuf>,
     /// The start of each file's name, before its number.
     prefix: String,
     json_header: String,
@@ -45,7 +46,7 @@ impl<'a> TraceWriter<'a> {
         let kind = if follows_counterexample { ".counterexample" } else { "" };
         let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
         fs::create_dir_all(folder).map_err(file_error(folder))?;
-        let old_files = old_traces(folder, &prefix)?;
+        let old_files = BTreeSet::from_iter(old_traces(folder, &prefix)?);
         let staging = TempDir::new_in(folder).map_err(file_error(folder))?;
         let source = json!(test.tla.file_name().unwrap_or_default().to_string_lossy());
         let vars: Json = graph.model.spec.vars.iter().map(|it| &**it).chain([ACTION, ARGUMENTS]).collect();
@@ -61,12 +62,18 @@ impl<'a> TraceWriter<'a> {
         })
     }
 
-    /// Replaces the old traces with the new ones.
-    pub(super) fn publish(self) -> Result<(), TestError> {
-        self.old_files.iter().try_for_each(|path| fs::remove_file(path).map_err(file_error(path)))?;
-        for name in (1..=self.files_written).map(|it| self.file_name(it)) {
-            fs::rename(self.staging.path().join(&name), self.folder.join(name))
-                .map_err(file_error(self.folder))?;
+    /// Replaces the old traces with the new ones. The new ones come first, so that an old one that cannot be deleted costs none of them.
+    pub(super) fn publish(mut self) -> Result<(), TestError> {
+        for number in 1..=self.files_written {
+            let name = self.file_name(number);
+            let path = self.folder.join(&name);
+            fs::rename(self.staging.path().join(name), &path).map_err(file_error(&path))?;
+            self.old_files.remove(&path);
+        }
+
+        // A stale trace would be taken for a test case of this model, so the user must hear of it.
+        for path in &self.old_files {
+            fs::remove_file(path).map_err(file_error(path))?;
         }
         Ok(())
     }

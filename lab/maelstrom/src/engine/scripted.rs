@@ -61,8 +61,10 @@ impl Test {
             folder,
             &|_progress| {},
         )?;
-        // The empty plan would not repeat this run.
-        folder.map(|folder| fs::remove_file(folder.join(files::PLAN))).transpose()?;
+        if let Some(folder) = folder {
+            // The empty plan would not repeat this run. The verdict stands even if the file stays.
+            let _ = fs::remove_file(folder.join(files::PLAN));
+        }
         Ok(result)
     }
 }
