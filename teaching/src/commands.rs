@@ -350,8 +350,7 @@ The first build takes a few minutes. Its first test fails, and says what to writ
 
 /// Quotes a path as one shell argument.
 pub(crate) fn word(path: &Path) -> String {
-    let path = path.display().to_string();
-    if path.contains(char::is_whitespace) { format!("\"{path}\"") } else { path }
+    synod_cli_shell::quote(&path.to_string_lossy()).into_owned()
 }
 
 fn grade(
@@ -361,6 +360,8 @@ fn grade(
     print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
     let GradeArgs { folders, lab, parts, format, desk } = args;
+    let folders: Vec<_> =
+        folders.iter().flat_map(|folder| synod_cli_shell::expand_wildcards(folder)).collect();
     if *format == Format::Gradescope && folders.len() > 1 {
         return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
     }

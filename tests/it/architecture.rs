@@ -49,6 +49,7 @@ const FAMILY_LAB: Rule = rule(
 
 const RULES: &[Rule] = &[
     // Foundations.
+    rule("cli-shell", &[], &["glob"], "every crate that prints a command uses it"),
     rule("protocol-derive", &[], &["proc-macro2", "quote", "syn"], "serde's derive builds these anyway"),
     rule(
         "protocol-codec",
@@ -64,7 +65,7 @@ const RULES: &[Rule] = &[
     ),
     rule(
         "linearizability-histories",
-        &[],
+        &["cli-shell"],
         &["serde", "serde_json", "thiserror"],
         "it reads histories, and judges none",
     ),
@@ -133,7 +134,7 @@ const RULES: &[Rule] = &[
     ),
     rule("runtime", &["protocol", "rpc-policies", "runtime-log", "runtime-driver"], ANY, HARNESS),
     rule("telemetry", &["protocol"], ANY, HARNESS),
-    rule("tla", &[], ANY, "specs know no code; the lab crates connect the two"),
+    rule("tla", &["cli-shell"], ANY, "specs know no code; the lab crates connect the two"),
     // Tools.
     rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
     rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
@@ -151,7 +152,7 @@ const RULES: &[Rule] = &[
     ),
     rule(
         "lab-maelstrom",
-        &["protocol", "lab-programs", "linearizability", "model-check", "telemetry", "film"],
+        &["protocol", "lab-programs", "linearizability", "model-check", "telemetry", "film", "cli-shell"],
         ANY,
         "its nodes are other programs, so it builds without any algorithm",
     ),
@@ -166,7 +167,7 @@ const RULES: &[Rule] = &[
     rule("teaching-sources", &[], ANY, "it copies crates as files, and every build of the program has it"),
     rule(
         "teaching",
-        &["teaching-sources"],
+        &["teaching-sources", "cli-shell"],
         ANY,
         "it reads source text and starts Cargo, and so builds in seconds",
     ),
@@ -189,6 +190,7 @@ const RULES: &[Rule] = &[
             "telemetry",
             "runtime-driver",
             "film",
+            "cli-shell",
         ],
         ANY,
         "the generic lab names no algorithm, so an edit to an algorithm does not compile it again",

@@ -56,7 +56,7 @@ pub enum TlaError {
     },
     /// TLC or Java is not available.
     #[error(
-        "TLC is not available ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; in a checkout, `export TLA2TOOLS_JAR=$(scripts/tlc --jar)` fetches the jar, and https://github.com/tlaplus/tlaplus/releases has it. The engine tla-checker needs neither"
+        "TLC is not available ({why}). It needs Java 11 or later on the PATH and tla2tools.jar in TLA2TOOLS_JAR; in a checkout on Unix, `export TLA2TOOLS_JAR=\"$(scripts/tlc --jar)\"` fetches the jar, and https://github.com/tlaplus/tlaplus/releases has it. The engine tla-checker needs neither"
     )]
     NoTlc {
         /// Says which of the two is missing or does not start.

@@ -22,7 +22,10 @@ pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
         if !text.split("--").skip(1).any(begins) {
             continue;
         }
-        let translate = format!("`java -cp tla2tools.jar pcal.trans -nocfg {}`", file.display());
+        let translate = format!(
+            "`java -cp tla2tools.jar pcal.trans -nocfg {}`",
+            synod_cli_shell::quote(&file.to_string_lossy())
+        );
         // A module may keep an algorithm as a comment on a spec that was written by hand.
         if file == root
             && !["BEGIN TRANSLATION", "VARIABLE", "INSTANCE"].iter().any(|word| text.contains(word))

@@ -7,6 +7,7 @@
 use std::{
     any::Any,
     env,
+    ffi::OsString,
     io::{self, Write},
     panic,
     path::Path,
@@ -39,6 +40,7 @@ mod nodes;
 mod plot;
 mod signals;
 mod spec;
+mod wildcards;
 mod commands;
 
 pub use algorithms::Repository;
@@ -88,13 +90,15 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
 }
 
 fn exit_code() -> ExitCode {
+    let arguments = wildcards::expanded_arguments();
+
     // This subcommand has Maelstrom's exit codes, also for usage errors, so it reads its own options.
     #[cfg(feature = "algorithms")]
-    if env::args_os().nth(1).is_some_and(|word| word == "maelstrom") {
-        let words = env::args_os().skip(2).collect();
+    if arguments.get(1).is_some_and(|word| word == "maelstrom") {
+        let words = arguments[2..].to_vec();
         return synod_lab_maelstrom::command::main(&format!("{} maelstrom", program()), words).into();
     }
-    execute().into()
+    execute(arguments).into()
 }
 
 /// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is not a bug.
@@ -102,14 +106,15 @@ fn println_error(payload: &(dyn Any + Send)) -> Option<&str> {
     payload.downcast_ref::<String>()?.strip_prefix("failed printing to ")
 }
 
-fn execute() -> Exit {
-    let words: Vec<String> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+fn execute(arguments: Vec<OsString>) -> Exit {
+    let words: Vec<String> =
+        arguments.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     if let Some(what) = suggestions::instead(&words) {
         eprintln!("error: {what}");
         return Exit::Usage;
     }
     #[cfg(feature = "algorithms")]
-    let typed = match commands::mapreduce::typed(env::args_os()) {
+    let typed = match commands::mapreduce::typed(arguments.into_iter()) {
         Ok(typed) => typed,
         Err(what) => {
             eprintln!("error: {what}");
@@ -117,7 +122,7 @@ fn execute() -> Exit {
         }
     };
     #[cfg(not(feature = "algorithms"))]
-    let typed = env::args_os();
+    let typed = arguments;
     let mut command = command();
     let parsed = command.try_get_matches_from_mut(typed);
     let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
@@ -184,7 +189,8 @@ fn command() -> Command {
         return Cli::command();
     };
     // The examples show only the file name, as the `Usage` line does, because a long path would crowd out their explanations.
-    let program = Path::new(program()).file_name().unwrap_or_default().to_string_lossy();
+    let program =
+        Path::new(program().trim_end_matches(['"', '\''])).file_name().unwrap_or_default().to_string_lossy();
     Cli::command().mut_subcommands(|verb| {
         let help = verb.get_after_help().map(ToString::to_string).unwrap_or_default();
         verb.after_help(examples::with(&help, &program, first.name()))

@@ -54,7 +54,7 @@ tla/*/expected.toml lists the expected results.";
 pub(crate) struct SpecArgs {
     /// A .tla file, an algorithm, or the name of a directory in tla/, such as atomic-commit [default: all of Synod's
     /// specs]
-    #[arg(value_name = "ALGORITHM|FILE")]
+    #[arg(value_name = "ALGORITHM|FILE", value_hint = clap::ValueHint::AnyPath)]
     pub algorithm: Option<String>,
 
     /// Check only the models of this name, such as small or wit_two_leaders. With a .tla file, also the path of a

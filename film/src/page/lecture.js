@@ -25,7 +25,9 @@ export function offerStage(target, number) {
   if (stage) return stage.continueFrom(number);
   const path = decodeURIComponent(location.pathname).replace(/^\/([A-Za-z]:)/, '$1');
   const file = location.protocol === 'file:' ? path : path.split('/').at(-1) || 'film.html';
-  const word = /^[\w./:+-]+$/.test(file) ? file : `'${file.replaceAll("'", "'\\''")}'`;
+  // Windows' `cmd` has only double quotes. They serve in every shell, unless it expands something between them.
+  const quoted = /["$`\\!]/.test(file) ? `'${file.replaceAll("'", "'\\''")}'` : `"${file}"`;
+  const word = /^[\w./:+-]+$/.test(file) ? file : quoted;
   const command = make('code', `synod play ${word} --step ${number}`);
   target.replaceChildren('To continue from this step in the debugger, run ', command);
   return globalThis.getSelection().selectAllChildren(command);

@@ -1,5 +1,5 @@
 //! Commands that the program prints, quoted so that they can be pasted into a shell.
-use std::{borrow::Cow, path, sync::OnceLock, time::Duration};
+use std::{borrow::Cow, sync::OnceLock, time::Duration};
 
 use synod_simulator::{Fault, Override};
 
@@ -8,7 +8,7 @@ static PROGRAM: OnceLock<String> = OnceLock::new();
 /// Records the name under which this program was started. A program with algorithms of its own is not called `synod`.
 pub fn started_as(program: &str) {
     // A process starts once, so the first call wins.
-    let _ = PROGRAM.set(shell_quote(program).into_owned());
+    let _ = PROGRAM.set(synod_cli_shell::quote_program(program));
 }
 
 /// Returns the first word of every command that is printed.
@@ -18,11 +18,7 @@ pub fn program() -> &'static str {
 
 /// Quotes a command-line argument if a shell would split it.
 pub fn shell_quote(text: &str) -> Cow<'_, str> {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || path::is_separator(c) || "._-:=,%+@".contains(c);
-    match !text.is_empty() && text.chars().all(is_plain) {
-        true => text.into(),
-        false => format!("'{}'", text.replace('\'', r"'\''")).into(),
-    }
+    synod_cli_shell::quote(text)
 }
 
 /// Formats a duration with a single unit, such as `90s` or `1500ms`.
@@ -70,18 +66,5 @@ mod tests {
             assert_eq!(format_duration(time), word);
             assert_eq!(humantime::parse_duration(word), Ok(time));
         }
-    }
-
-    #[test]
-    #[cfg(unix)]
-    fn a_shell_takes_a_word_for_what_it_is() {
-        for text in
-            ["nodes=3", "a b", "", "it's", "$HOME;`ls`", "network.delay=exponential 1ms..2s mean 20ms", "ü"]
-        {
-            let echo =
-                synod_tests_child::Program::shell(&format!("printf %s {}", shell_quote(text))).output();
-            assert_eq!(String::from_utf8_lossy(&echo.stdout), text);
-        }
-        assert_eq!(shell_quote("disk.checksums=false"), "disk.checksums=false");
     }
 }

@@ -53,7 +53,7 @@ impl Sweep {
     /// It panics as [`sweep`] does, and if an option is invalid.
     #[track_caller]
     pub fn check(self, seeds: Range<u64>) {
-        if let Err(report) = self.run_as_asked(seeds) {
+        if let Err(report) = self.showing_violations_at_once().run_as_asked(seeds) {
             panic!("{report}");
         }
     }

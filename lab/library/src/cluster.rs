@@ -279,7 +279,7 @@ impl Cluster {
     /// Panics if a check fails, or the library panics, hangs, floods the network or is not deterministic. The message says which.
     #[track_caller]
     pub fn sweep(&self, seeds: Range<u64>) {
-        if let Err(report) = self.try_sweep(seeds) {
+        if let Err(report) = self.run_sweep(self.new_sweep().showing_violations_at_once(), seeds) {
             panic!("{report}");
         }
     }
@@ -289,12 +289,16 @@ impl Cluster {
     /// # Errors
     /// Returns the report with which `sweep` would panic.
     pub fn try_sweep(&self, seeds: Range<u64>) -> Result<(), String> {
+        self.run_sweep(self.new_sweep(), seeds)
+    }
+
+    fn new_sweep(&self) -> Sweep {
         // `Test` identifies the running `#[test]`, and the folder in which its failures are kept.
         let test = match &self.folder {
             Some(folder) => Test::this().keeping_in(folder.clone()),
             None => Test::this(),
         };
-        let sweep = Sweep::of::<AnyLibrary>(test)
+        Sweep::of::<AnyLibrary>(test)
             .with_subject(Box::leak(Box::new(self.subject())))
             .keep_going(self.keeps_going)
             .shrinking_for(self.shrinks_for)
@@ -302,7 +306,10 @@ impl Cluster {
             .looking_every(self.hangs_after / 60)
             // These checks need the named methods of the adapter. Without them, the report has a note instead of a warning.
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
-            .showing_settings();
+            .showing_settings()
+    }
+
+    fn run_sweep(&self, sweep: Sweep, seeds: Range<u64>) -> Result<(), String> {
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
         // The lab's functions take no cluster, so they find it in the thread's context, through `cluster_under_test`.
         // `run_as_asked` lets environment variables, such as `SYNOD_SEED`, override the options.

@@ -95,7 +95,9 @@ fn rerun_command(program: &str, words: &[OsString], overrides: &[&str]) -> Strin
         }
     }
     kept.extend(overrides.iter().copied().chain(arguments.iter().map(AsRef::as_ref)));
-    format!("{program} {}", shlex::try_join(kept).unwrap_or_default())
+
+    let quoted: Vec<_> = kept.into_iter().map(synod_cli_shell::quote).collect();
+    format!("{program} {}", quoted.join(" "))
 }
 
 /// Replaces the long dashes that web pages put into options. Returns a note if there were any.

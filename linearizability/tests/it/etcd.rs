@@ -109,7 +109,7 @@ fn conditions_leases_and_failures_are_judged() {
 
 #[test]
 fn what_is_not_understood_is_refused() {
-    assert_snapshot!(refused(&history(&[put("c", "3", 9)])), @"line 3: `Revision` is 9, and the writes of this file lead to 4 at most; check all clients of the run together: `cat client-*/operations.json > all.json`");
+    assert_snapshot!(refused(&history(&[put("c", "3", 9)])), @"line 3: `Revision` is 9, and the writes of this file lead to 4 at most; check all clients of the run together: join the files, on Unix with `cat client-*/operations.json > all.json`");
     let (mut request, response) = list(0, &[A, B], 3);
     request["Range"]["Descending"] = true.into();
     assert_snapshot!(refused(&history(&[(request, response)])), @"line 3: this operation of etcd is not understood: unknown field `Descending`, expected one of `Start`, `End`, `Limit`, `Revision`, `KeysOnly`; correct it, or remove what makes no difference");

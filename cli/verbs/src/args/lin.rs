@@ -53,7 +53,7 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "FORMAT")]
     pub format: Option<Format>,
 
-    /// The initial value of a register, a key, a counter, or each bank account. '{0 100, 1 0}' sets accounts one by one
+    /// The initial value of a register, a key, a counter, or each bank account. "{0 100, 1 0}" sets accounts one by one
     /// [default: nil; 0 for a counter; 10 for an account, but inferred from the reads in Jepsen histories]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub initial: Option<String>,
@@ -101,13 +101,13 @@ pub(crate) struct LinArgs {
     #[arg(long)]
     pub decimal_comma: bool,
 
-    /// Leave out the lines that match, such as 'WARN*'. A `*` stands for any text
+    /// Leave out the lines that match, such as "WARN*". A `*` stands for any text
     #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
     pub skip: Vec<String>,
 
     /// The meaning of a status or an error: ok, fail (no effect), unknown (may have taken effect), not-found (a read
     /// found no value), or false (a condition did not hold). Repeat it for each word. A WORD with `*` matches only
-    /// unfamiliar words, and '*=unknown' matches them all. In get:false=not-found, the word is defined for one operation
+    /// unfamiliar words, and "*=unknown" matches them all. In get:false=not-found, the word is defined for one operation
     #[arg(long, value_name = "WORD=MEANING", allow_hyphen_values = true)]
     pub outcome: Vec<Definition>,
 

@@ -35,7 +35,7 @@ Examples:
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
 pub(crate) struct LearnArgs {
     /// The number of a chapter, the name of a lesson, or a lesson file [default: the whole course]
-    #[arg(value_name = "CHAPTER|LESSON|FILE")]
+    #[arg(value_name = "CHAPTER|LESSON|FILE", value_hint = clap::ValueHint::AnyPath)]
     what: Option<String>,
 
     /// Also serve the answers to the questions, and all source files, which include the solutions of the labs

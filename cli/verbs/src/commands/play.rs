@@ -37,7 +37,7 @@ Examples:
   synod play raft                                  three servers, before the first election
   synod play 2pc --nodes 4                         another algorithm, and a larger cluster
   synod play craq --nodes 4 --seed 7 --set node.reads=eventual   another seed, and a changed setting
-  synod play '#algorithm=2pc&do=ask+n2+x=1'        a link to the playground, or its part from # on
+  synod play \"#algorithm=2pc&do=ask+n2+x=1\"        a link to the playground, or its part from # on
   synod play lesson.toml                           a lesson file (docs/lessons.md)
   synod play synod-out/sweep-3pc/3pc-seed-2.replay.jsonl   a counterexample: undo steps and try others
   synod play film.html --step 120                  continue from a step of an HTML timeline
@@ -49,7 +49,7 @@ On the page you run the cluster, deliver or drop messages, fire timers, crash no
 pub(crate) struct PlayArgs {
     /// An algorithm, a link to the playground, a lesson file, an HTML timeline, or a counterexample from `synod sweep`, `synod check`
     /// or `synod shrink`
-    #[arg(value_name = "ALGORITHM|LINK|FILE")]
+    #[arg(value_name = "ALGORITHM|LINK|FILE", value_hint = clap::ValueHint::AnyPath)]
     pub what: String,
 
     /// Number of nodes [default: 3, or as many as the algorithm needs]

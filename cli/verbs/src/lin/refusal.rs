@@ -56,7 +56,7 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
             ", or name the column that has it with {}; if there is only one object, pass {}",
             columns("key"),
             match *function {
-                "delete" => "--operation delete=write --value '=absent'",
+                "delete" => "--operation delete=write --value \"=absent\"",
                 _ => "--operation put=write --operation get=read",
             }
         ),

@@ -164,14 +164,20 @@ fn value_from_stdin() -> Result<String, Failure> {
     io::read_to_string(io::stdin().take(2 << 20)).map_err(|error| Failure::usage(anyhow!("stdin: {error}")))
 }
 
-const CALL_EXAMPLES: &str = "\
+fn call_examples() -> String {
+    let get = synod_cli_shell::quote(r#"{"get":{"key":7}}"#);
+    let put = synod_cli_shell::quote(r#"{"Put":7}"#);
+    format!(
+        "\
 Examples:
-  synod call '{\"get\":{\"key\":7}}'   a request of raft in JSON, as in traces and replay files
-  synod call '{\"Put\":7}'           a request of the register that `synod new` creates
-  synod call x=1 --node 2          makes the call at n2, and at no other node";
+  synod call {get:23}  a request of raft in JSON, as in traces and replay files
+  synod call {put:23}  a request of the register that `synod new` creates
+  synod call x=1 --node 2             makes the call at n2, and at no other node"
+    )
+}
 
 #[derive(Debug, Args)]
-#[command(after_help = format!("{CALL_EXAMPLES}\n\n{EXITS}"))]
+#[command(after_help = format!("{}\n\n{EXITS}", call_examples()))]
 pub(crate) struct CallArgs {
     /// The request, in JSON or in the short form of `synod play`, such as x=1
     request: String,

@@ -137,7 +137,7 @@ pub(super) fn report(seed: u64, test: &Test, poll_interval: Duration, last: Opti
         last.map(|last| format!(" The last step that ended is this one:\n\n  {last}\n")).unwrap_or_default();
     format!(
         "seed {seed} has not ended for {waited}, and a seed takes milliseconds: a handler does not return, perhaps because a `loop` has no \
-         `break`.{last}\nTo find the place, interrupt this in a debugger: SYNOD_SEED={seed} {}",
-        test.command()
+         `break`.{last}\nTo find the place, interrupt this in a debugger: {}",
+        synod_cli_shell::cargo_with_variables(&test.command(), &[("SYNOD_SEED", seed)])
     )
 }

@@ -1,7 +1,7 @@
 //! [`Sweep`] runs a sweep as a test: first the replay files that earlier failures saved, then the seeds.
 //!
 //! The test also fails if it proves too little: if it has no seeds, too many seeds have no verdict, or runs are not deterministic.
-use std::{env, ops::Range, time::Duration};
+use std::{ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
 use synod_simulator::{Config, Fault};
@@ -99,6 +99,8 @@ pub struct Sweep {
     shrink_time_limit: Duration,
     keep_going: bool,
     shows_settings: bool,
+    /// Prints a violation and the progress of its shrinking. By default the test harness captures these, because the caller may expect them.
+    print_violation: fn(&str),
     /// The name of each property that is checked only on request, with what the user must supply for that check.
     optional_properties: &'static [(&'static str, &'static str)],
     faults: Option<Vec<Fault>>,
@@ -160,6 +162,7 @@ impl Sweep {
             shrink_time_limit: limit::DEFAULT_TIME_LIMIT,
             keep_going: false,
             shows_settings: false,
+            print_violation: |line| eprintln!("{line}"),
             optional_properties: &[],
             faults: None,
             overrides: Overrides::default(),
@@ -352,7 +355,7 @@ impl Sweep {
         if self.keep_going {
             counts = format!("\n{} of {} seeds fail:\n", tally.violated.len(), tally.runs);
             counts.extend(failures.iter().map(|failure| format!("{failure}\n")));
-            print_uncaptured(counts.trim_end());
+            (self.print_violation)(counts.trim_end());
         }
         let is_first =
             |violated: &&Violated| failures.iter().any(|it| it.seeds.first() == Some(&violated.seed));
@@ -369,12 +372,12 @@ impl Sweep {
         if let Err(report) = self.check_determinism(seed) {
             return report;
         }
-        print_uncaptured(&format!(
+        (self.print_violation)(&format!(
             "\n{}, seed {seed}: {}: {message}\n  shrinking its counterexample",
             self.test.name,
             synod_protocol::Violation::heading_of(property, message)
         ));
-        let limit = Limit::start(self.shrink_time_limit, print_uncaptured);
+        let limit = Limit::start(self.shrink_time_limit, self.print_violation);
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let overridden_settings = options.overrides.node(subject, &config).ok().flatten();
         let node_settings = overridden_settings.unwrap_or_else(|| subject.random_node_settings(&config));
@@ -403,10 +406,21 @@ impl Sweep {
         )
     }
 
+    /// Shows a violation before it is shrunk, past the test harness. This is for a caller that will fail its test with the report.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn showing_violations_at_once(self) -> Sweep {
+        Sweep { print_violation: print_uncaptured, ..self }
+    }
+
     /// Returns the command that repeats a seed. A guided search finds the same failure only with the same budget.
     fn command_for(&self, seed: u64) -> String {
-        let budget = env::var(SEARCH_STEPS).map(|steps| format!("{SEARCH_STEPS}={} ", steps.trim()));
-        format!("{}SYNOD_SEED={seed} {}", budget.unwrap_or_default(), self.test.command())
+        let mut variables = Vec::new();
+        if let Some(steps) = super::env_number(SEARCH_STEPS, "it must be a non-negative integer") {
+            variables.push((SEARCH_STEPS, steps));
+        }
+        variables.push(("SYNOD_SEED", seed));
+        synod_cli_shell::cargo_with_variables(&self.test.command(), &variables)
     }
 
     /// Returns the lines between the headline and the diagram: the settings if they are wanted, and a note on shrinking.

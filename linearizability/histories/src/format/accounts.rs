@@ -131,7 +131,7 @@ pub(super) fn start(accounts: &Accounts, builder: HistoryBuilder) -> Result<Hist
         (builder, Some(Value::Text(text))) => {
             let Some(given @ Edn::Map(_)) = map(&text) else {
                 return Err(bad(format!(
-                    "a bank cannot start with {}; give one balance for all accounts, or a map such as '{{0 100, 1 0}}'",
+                    "a bank cannot start with {}; give one balance for all accounts, or a map such as \"{{0 100, 1 0}}\"",
                     brief(&text)
                 )));
             };

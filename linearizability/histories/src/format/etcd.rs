@@ -100,7 +100,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     if revision - 1 > writes as i64 {
         let reason = format!(
             "`Revision` is {revision}, and the writes of this file lead to {} at most; check all clients of the run together: \
-             `cat client-*/operations.json > all.json`",
+             join the files, on Unix with `cat client-*/operations.json > all.json`",
             writes + 1
         );
         return Err(HistoryError::NoOperation { line, reason });

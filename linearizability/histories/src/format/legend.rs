@@ -144,11 +144,5 @@ pub fn flag(option: &str, name: &str, meaning: &str) -> String {
 
 /// Quotes a text as one argument of a shell.
 pub fn argument(text: &str) -> String {
-    let is_plain = text.chars().all(|letter| letter.is_alphanumeric() || "_-./,=:".contains(letter));
-    // Zsh expands a word that begins with `=`.
-    if is_plain && !text.starts_with('=') {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', "'\\''"))
-    }
+    synod_cli_shell::quote(text).into_owned()
 }

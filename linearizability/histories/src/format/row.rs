@@ -333,7 +333,7 @@ impl<'a> Row<'a> {
             flag("operation", name, if self.function == Function::Remove { "delete" } else { "OPERATION" })
         );
         if column == Column::Value && self.header.has(column) {
-            reason += "; if it writes the empty text, pass --value '=literal', and if it clears the key, --value '=absent'";
+            reason += "; if it writes the empty text, pass --value \"=literal\", and if it clears the key, --value \"=absent\"";
         }
         HistoryError::NoOperation { line: self.line, reason }
     }

@@ -364,7 +364,7 @@ impl HistoryBuilder {
                 return Ok(());
             }
             (Counter, _) => "a whole number",
-            (Bank, _) => "a natural number, or a map such as '{0 100, 1 0}'",
+            (Bank, _) => "a natural number, or a map such as \"{0 100, 1 0}\"",
             _ => "none",
         };
         Err(HistoryError::Initial { data_type, initial: initial.expect("one was given").clone(), expected })

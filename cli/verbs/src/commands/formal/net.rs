@@ -27,7 +27,7 @@ Examples:
   synod net mutex.pnml                               state space, deadlocks, bounds, liveness and invariants
   synod net mutex.pnml --check live,safe             let these properties decide the exit code
   synod net mutex.pnml --reach critical_1,waiting_2  a shortest firing sequence to such a marking
-  synod net mutex.pnml --never 'critical_1 + critical_2 > 1'
+  synod net mutex.pnml --never \"critical_1 + critical_2 > 1\"
   synod net mutex.pnml --invariants                  all invariants, without a search
   synod net mutex.pnml --svg mutex.svg               also draw the net
   synod net --replay trace.jsonl                     replay a trace of `synod run 2pc --whole` on a net of the protocol

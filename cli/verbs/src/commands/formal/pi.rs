@@ -23,7 +23,7 @@ Examples:
   synod pi handover.pi System --step          list the first moves
   synod pi handover.pi System --step 2,1      take move 2 and then move 1, and list the next ones
   synod pi handover.pi System --weak Spec     decide weak early bisimilarity
-  synod pi buffer.pi 'a.(b + c)' --strong 'a.b + a.c'
+  synod pi buffer.pi \"a.(b + c)\" --strong \"a.b + a.c\"
 
 A file defines agents:  agent Cell(i,o) = i(x).'o<x>.Cell<i,o>
 Processes:  a(x,y).P input, 'a<x,y>.P output, t.P silent move, (^x)P restriction, [x=y]P and [x!=y]P tests, P | Q, P + Q, 0.
@@ -67,7 +67,7 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
     let Some(name) = args.process.as_deref().or(program.main()).map(str::to_owned) else {
         let file = args.file.display();
         return Err(Failure::usage(anyhow!(
-            "every agent of {file} has parameters; name a process after the file, such as 'A<x,y>'"
+            "every agent of {file} has parameters; name a process after the file, such as \"A<x,y>\""
         )));
     };
     let mut read = |text: &str| {

@@ -54,7 +54,7 @@ const OPTIONS: [(&str, Translation); 33] = [
     (
         "lazyOutput",
         Refused(
-            "there is a part for each reduce task: `find OUTPUT -name 'part-*' -empty -delete` deletes the empty ones",
+            "there is a part for each reduce task: on Unix, `find OUTPUT -name 'part-*' -empty -delete` deletes the empty ones",
         ),
     ),
     ("background", Refused("leave it out, and write & at the end of the line")),

@@ -85,9 +85,9 @@ fn alternatives(pattern: &str) -> Vec<String> {
 
 /// Returns the paths that match a pattern without braces.
 fn matching(pattern: &str) -> Vec<PathBuf> {
-    let root = if pattern.starts_with('/') { "/" } else { "" };
-    let mut found = vec![PathBuf::from(root)];
-    for part in pattern.split('/').filter(|part| !part.is_empty()) {
+    let mut found = vec![PathBuf::new()];
+    for part in Path::new(pattern) {
+        let part = &*part.to_string_lossy();
         let next = |folder: PathBuf| {
             if !part.contains(['*', '?', '[']) {
                 return vec![folder.join(part)];
