@@ -35,9 +35,7 @@ mod compat;
 
 mod ports;
 pub use ports::free_ports;
-#[cfg(unix)]
 mod local;
-#[cfg(unix)]
 pub use local::{Launch, Local};
 #[cfg(unix)]
 pub mod torture;

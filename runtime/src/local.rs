@@ -2,13 +2,13 @@
 use std::{
     ffi::OsString,
     fs::{self, OpenOptions},
-    os::unix::process::CommandExt,
     path::PathBuf,
     process::{Child, Command, ExitStatus, Stdio},
     thread,
     time::{Duration, Instant},
 };
 
+#[cfg(unix)]
 use nix::{
     sys::signal::{Signal, kill},
     unistd::Pid,
@@ -110,8 +110,8 @@ impl Local {
         }
         command.args(&self.launch.arguments).args(["--id", &id.0.to_string()]);
         command.args(replaced_disk.map(|disk| format!("--replaced-disk={disk}")));
-        // In a group of its own, a node does not get the Ctrl-C that is meant for this process.
-        command.stdin(Stdio::piped()).stdout(log()?).stderr(stderr.unwrap_or(log()?.into())).process_group(0);
+        command.stdin(Stdio::piped()).stdout(log()?).stderr(stderr.unwrap_or(log()?.into()));
+        use_own_process_group(&mut command);
         self.children[id.0 as usize - 1] = Some(command.spawn().map_err(Error::file(&self.launch.program))?);
         Ok(())
     }
@@ -121,25 +121,32 @@ impl Local {
         self.children[id.0 as usize - 1].as_ref().map(Child::id)
     }
 
-    /// Sends SIGKILL to all of these before it waits for any.
+    /// Kills all of these, on Unix by SIGKILL, before it waits for any.
     pub fn kill(&mut self, ids: &[NodeId]) {
-        ids.iter().for_each(|id| self.signal(*id, Signal::SIGKILL));
+        for id in ids {
+            if let Some(child) = &mut self.children[id.0 as usize - 1] {
+                let _ = child.kill();
+            }
+        }
         for id in ids {
             self.children[id.0 as usize - 1].take().map(|mut child| child.wait());
         }
     }
 
     /// Freezes the node with SIGSTOP, so its connections stay open. Does nothing if it is down.
+    #[cfg(unix)]
     pub fn pause(&self, id: NodeId) {
         self.signal(id, Signal::SIGSTOP);
     }
 
     /// Sends SIGCONT. A node that is down needs [`Local::restart`] instead.
+    #[cfg(unix)]
     pub fn resume(&self, id: NodeId) {
         self.signal(id, Signal::SIGCONT);
     }
 
     /// Signals a node. A child keeps its pid until it is reaped, so the signal cannot hit another process.
+    #[cfg(unix)]
     pub(crate) fn signal(&self, id: NodeId, signal: Signal) {
         self.pid(id).map(|pid| kill(Pid::from_raw(pid as i32), signal));
     }
@@ -191,15 +198,33 @@ impl Local {
 impl Drop for Local {
     fn drop(&mut self) {
         let all: Vec<_> = (1..=self.children.len() as u32).map(NodeId).collect();
+        #[cfg(unix)]
         for &id in &all {
             self.resume(id);
             self.signal(id, Signal::SIGTERM);
         }
+        // Windows has no SIGTERM, but a node also shuts down when its stdin closes.
+        #[cfg(not(unix))]
+        for child in self.children.iter_mut().flatten() {
+            drop(child.stdin.take());
+        }
+
         let began = Instant::now();
         while self.children.iter().any(Option::is_some) && began.elapsed() < SHUTDOWN_TIMEOUT {
             thread::sleep(Duration::from_millis(10));
             self.ended();
         }
         self.kill(&all);
+    }
+}
+
+/// In a group of its own, a node does not get the Ctrl-C that is meant for this process.
+fn use_own_process_group(command: &mut Command) {
+    #[cfg(unix)]
+    std::os::unix::process::CommandExt::process_group(command, 0);
+    #[cfg(windows)]
+    {
+        const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
+        std::os::windows::process::CommandExt::creation_flags(command, CREATE_NEW_PROCESS_GROUP);
     }
 }

@@ -17,9 +17,7 @@ mod node;
 mod embedded;
 pub use embedded::EmbeddedNode;
 mod disks;
-#[cfg(unix)]
 mod cluster;
-#[cfg(unix)]
 mod folder;
 #[cfg(unix)]
 mod torture;
@@ -35,7 +33,6 @@ mod files;
 #[derive(Debug, Subcommand)]
 pub(crate) enum CliCommand {
     /// Start a cluster of real processes on this machine, and show its status until Ctrl-C
-    #[cfg(unix)]
     Cluster(cluster::ClusterArgs),
     /// Run one node of a real cluster
     Node(node::NodeArgs),
@@ -56,7 +53,6 @@ pub(crate) enum CliCommand {
 
 pub(crate) fn execute(verb: CliCommand) -> Result<Exit, Failure> {
     match verb {
-        #[cfg(unix)]
         CliCommand::Cluster(args) => cluster::cluster(&args),
         CliCommand::Node(args) => node::node(args),
         CliCommand::Kv(args) => client::kv(args),
@@ -120,7 +116,6 @@ struct TelemetryArgs {
 
 impl TelemetryArgs {
     /// Returns the options as a child process gets them.
-    #[cfg_attr(not(unix), expect(dead_code, reason = "only `cluster` and `torture` start children"))]
     fn arguments(&self) -> Vec<OsString> {
         let mut arguments: Vec<OsString> = Vec::new();
         if let Some(endpoint) = &self.otlp {

@@ -22,6 +22,10 @@ const VERBS_OF_NODES: [&str; 8] = ["node", "cluster", "kv", "call", "admin", "to
 
 /// Explains what is wrong with these arguments and what to type instead, where clap would only report an unknown argument.
 pub(crate) fn instead(words: &[String]) -> Option<String> {
+    if cfg!(not(unix)) && words.first().is_some_and(|word| word == "torture") {
+        return Some("`torture` needs the signals of Unix; run it in WSL".to_owned());
+    }
+
     let (verb, rest) = words.split_first()?;
     if verb.starts_with('-') || verb == "help" {
         return None;

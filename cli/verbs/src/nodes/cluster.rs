@@ -36,8 +36,13 @@ use crate::{
     failure::Failure,
 };
 
+#[cfg(unix)]
 mod links;
+#[cfg(not(unix))]
+mod no_links;
 use links::{Change, Links};
+#[cfg(not(unix))]
+use no_links as links;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -49,9 +54,11 @@ Examples:
   synod cluster cut 3 4 --one-way                     n4 hears nothing from n3, and n3 still hears n4
   synod cluster heal                                  all links work again
 
-Kill a node with `kill -9 PID`, and watch the others. The node restarts after a few seconds.
+Kill a node with `kill -9 PID` (on Windows, `taskkill /F /PID PID`), and watch the others. It restarts after a few seconds.
 The directory keeps the config and each node's data and log, and a second start continues from it.
 --port, --set and --tls then change the config permanently.";
+
+const KILL: &str = if cfg!(windows) { "taskkill /F /PID" } else { "kill -9" };
 
 const DEFAULT_PORT: u16 = 7001;
 /// The offset from a node's port to that of its `/metrics`.
@@ -87,7 +94,7 @@ pub(crate) struct ClusterArgs {
     #[command(flatten)]
     telemetry: TelemetryArgs,
 
-    /// Put a proxy on each link between two nodes, so that `synod cluster cut` can cut it
+    /// Put a proxy on each link between two nodes, so that `synod cluster cut` can cut it (Unix only)
     #[arg(long)]
     cuttable: bool,
 
@@ -226,7 +233,7 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     };
     println!("{BOLD}{name}: {} real nodes{BOLD:#}, with their data and logs in {folder}", config.nodes.len());
     println!(
-        "{DIM}In another terminal: `{} {call}{option}`, or `kill -9` a pid. Ctrl-C stops all.{DIM:#}",
+        "{DIM}In another terminal: `{} {call}{option}`, or `{KILL}` a pid. Ctrl-C stops all.{DIM:#}",
         program()
     );
     if args.cuttable {
