@@ -5,7 +5,7 @@ use std::{env, process::ExitCode, time::Duration};
 use synod::{Sweep, sweep::plan::Seeds, testing::Test};
 
 #[allow(dead_code, unused_imports, reason = "only the tests need the scripts and some of the names")]
-#[path = "../tests/it/planted/mod.rs"]
+#[path = "../tests/slow/planted/mod.rs"]
 mod planted;
 
 fn main() -> ExitCode {

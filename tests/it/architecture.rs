@@ -172,6 +172,9 @@ const RULES: &[Rule] = &[
         "it reads source text and starts Cargo, and so builds in seconds",
     ),
     rule("teaching-open-judge", &["lab-maelstrom"], ANY, "it sees a submission only as a program"),
+    rule("protocol-tests", &[], &[], "it has only tests"),
+    rule("protocol-codec-tests", &[], &[], "it has only tests"),
+    rule("model-check-tests", &[], &[], "it has only tests"),
     rule("simulator-tests", &[], &[], "it has only tests"),
     rule("tla-tests", &[], &[], "it has only tests"),
     rule("tests-child", &[], &[], "the tests of any crate may use it, so it must build quickly"),
@@ -247,7 +250,9 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     // One unit test needs the steps of some node.
     ("lab-core", &["raft"]),
     ("storage", &["storage-crash"]),
-    ("simulator-tests", &["simulator"]),
+    ("protocol-codec-tests", &["protocol-codec"]),
+    ("model-check-tests", &["model-check"]),
+    ("simulator-tests", &["simulator", "runtime-log"]),
     // Real nodes store CRDTs in this encoding, so the tests open samples of it.
     ("crdt", &["protocol-codec"]),
     // The tests of spans need runs with faults.
@@ -272,7 +277,11 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ),
     ("tonic", &["runtime", "telemetry"], "only the runtime and the exporter speak gRPC"),
     ("opentelemetry", &["telemetry"], "all other crates describe a run by its steps"),
-    ("stateright", &["model-check", "synod"], "only `model-check` calls it, and `synod` re-exports it"),
+    (
+        "stateright",
+        &["model-check", "model-check-tests", "synod"],
+        "only `model-check` calls it, and `synod` re-exports it",
+    ),
 ];
 
 /// Creates a rule from the name of a crate, the crates of this repository and from elsewhere that it may use, and the reason.

@@ -27,14 +27,15 @@ fn has_no_crlf(file: &File) -> Option<String> {
 /// Only `cargo package` reads the licences of a crate.
 #[test]
 fn only_licences_are_symbolic_links() {
-    let mut links = paths();
+    let Some(paths) = paths() else { return };
+    let mut links = paths.to_vec();
     links.retain(|path| root().join(path).is_symlink() && !path.contains("/LICENSE-"));
     assert!(links.is_empty(), "replace these links by copies, and add them to `COPIES`: {links:?}");
 }
 
 #[test]
 fn copies_equal_their_originals() {
-    let paths = paths();
+    let Some(paths) = paths() else { return };
     let contents = |prefix: &str| -> BTreeSet<_> {
         let below = paths.iter().filter_map(|path| Some((path, path.strip_prefix(prefix)?)));
         below.map(|(path, rest)| (rest, fs::read(root().join(path)).expect("a listed file"))).collect()
@@ -48,8 +49,8 @@ fn copies_equal_their_originals() {
 #[test]
 fn windows_and_macos_can_store_every_path() {
     let mut seen = BTreeSet::new();
-    for path in paths() {
-        assert!(is_valid_on_windows(&path), "Windows cannot store {path}");
+    for path in paths().unwrap_or_default() {
+        assert!(is_valid_on_windows(path), "Windows cannot store {path}");
         assert!(seen.insert(path.to_lowercase()), "another path differs from {path} only in case");
     }
     for path in ["src/aux.rs", "Con/a.rs", "com1", "a:b.md", "notes./a.md"] {

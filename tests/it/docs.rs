@@ -2,7 +2,7 @@
 //!
 //! A rule returns what is wrong with one file. `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a
 //! made-up path and text.
-use std::{fs, path::Path, sync::LazyLock};
+use std::{fs, path::Path};
 
 use crate::{
     files::{File, fails, holds, passes, paths, root},
@@ -44,7 +44,6 @@ fn links_lead_to_files_and_headings() {
     holds(links_to_what_exists);
     for wrong in [
         "[a](docs/glossary.md)",
-        "[a](Glossary.md)",
         "[a](/docs/glossary.md)",
         "[a](../../README.md)",
         "[a](glossary.md#nowhere)",
@@ -63,6 +62,9 @@ fn links_lead_to_files_and_headings() {
         "See <a href=\"#nowhere\">this</a>.",
     ] {
         fails(links_to_what_exists, "docs/a.md", wrong);
+    }
+    if paths().is_some() {
+        fails(links_to_what_exists, "docs/a.md", "[a](Glossary.md)");
     }
     for right in [
         "[a](https://example.org/a#b), [b](../raft/), [c](./glossary.md), [d](..) and [1]",
@@ -86,8 +88,6 @@ fn links_to_what_exists(file: &File) -> Option<String> {
 
 /// Returns the path that a link of this file leads to. Another site is not asked.
 fn resolve_link(file: &File, link: &str) -> Result<String, &'static str> {
-    // The list has the true spelling, also where the file system ignores case.
-    static PATHS: LazyLock<Vec<String>> = LazyLock::new(paths);
     let (target, anchor) = link.split_once('#').unwrap_or((link, ""));
     if target.contains(':') {
         return Ok(link.to_owned());
@@ -104,10 +104,7 @@ fn resolve_link(file: &File, link: &str) -> Result<String, &'static str> {
     let text = if path == file.path { file.text.clone() } else { read(&path) };
     if target.starts_with('/') {
         Err("the path must be relative")
-    } else if path != file.path
-        && !PATHS.contains(&path)
-        && !PATHS.iter().any(|it| Path::new(it).starts_with(&path))
-    {
+    } else if path != file.path && !exists(&path) {
         Err("there is no such file, in this spelling")
     } else if anchor.is_empty() || (path == "docs/playground.md" && anchor.contains('=')) {
         // `scripts/book` hands such a fragment to the playground.
@@ -116,6 +113,14 @@ fn resolve_link(file: &File, link: &str) -> Result<String, &'static str> {
         Err("only a Markdown page has anchors")
     } else {
         Page::parse(&text).has_anchor(anchor).then_some(path).ok_or("the page has no such heading")
+    }
+}
+
+/// Git's list has the true spelling, also where the file system ignores case.
+fn exists(path: &str) -> bool {
+    match paths() {
+        Some(paths) => paths.iter().any(|it| it.starts_with(path) && Path::new(it).starts_with(path)),
+        None => root().join(path).exists(),
     }
 }
 
@@ -128,8 +133,9 @@ fn pages_that_rust_sources_name_exist() {
     let rule = |file: &File| {
         // These two files make up pages to try their rules.
         let is_checked = file.is_rust() && !["tests/it/docs.rs", "tests/it/tidy.rs"].contains(&&*file.path);
-        let words = file.text.split(|c: char| !c.is_alphanumeric() && !"/.-_#".contains(c));
-        let named = words.filter(|_| is_checked).map(|word| word.trim_matches(['.', '/']));
+        let lines = file.text.lines().filter(|line| is_checked && line.contains("docs/"));
+        let words = lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && !"/.-_#".contains(c)));
+        let named = words.map(|word| word.trim_matches(['.', '/']));
         let top = File { path: "README.md".into(), text: String::new() };
         let mut pages = named.filter(|word| word.starts_with("docs/") && word.contains(".md"));
         pages.find_map(|page| Some(format!("{page}: {}", resolve_link(&top, page).err()?)))
@@ -159,12 +165,13 @@ fn the_links_of_earlier_releases_still_work() {
 
 #[test]
 fn every_page_is_within_two_clicks_of_the_contents() {
+    let Some(paths) = paths() else { return };
     let chapters = linked_from("docs/SUMMARY.md");
     let linked: Vec<_> = chapters.iter().flat_map(|chapter| linked_from(chapter)).collect();
     let is_exempt = |part: &str| ["handout.md", "SUMMARY.md", "template"].contains(&part);
     // The `tests` at the top is a crate, and any other holds test data.
-    let is_page = |path: &String| path.ends_with(".md") && !path.contains("/tests/");
-    let pages = paths().into_iter().filter(is_page).filter(|path| !path.split('/').any(is_exempt));
+    let is_page = |path: &&String| path.ends_with(".md") && !path.contains("/tests/");
+    let pages = paths.iter().filter(is_page).filter(|path| !path.split('/').any(is_exempt));
     let far: Vec<_> = pages
         .filter(|page| !chapters.contains(page) && !linked.contains(page))
         .filter(|page| !read(page).starts_with("<!-- moved -->"))
@@ -211,8 +218,12 @@ fn what_is_to_be_installed_is_the_package_with_the_program() {
 const INSTALL: &str = "cargo install --locked --git URL";
 
 fn installs_the_program(file: &File) -> Option<String> {
+    if !file.path.ends_with(".md") {
+        return None;
+    }
+
     let text = in_one_line(&file.text);
-    let (_, rest) = text.split_once(INSTALL).filter(|_| file.path.ends_with(".md"))?;
+    let (_, rest) = text.split_once(INSTALL)?;
     let package = rest.split('`').next()?.split(' ').find(|word| !word.is_empty()).unwrap_or_default();
     let folder = package.strip_prefix("synod-").unwrap_or(package);
     let manifest = read(&format!("{folder}/Cargo.toml"));

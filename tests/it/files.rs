@@ -1,12 +1,16 @@
 //! The files of the repository, and the functions that try a rule on them.
+//!
+//! Only Git can tell these files from a user's own. Without Git or its index, the rules have nothing to judge, and say so.
 use std::{
     fs,
-    path::{Path, PathBuf},
+    io::{self, Write},
+    path::Path,
+    sync::LazyLock,
 };
 
-#[cfg(unix)]
 use synod_tests_child::Program;
 
+#[derive(Clone)]
 pub(crate) struct File {
     /// From the root of the repository, with forward slashes.
     pub(crate) path: String,
@@ -24,8 +28,9 @@ type Rule = fn(&File) -> Option<String>;
 
 /// Asserts that every text file of the repository passes the rule.
 pub(crate) fn holds(rule: Rule) {
+    let Some(files) = files() else { return };
     let complaints =
-        files().iter().filter_map(|file| Some(format!("{}: {}", file.path, rule(file)?))).collect::<Vec<_>>();
+        files.iter().filter_map(|file| Some(format!("{}: {}", file.path, rule(file)?))).collect::<Vec<_>>();
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
@@ -40,74 +45,69 @@ pub(crate) fn passes(rule: Rule, path: &str, text: &str) {
     assert_eq!(rule(&file), None, "the rule finds fault with this as {path}:\n{text}");
 }
 
-/// Returns the paths of all files that are, or are about to be, part of the repository. In a source archive, which has no history, that is
-/// every file.
-pub(crate) fn paths() -> Vec<String> {
-    let paths = known_to_git(root()).unwrap_or_else(|| files_on_disk(root()));
-    // A file may be deleted and not committed yet.
-    paths.into_iter().filter(|path| root().join(path).exists()).collect()
+/// Returns the paths of the files that Git tracks. A new file is among them after `git add`.
+pub(crate) fn paths() -> Option<&'static [String]> {
+    static PATHS: LazyLock<Option<Vec<String>>> = LazyLock::new(|| {
+        // An archive may lie in a repository of the user's that tracks none of it.
+        let paths = tracked_paths(root()).filter(|paths| paths.iter().any(|it| it == "tests/it/tidy.rs"));
+        if paths.is_none() {
+            // The test harness would hide what `eprintln!` prints.
+            let _ = writeln!(
+                io::stderr(),
+                "note: the repository's rules on files are not checked, because they need Git and a clone"
+            );
+        }
+        paths
+    });
+    PATHS.as_deref()
 }
 
 /// Returns the text files among [`paths`].
-pub(crate) fn files() -> Vec<File> {
-    let mut files = Vec::new();
-    for path in paths() {
-        if let Ok(text) = fs::read_to_string(root().join(&path)) {
-            files.push(File { path, text });
+pub(crate) fn files() -> Option<&'static [File]> {
+    static FILES: LazyLock<Option<Vec<File>>> = LazyLock::new(|| {
+        let mut files = Vec::new();
+        for path in paths()? {
+            if let Ok(text) = fs::read_to_string(root().join(path)) {
+                files.push(File { path: path.clone(), text });
+            }
         }
-    }
-    assert!(files.iter().any(|file| file.path == "tests/it/tidy.rs"), "found itself not among its files");
-    files
+        Some(files)
+    });
+    FILES.as_deref()
 }
 
 pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository")
 }
 
-#[cfg(not(unix))]
-fn known_to_git(_: &Path) -> Option<Vec<String>> {
-    None
-}
-
-#[cfg(unix)]
-fn known_to_git(root: &Path) -> Option<Vec<String>> {
+fn tracked_paths(root: &Path) -> Option<Vec<String>> {
     if !root.join(".git").exists() {
         return None;
     }
-    // The shell reports a missing git by its exit code. A hook that runs the tests sets variables that name another index.
-    let list =
-        "unset GIT_DIR GIT_INDEX_FILE GIT_WORK_TREE; git ls-files -z --cached --others --exclude-standard";
-    let git = Some(Program::shell(list).current_dir(root).output()).filter(|git| git.status.success())?;
-    let paths = String::from_utf8(git.stdout).ok()?;
-    Some(paths.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())
-}
-
-fn files_on_disk(root: &Path) -> Vec<String> {
-    const NOT_OURS: &[&str] = &["target", "synod-out", ".git"];
-    let mut folders = vec![PathBuf::new()];
-    let mut paths = Vec::new();
-    while let Some(folder) = folders.pop() {
-        let entries = fs::read_dir(root.join(&folder)).expect("a folder of the repository can be read");
-        for entry in entries.filter_map(Result::ok) {
-            let path = folder.join(entry.file_name());
-            match entry.file_type() {
-                Ok(_) if NOT_OURS.iter().any(|name| entry.file_name() == *name) => {}
-                Ok(kind) if kind.is_dir() => folders.push(path),
-                // The licences of a crate are links to those of the repository.
-                Ok(kind) if kind.is_file() || kind.is_symlink() => {
-                    paths.push(path.to_string_lossy().replace('\\', "/"))
-                }
-                _ => {}
-            }
-        }
+    let git = Program::new("git").args(["ls-files", "-z"]).current_dir(root).try_start().ok()?.output();
+    if !git.status.success() {
+        return None;
     }
-    paths.sort();
-    paths
+
+    // A file may be deleted and not committed yet.
+    let listing = String::from_utf8_lossy(&git.stdout);
+    Some(listing.split_terminator('\0').filter(|path| root.join(path).exists()).map(str::to_owned).collect())
 }
 
 #[test]
-fn a_source_archive_is_looked_at_as_the_repository_is() {
-    let around = files_on_disk(root());
-    let missed = files().into_iter().map(|file| file.path).find(|path| !around.contains(path));
-    assert_eq!(missed, None);
+#[ignore = "slow"]
+fn only_tracked_files_are_judged() {
+    let clone = Path::new(env!("CARGO_TARGET_TMPDIR")).join("tracked");
+    let _ = fs::remove_dir_all(&clone);
+    fs::create_dir_all(&clone).expect("a folder can be made");
+    for name in ["ours.md", "mine.md"] {
+        fs::write(clone.join(name), "").expect("a file can be written");
+    }
+    assert_eq!(tracked_paths(&clone), None);
+
+    for arguments in [["init", "."], ["add", "ours.md"]] {
+        assert!(Program::new("git").args(arguments).current_dir(&clone).output().status.success());
+    }
+    assert_eq!(tracked_paths(&clone), Some(vec!["ours.md".to_owned()]));
+    assert_eq!(paths().is_some(), root().join(".git").exists(), "the rules must not skip a clone");
 }

@@ -11,8 +11,9 @@ type Sources = BTreeMap<String, String>;
 #[test]
 #[ignore = "slow"]
 fn the_modules_of_the_lab_have_no_cycle() {
-    let below = |file: File| Some((file.path.strip_prefix("lab/core/src/")?.to_owned(), file.text));
-    let sources: Sources = files().into_iter().filter(File::is_rust).filter_map(below).collect();
+    let Some(files) = files() else { return };
+    let below = |file: &File| Some((file.path.strip_prefix("lab/core/src/")?.to_owned(), file.text.clone()));
+    let sources: Sources = files.iter().filter(|file| file.is_rust()).filter_map(below).collect();
     assert!(references(&sources).contains(&("registry/subject.rs", "film".to_owned())));
     let upward = upward(&sources);
     assert!(upward.is_empty(), "move what both modules need into a lower one:\n{}", upward.join("\n"));

@@ -20,16 +20,17 @@ fn the_list_spells_each_name_as_its_algorithm_does() {
 
 #[test]
 fn every_algorithm_has_its_tests_and_mutants() {
-    let files = files();
-    let lacks = ALGORITHMS.iter().flat_map(|entry| lacks(&files, entry.name(), entry.check.is_some()));
+    let Some(files) = files() else { return };
+    let lacks = ALGORITHMS.iter().flat_map(|entry| lacks(files, entry.name(), entry.check.is_some()));
     let lacks: Vec<_> = lacks.collect();
     assert!(lacks.is_empty(), "\n{}", lacks.join("\n"));
 }
 
 #[test]
 fn a_missing_test_or_file_of_mutants_is_named() {
+    let Some(files) = files() else { return };
     let without = |name: &str, text: &str| {
-        let mut files = files();
+        let mut files = files.to_vec();
         files.iter_mut().for_each(|file| file.text = file.text.replace(text, ""));
         lacks(&files, name, true).join("\n")
     };

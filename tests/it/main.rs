@@ -14,20 +14,13 @@ mod listed;
 #[cfg(unix)]
 mod children;
 
-// Several algorithms side by side.
-mod comparison;
+// The documentation and the modules of the lab.
 mod front_page;
 mod layers;
-mod moves;
 
 // Handlers and the actions of the TLA+ specs name each other. Whether runs keep to the specs is tested in `tla/`.
 mod spec_link;
 
-// A state machine of one's own on Raft.
-mod job_queue;
-
 // Algorithms with something wrong: the violations that are found, and the counterexamples made from them.
-mod counterexamples;
-mod checked;
 mod program;
 mod stories;

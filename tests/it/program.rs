@@ -32,7 +32,10 @@ fn synod(folder: &Path, line: &str, exit: i32) -> (String, String) {
     let [stdout, stderr] =
         [stdout, stderr].map(|text| portable(&String::from_utf8(text).expect("it prints text")));
     assert_eq!(status.code(), Some(exit), "{line}\n{stdout}{stderr}");
-    (stdout, stderr)
+
+    // A printed command has the program's path, which is quoted if it has a space.
+    let path = portable(&synod_cli_shell::quote_program(env!("CARGO_BIN_EXE_synod-wrong")));
+    (stdout.replace(&path, "synod-wrong"), stderr.replace(&path, "synod-wrong"))
 }
 
 fn json(folder: &Path, line: &str, exit: i32) -> Value {

@@ -25,7 +25,8 @@ const MEMBERS_OF_SIMULATED: &str = "
 
 #[test]
 fn each_new_public_type_can_grow_or_is_hidden() {
-    let new = new_exhaustive_types(&files(), include_str!("exhaustive_types.txt"));
+    let Some(files) = files() else { return };
+    let new = new_exhaustive_types(files, include_str!("exhaustive_types.txt"));
     assert!(
         new.is_empty(),
         "once they are released, these types can never gain a field or a variant:\n  {}\n\
@@ -74,7 +75,7 @@ fn only_exhaustive_types_are_refused() {
 
 #[test]
 fn the_trait_simulated_gains_no_member() {
-    let files = files();
+    let Some(files) = files() else { return };
     let sources = files.iter().filter(|file| file.path.starts_with("lab/core/src/"));
     let simulated = sources.flat_map(public_items).find(|it| it.kind == "trait" && it.name == "Simulated");
     let simulated = simulated.expect("lab/core declares `Simulated`");
@@ -95,7 +96,7 @@ fn the_trait_simulated_gains_no_member() {
 
 #[test]
 fn the_crates_that_users_name_demand_docs() {
-    let files = files();
+    let Some(files) = files() else { return };
     let demanding: BTreeSet<&str> = files
         .iter()
         .filter_map(|file| {

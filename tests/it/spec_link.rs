@@ -45,7 +45,8 @@ impl Exceptions {
 
 #[test]
 fn code_and_specs_name_each_other() {
-    let code = Code::read();
+    let Some(files) = files() else { return };
+    let code = Code::of(files);
     let exceptions = Exceptions::of_all_folders();
     let links = code.links(&exceptions.composed);
     for Link { folder, modules } in &links {
@@ -117,14 +118,14 @@ struct Function {
 struct Code(BTreeMap<String, String>);
 
 impl Code {
-    fn read() -> Code {
+    fn of(files: &[File]) -> Code {
         let source = |File { path, text }| {
             let (folder, _) = path.split_once("/src/")?;
             let name = path.strip_suffix(".rs")?.to_owned();
             // Algorithms are among the top-level crates that must be `no_std`, which `is_pure` tells.
             (!folder.contains('/') && is_pure(folder)).then_some((name, text))
         };
-        Code(files().into_iter().filter_map(source).collect())
+        Code(files.iter().cloned().filter_map(source).collect())
     }
 
     /// Pairs each spec with the smallest folder that contains all handlers which name it.

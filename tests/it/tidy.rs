@@ -70,11 +70,37 @@ fn a_crate_that_is_not_built_for_unit_tests_has_none() {
 fn has_no_skipped_unit_test(file: &File) -> Option<String> {
     let (folder, _) = file.path.split_once("/src/")?;
     file.text.lines().find(|line| line.trim() == "#[test]")?;
+    let test_package = fs::read_to_string(root().join(folder).join("tests/Cargo.toml")).unwrap_or_default();
+    if test_package.contains(r#"path = "../src/lib.rs""#) {
+        return None;
+    }
+
     let manifest: toml::Table =
         fs::read_to_string(root().join(folder).join("Cargo.toml")).ok()?.parse().ok()?;
     let is_skipped = manifest.get("lib")?.get("test")?.as_bool() == Some(false);
     is_skipped
         .then(|| format!("has a unit test that never runs: remove `test = false` from {folder}/Cargo.toml"))
+}
+
+/// `cargo x slow` finds its test programs by name. The README's failing test is the only other one that `cargo test` leaves out.
+#[test]
+fn every_test_program_is_in_a_tier() {
+    holds(has_no_skipped_test_program);
+    fails(has_no_skipped_test_program, "raft/Cargo.toml", "[[test]]\nname = 'long'\ntest = false\n");
+    passes(has_no_skipped_test_program, "raft/Cargo.toml", "[[test]]\nname = 'slow'\ntest = false\n");
+}
+
+fn has_no_skipped_test_program(file: &File) -> Option<String> {
+    file.path.strip_suffix("/Cargo.toml")?;
+    let manifest: toml::Table = file.text.parse().ok()?;
+    for program in manifest.get("test")?.as_array()? {
+        let name = program.get("name")?.as_str()?;
+        let is_skipped = program.get("test") == Some(&false.into());
+        if is_skipped && !name.starts_with("slow") && name != "three_phase" {
+            return Some(format!("the test program `{name}` never runs: call it `slow`"));
+        }
+    }
+    None
 }
 
 #[test]
@@ -129,7 +155,7 @@ fn includes_only_its_own(file: &File) -> Option<String> {
 /// The README of a top-level folder also covers the crates within that folder.
 #[test]
 fn every_top_level_crate_has_a_readme() {
-    let files = files();
+    let Some(files) = files() else { return };
     let has_readme = |folder: &str| {
         let readme = files.iter().find(|file| file.path == format!("{folder}/README.md"));
         readme.is_some_and(|readme| readme.text.starts_with("# "))
@@ -200,8 +226,8 @@ fn is_short(file: &File) -> Option<String> {
 
 #[test]
 fn every_source_file_is_compiled() {
-    let files = files();
-    assert_eq!(without_a_parent(&files), [] as [&str; 0], "no file says `mod …;` of these");
+    let Some(files) = files() else { return };
+    assert_eq!(without_a_parent(files), [] as [&str; 0], "no file says `mod …;` of these");
     let orphan = |path: &str| File { path: path.into(), text: "//! A.\n".into() };
     let root = File { path: "raft/src/lib.rs".into(), text: "//! A.\npub mod log;\n".into() };
     let few = [root, orphan("raft/src/log.rs"), orphan("raft/src/log/cut.rs"), orphan("raft/src/old.rs")];
@@ -214,7 +240,8 @@ fn without_a_parent(files: &[File]) -> Vec<&str> {
         let file = files.iter().find(|file| file.path == path);
         file.is_some_and(|file| file.text.lines().any(|it| it.ends_with(line)))
     };
-    let modules = files.iter().filter(|file| file.path.contains("/src/") || file.path.contains("/it/"));
+    let modules =
+        files.iter().filter(|file| ["/src/", "/it/", "/slow/"].iter().any(|it| file.path.contains(it)));
     let orphans = modules.filter_map(|file| {
         let (folder, name) = file.path.strip_suffix(".rs")?.trim_end_matches("/mod").rsplit_once('/')?;
         let line = format!("mod {name};");

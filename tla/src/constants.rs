@@ -9,6 +9,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    path::Path,
 };
 
 use serde::Deserialize;
@@ -21,7 +22,8 @@ use crate::{
 };
 
 fn checkout_specs() -> SpecDir {
-    SpecDir::open(env!("CARGO_MANIFEST_DIR").as_ref()).expect("the specs of this checkout")
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().find(|it| it.ends_with("tla"));
+    SpecDir::open(folder.expect("the package is `tla` or `tla/tests`")).expect("the specs of this checkout")
 }
 
 /// The key of `tla/x/exceptions.toml` that this test reads.
@@ -33,7 +35,6 @@ struct Exceptions {
 }
 
 #[test]
-#[ignore = "slow"]
 fn every_constant_is_at_least_two_in_some_model() {
     let specs = checkout_specs();
     let undersized: Vec<_> =

@@ -17,7 +17,11 @@ use crate::{
 };
 
 /// The specs that this program was built with: the path of each file below the crate's folder, and its text.
-const PACKED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/packed.rs"));
+const PACKED: &[(&str, &str)] = cfg_select! {
+    // The package of the unit tests has no build script, and they read the checkout.
+    test => &[],
+    _ => include!(concat!(env!("OUT_DIR"), "/packed.rs")),
+};
 
 const EXPECTED: &str = "expected.toml";
 

@@ -8,7 +8,6 @@
 use std::{
     io::{Read, Write},
     net::{TcpListener, TcpStream},
-    thread::yield_now,
     time::{Duration, Instant},
 };
 
@@ -170,7 +169,7 @@ fn the_explorer_shows_what_may_happen_first() {
             _ => assert!(!server.has_ended(), "the server has ended: {:?}", server.output()),
         }
         assert!(began.elapsed() < TIMEOUT, "the server does not answer");
-        yield_now();
+        synod_tests_child::pause_between_polls();
     };
     assert!(answer.starts_with("HTTP/1.1 200") && answer.contains("n1: Election fires"), "{answer:.300}");
 }

@@ -64,6 +64,7 @@ fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
 
 #[cfg(feature = "algorithms")]
 #[test]
+#[ignore = "slow"]
 fn the_summary_names_the_cut_off_nodes_while_byzantine_nodes_stay_active() {
     let dir = folder("cut-off");
     let summary = prints(
@@ -107,6 +108,7 @@ fn a_timeline_has_the_same_faults_from_events_alone_and_from_text_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_sweep_injects_such_a_kind_in_runs_of_a_few_seconds() {
     let sweep = report(&folder("power-failure-sweep"), "sweep raft --seeds 0..2 --faults power-failure");
     assert!(sweep["tally"]["counts"]["crashes"].as_u64().unwrap() >= 3, "{sweep}");

@@ -358,7 +358,8 @@ fn the_site_has_the_tree_and_nothing_else() {
     has(&site.ask("docs/course/figures/01-a.svg", ""), "image/svg+xml");
     has(&site.ask("a.rs", ""), "impl B {");
     has(&site.ask("docs/course/answers.md", ""), "Both commit");
-    let absolute = outer.join("beside.md").display().to_string();
+    let encoded = |byte: u8| if byte == b'/' { "/".to_owned() } else { format!("%{byte:02x}") };
+    let absolute: String = outer.join("beside.md").to_string_lossy().bytes().map(encoded).collect();
     for path in ["../beside.md", "docs/%2e%2e/%2e%2e/beside.md", "link.md", ".hidden", &absolute] {
         let response = site.ask(path, "");
         assert!(response.contains(" 404 ") && !response.contains("Private"), "{path}");

@@ -6,6 +6,7 @@ use crate::{exits, folder, json_of, prints, report, stderr_of};
 
 /// In these seeds, the clients' load keeps a healthy cluster from meeting the deadline.
 #[test]
+#[ignore = "slow"]
 fn an_overloaded_cluster_violates_nothing() {
     let dir = folder("overloaded");
     let sweep = json_of(&exits(&dir, "sweep basic-raft --seeds 1793..1794 --jobs 1 --json", 0));

@@ -54,6 +54,8 @@ mod compat;
 mod otlp;
 mod man;
 mod trace;
+#[cfg(windows)]
+mod windows;
 #[cfg(all(feature = "nodes", unix))]
 mod nodes;
 #[cfg(all(feature = "algorithms", feature = "spec", feature = "nodes", unix))]
@@ -76,10 +78,15 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-/// Prepares `synod` with these arguments in this folder.
+/// Prepares `synod` with these arguments in this folder. The line is split at spaces, except those in the path of this crate.
 fn program(folder: &Path, line: &str) -> Program {
+    const CRATE: &str = env!("CARGO_MANIFEST_DIR");
+
     let mut program = Program::new(env!("CARGO_BIN_EXE_synod"));
-    program.args(line.split_whitespace()).current_dir(folder);
+    for word in line.replace(CRATE, "<crate>").split_whitespace() {
+        program.arg(word.replace("<crate>", CRATE));
+    }
+    program.current_dir(folder);
     program
 }
 

@@ -28,6 +28,7 @@ fn every_shell_gets_a_script_that_knows_verbs_flags_and_algorithms() {
 /// Checks the completions of `synod sw` and `synod run mul`.
 #[test]
 #[cfg(unix)]
+#[ignore = "slow"]
 fn bash_completes_with_it() {
     let dir = folder("bash");
     write_file(&dir, "script", synod(&dir, "completions bash").stdout);

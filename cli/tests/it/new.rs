@@ -102,9 +102,10 @@ fn no_feature_of_a_project_compiles_the_simulator_again() {
     }
 }
 
-/// This needs Git, which Windows may lack.
+/// This needs Git, which a quick test may not assume.
 #[test]
 #[cfg(unix)]
+#[ignore = "slow"]
 fn sources_that_a_public_repository_has_are_pinned_unless_a_copy_is_asked_for() {
     let dir = folder("new-pinned");
     // The program prefers the sources beside it to the checkout, whose remotes no test can choose.

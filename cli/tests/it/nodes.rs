@@ -5,7 +5,6 @@ use std::{
     io::{BufReader, Read, Write},
     net::{TcpListener, TcpStream},
     path::{Path, PathBuf},
-    thread,
     time::{Duration, Instant},
 };
 
@@ -32,7 +31,7 @@ pub(crate) fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T
             return found;
         }
         assert!(began.elapsed() < TIMEOUT, "never: {what}");
-        thread::yield_now();
+        synod_tests_child::pause_between_polls();
     }
 }
 

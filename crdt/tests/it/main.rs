@@ -3,7 +3,6 @@ mod at_once;
 mod bad_input;
 mod dialogues;
 mod discarded_delta_warns;
-mod formats;
 mod large;
 mod laws;
 mod news;

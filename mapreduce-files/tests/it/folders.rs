@@ -5,7 +5,6 @@ use std::{
     fs,
     os::unix::fs::symlink,
     process::Stdio,
-    thread,
     time::{Duration, Instant},
 };
 
@@ -90,7 +89,7 @@ fn a_job_may_follow_one_that_was_killed() {
     let began = Instant::now();
     while !options.out.join(".tasks/lock").exists() {
         assert!(began.elapsed() < Duration::from_secs(60), "the job does not begin");
-        thread::yield_now();
+        synod_tests_child::pause_between_polls();
     }
     let error = run_job(&WordCount, &options).expect_err("there is a job already").to_string();
     assert_snapshot!(redacted(&error), @"[dir]/out: another job writes its output there");

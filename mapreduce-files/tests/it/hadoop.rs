@@ -311,7 +311,7 @@ fn a_mapper_may_run_a_job() {
     let file = folder.write("text", "a\nbb\ncc\n");
     folder.write("names", format!("{}\n", file.display()));
     let out = folder.path("inner");
-    let mapper = format!("sh -c 'read name; {WORKER} {0} \"$name\" >&2; cat {0}/part-*'", out.display());
+    let mapper = format!("sh -c 'read name; \"{WORKER}\" {0} \"$name\" >&2; cat {0}/part-*'", out.display());
     let output = output(&job(&mapper, "cat"), &folder.one_part("names"));
     assert_eq!(output, "    1\t1\n    2\t2\n");
 }

@@ -132,7 +132,7 @@ fn a_program_ends_with_its_job() {
     let began = Instant::now();
     while !pid.exists() {
         assert!(began.elapsed() < Duration::from_secs(60), "the mapper does not begin");
-        thread::yield_now();
+        synod_tests_child::pause_between_polls();
     }
     assert!(is_alive(&pid));
     stop.store(true, Ordering::Relaxed);

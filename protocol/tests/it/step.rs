@@ -164,7 +164,7 @@ fn nodes_are_found_by_their_number_and_only_if_they_are_up() {
 }
 
 #[test]
-fn the_heading_of_a_panic_names_the_node_that_panicked() {
+fn the_heading_of_a_panic_names_its_node() {
     for (message, heading) in [
         ("n1 is ahead; n2 at term 4, too; n3 at 0.302s, handling Vote from n1 (a.rs:1)", "n3 panicked"),
         ("no log; n12 at 0.000s, booting (a.rs:1)", "n12 panicked"),

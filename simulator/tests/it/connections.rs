@@ -161,6 +161,7 @@ fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, CounterMessag
 }
 
 #[test]
+#[ignore = "slow"]
 fn connections_keep_their_order_under_all_faults_and_in_an_untimed_replay() {
     let mut numbers = 0;
     let mut notices = 0;
@@ -264,6 +265,7 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn untimed_schedules_break_connections_and_never_reorder_them() {
     let request = &|_, _, _: &mut Draws| ();
     // No node is spared from crashes, and clients favour all nodes equally.

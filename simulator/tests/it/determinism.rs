@@ -26,6 +26,7 @@ fn the_same_seed_twice_gives_the_same_steps_and_the_same_outcome() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_seeds_give_other_hashes() {
     let mut hashes: Vec<u64> = (0..200).map(|seed| run(short_config(seed), ()).trace_hash).collect();
     hashes.sort_unstable();
@@ -55,6 +56,7 @@ fn one_event_at_a_time_is_the_same_run() {
 
 /// The two queues share no code, so that a mistake in one of them changes a run.
 #[test]
+#[ignore = "slow"]
 fn both_event_queues_give_the_same_run() {
     for seed in 0..60 {
         let config = short_config(seed).swarm(&Fault::DEFAULT);

@@ -261,6 +261,7 @@ fn recording_deviations_does_not_change_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
     let fails = |outcome: &Outcome<Lease>| outcome.violation.is_some();
     let bug = Bug::TrustsClocks;

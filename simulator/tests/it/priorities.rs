@@ -122,6 +122,7 @@ fn seeds_with_reordering(change_points: Option<u32>, changes: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_message_is_overtaken_by_a_chain_of_seven() {
     assert_eq!(seeds_with_reordering(None, 1), 0, "seven times a millisecond is more than five");
     let by_priority = seeds_with_reordering(Some(0), 1);
@@ -129,6 +130,7 @@ fn a_message_is_overtaken_by_a_chain_of_seven() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn change_points_find_orders_that_change() {
     let without = seeds_with_reordering(Some(0), 2);
     let with = seeds_with_reordering(Some(6), 2);
@@ -136,6 +138,7 @@ fn change_points_find_orders_that_change() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_other_faults_the_contract_holds_and_the_run_is_the_same_again() {
     let mut differ = 0;
     for seed in 0..10 {

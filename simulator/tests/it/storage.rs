@@ -64,6 +64,7 @@ fn disks_that_hold_bytes_do_not_change_a_run_without_damage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
     type InjectionCount = fn(&Counts) -> u64;
     let kinds: [(Fault, InjectionCount, &[&str]); 4] = [

@@ -35,6 +35,7 @@ fn is_fault_at(step: &Step<'static, Ledger>, id: NodeId) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_never_fail_are_not_hit_and_are_healed() {
     let mut faults_at_other = 0;
     let mut faults_at_protected = 0;
@@ -95,6 +96,7 @@ fn all_that_come_back_are_healed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn as_many_nodes_are_healed_as_are_needed() {
     for (needed, healed) in [(None, 3), (Some(1), 1), (Some(5), 5)] {
         let tolerance = Tolerance { needed, ..Tolerance::default() };

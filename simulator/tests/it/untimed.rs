@@ -176,6 +176,7 @@ fn an_assertion_shrinks_to_one_call() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_spent_budget_ends_shrinking_with_the_best_list_so_far() {
     let found = first_counterexample(Bug::AcknowledgesFirst, 200);
     let judge = ledger_judge(Some(Bug::AcknowledgesFirst));

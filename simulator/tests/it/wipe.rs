@@ -331,6 +331,7 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
 
 /// A `Walker` takes random actions, in a style that each segment of the walk sets.
 #[test]
+#[ignore = "slow"]
 fn walks_keep_the_contract_and_lose_several_disks() {
     let node_config = MirrorConfig { nodes: 5, joins: true };
     let options = WalkOptions {

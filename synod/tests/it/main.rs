@@ -5,8 +5,8 @@ extern crate self as register;
 mod algorithm;
 pub use algorithm::*;
 
-#[path = "../../../cli/verbs/template/tests/faults.rs"]
-mod faults;
+mod support;
+use support::{assert_says, test};
 
 #[cfg(feature = "spec")]
 #[path = "../../../cli/verbs/template/tests/spec.rs"]
@@ -18,53 +18,19 @@ mod validated;
 #[path = "../../../raft/basic-lab/src/raft.rs"]
 mod basic_raft;
 
-// These algorithms have planted bugs.
-mod abd;
-mod fenced;
+// This algorithm has planted bugs.
+#[allow(dead_code, reason = "the slow tests use the other bugs")]
 mod toy;
-mod planted;
 
-mod agreement;
-mod choices;
+mod correct;
 mod derives;
-mod diagrams;
-mod endless;
-mod explored;
-mod fault_model;
-mod journal;
 mod kept;
-mod late;
-mod lock;
-mod mixed;
 mod old_names;
-mod logging;
-mod options;
 mod paths;
-mod progress;
 mod repeated;
-mod reports;
-mod search;
-mod small_scope;
-mod tokens;
-mod with_proptest;
 mod with_stateright;
 
 #[allow(dead_code, reason = "the test calls no `main`")]
 #[cfg(feature = "program")]
 #[path = "../../../cli/verbs/template/src/main.rs"]
 mod program;
-
-/// A test of this name, with an empty folder for its failures.
-fn test(name: &str) -> synod::testing::Test {
-    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept").join(name);
-    // It need not be there.
-    let _ = std::fs::remove_dir_all(&folder);
-    synod::testing::Test::new(name, folder)
-}
-
-#[track_caller]
-fn assert_says(report: &str, parts: &[&str]) {
-    for part in parts {
-        assert!(report.contains(part), "{part:?} is not in\n{report}");
-    }
-}

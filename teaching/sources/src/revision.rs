@@ -148,6 +148,7 @@ mod tests {
     /// This needs Git, which Windows may lack.
     #[test]
     #[cfg(unix)]
+    #[ignore = "slow"]
     fn a_clone_has_a_revision_while_it_is_clean_and_a_public_remote_has_its_commit() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path();

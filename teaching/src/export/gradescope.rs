@@ -111,6 +111,7 @@ mod tests {
     use crate::project::write_all;
 
     #[test]
+    #[ignore = "slow"]
     fn only_a_finished_grading_leaves_results() {
         let checkout = Checkout::open(None).unwrap();
         let lab = &checkout.lab("ping").unwrap();

@@ -32,7 +32,7 @@ fn all_that_a_lab_names_is_in_the_reference() {
     }
 }
 
-/// A judge borrows files from its algorithm's harness, where they have other neighbours. Most judges are compiled only by the weekly CI.
+/// A judge borrows files from its algorithm's harness, where they have other neighbours. The judges are compiled only by the weekly CI.
 #[test]
 fn a_judge_has_the_modules_that_its_borrowed_files_import() {
     let checkout = checkout();

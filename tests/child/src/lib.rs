@@ -6,7 +6,7 @@
 use std::{
     env,
     ffi::OsStr,
-    io::{BufRead, BufReader, Read},
+    io::{self, BufRead, BufReader, Read},
     mem,
     path::Path,
     process::{self, Command, ExitStatus, Output, Stdio},
@@ -38,7 +38,16 @@ const NOT_INHERITED: &[&str] = &[
     "COLUMNS",
     "LINES",
     "BASH_ENV",
+    // A hook that runs the tests sets these, and they would name its repository.
+    "GIT_DIR",
+    "GIT_INDEX_FILE",
+    "GIT_WORK_TREE",
 ];
+
+/// Pauses a loop that polls another process. A busy loop would take a core from the process that it waits for.
+pub fn pause_between_polls() {
+    thread::sleep(Duration::from_millis(20));
+}
 
 /// A command line. The methods that configure it are those of [`Command`].
 #[derive(Debug)]
@@ -120,24 +129,32 @@ impl Program {
     /// Starts the program. Threads read its stdout and stderr, so that it never blocks on a full pipe.
     #[track_caller]
     pub fn start(&mut self) -> Child {
-        let words = [self.command.get_program()].into_iter().chain(self.command.get_args());
-        let line = words.map(OsStr::to_string_lossy).collect::<Vec<_>>().join(" ");
-        let mut process = match self.command.spawn() {
-            Ok(process) => process,
-            Err(error) => panic!("`{line}` cannot be started: {error}"),
-        };
+        match self.try_start() {
+            Ok(child) => child,
+            Err(error) => panic!("`{}` cannot be started: {error}", self.line()),
+        }
+    }
+
+    /// Starts a program that the machine may lack.
+    pub fn try_start(&mut self) -> io::Result<Child> {
+        let mut process = self.command.spawn()?;
         let (sender, lines) = mpsc::channel();
         forward(process.stdout.take(), Line::Stdout, sender.clone());
         forward(process.stderr.take(), Line::Stderr, sender);
-        Child {
+        Ok(Child {
             process,
-            line,
+            line: self.line(),
             limit: self.limit,
             lines,
             stdout: Vec::new(),
             stderr: Vec::new(),
             status: None,
-        }
+        })
+    }
+
+    fn line(&self) -> String {
+        let words = [self.command.get_program()].into_iter().chain(self.command.get_args());
+        words.map(OsStr::to_string_lossy).collect::<Vec<_>>().join(" ")
     }
 }
 

@@ -23,16 +23,18 @@ fn every_mutant_can_be_planted() {
 
 #[test]
 fn every_named_test_is_in_its_package() {
-    // The package `synod-a-b` is in the folder `a-b` or `a/b`.
+    let manifest: toml::Table = fs::read_to_string(root().join("Cargo.toml")).unwrap().parse().unwrap();
     let mut sources = BTreeMap::<String, String>::new();
-    for file in scratch::files(root()).unwrap() {
-        let parts = file.iter().filter_map(|part| part.to_str()).collect::<Vec<_>>();
-        let depth = parts.iter().skip(1).position(|part| ["src", "tests"].contains(part));
-        if let Some(depth) = depth.filter(|_| file.extension().is_some_and(|ending| ending == "rs")) {
-            let source = sources.entry(format!("synod-{}", parts[..=depth].join("-"))).or_default();
-            source.push_str(&fs::read_to_string(root().join(&file)).unwrap());
+    for member in manifest["workspace"]["members"].as_array().unwrap().iter().filter_map(|it| it.as_str()) {
+        let source = sources.entry(format!("synod-{}", member.replace('/', "-"))).or_default();
+        // A detector builds the library's unit tests or the program `it`.
+        for folder in ["src", "it", "tests/it"].map(|folder| root().join(member).join(folder)) {
+            for file in scratch::files(&folder).unwrap_or_default() {
+                source.push_str(&fs::read_to_string(folder.join(file)).unwrap_or_default());
+            }
         }
     }
+
     for mutant in catalog::read(root()).unwrap() {
         for detector in &mutant.detectors {
             let Detector::Test { package, name } = detector else { continue };

@@ -11,7 +11,6 @@ mod coordinator;
 mod database;
 mod managers;
 mod one_is_down;
-mod own_resource;
 mod span_names;
 mod spans;
 

@@ -95,6 +95,7 @@ fn corrupted(history: &History, random: &mut Random) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn blocks_agree_with_single_operations() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse().expect("a number"));
     let count = asked.unwrap_or(2_000);

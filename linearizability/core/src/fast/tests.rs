@@ -76,6 +76,7 @@ fn cross_check(history: &History) -> Option<bool> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn paths_agree_with_the_search() {
     for data_type in TYPES {
         let mut verdicts = [0, 0, 0];
@@ -143,6 +144,7 @@ fn texts(seed: u64) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn appended_texts_agree_with_the_search() {
     let mut verdicts = [0, 0, 0];
     for seed in 0..300 {
@@ -153,6 +155,7 @@ fn appended_texts_agree_with_the_search() {
 
 /// A million operations must not overflow the stack, or take a second per thousand.
 #[test]
+#[ignore = "slow"]
 fn long_histories_are_judged() {
     for data_type in TYPES {
         let operations = if data_type == DataType::AppendLog { 600 } else { 20_000 };

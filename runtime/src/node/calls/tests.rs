@@ -108,6 +108,7 @@ impl TestNode {
 }
 
 #[test]
+#[ignore = "slow"]
 fn three_times_the_load_keeps_the_rate_of_useful_answers() {
     for (rate, reads, timeout) in
         [(600, 0, 1_000), (600, 9, 1_000), (600, 0, 250), (600, 0, 100), (2_000, 0, 1_000)]
@@ -133,6 +134,7 @@ fn a_lasting_overload_does_not_fill_the_queue_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn answers_in_batches_do_not_mislead_the_estimate() {
     for batch in [4, 13, 19, 22, 30] {
         let mut node = TestNode { batch, ..TestNode::new() };

@@ -60,7 +60,7 @@ fn check(algorithm: &'static str, (old_count, new_count): (u16, u16), settings: 
             }
         });
         while written.load(SeqCst) < 20 && !writes.is_finished() {
-            thread::yield_now();
+            synod_tests_child::pause_between_polls();
         }
         let taken =
             (written.load(SeqCst), crate::synod(&old.folder, "admin backup all.backup --timeout 90s"));

@@ -63,6 +63,7 @@ fn by_search(history: &History, bounds: &Bounds) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn orderings_and_searches_agree() {
     let mut sequential = 0;
     for seed in 0..400 {

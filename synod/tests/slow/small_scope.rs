@@ -7,7 +7,6 @@ use synod::{
 use crate::Register;
 
 #[test]
-#[ignore = "slow"]
 fn an_algorithm_without_scopes_is_explored() {
     let check = Entry::of::<Register>("").check.expect("every algorithm has a scope");
     let options = Options {

@@ -63,7 +63,6 @@ fn who_is_cut_off_and_what_is_owed_is_drawn() {
 
 /// In the recorded run, a crash makes the lock forget its holder. An expired lease does the same, so shrinking can do without the crash.
 #[test]
-#[ignore = "slow"]
 fn a_crash_that_something_else_can_replace_is_shrunk_away() {
     let subject = Subject::of::<Fenced<READS_DO_NOT_FENCE>>();
     let found = read::<Fenced<READS_DO_NOT_FENCE>>(include_str!("fenced/reads_do_not_fence.replay.jsonl"));

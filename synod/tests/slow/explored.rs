@@ -23,7 +23,6 @@ fn read_and_write() -> Vec<Vec<abd::Ask>> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_right_register_passes_and_says_what_was_not_tried() {
     let note = explored::<Abd>("requests=2", read_and_write(), &crate::test("right"), LITTLE);
     let note = note.expect("nothing is wrong").expect("there are half a million states");
@@ -34,7 +33,6 @@ fn a_right_register_passes_and_says_what_was_not_tried() {
 
 /// The bug is too deep for a breadth-first search.
 #[test]
-#[ignore = "slow"]
 fn what_needs_many_steps_is_found_by_random_walks() {
     const FORGETS: bool = true;
     let found =

@@ -126,7 +126,6 @@ fn operation(call: &ClientCall<Server<Jobs>>) -> Option<Operation> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn the_queue_survives_faults() {
     synod::sweep::<JobQueue>(0..60);
 }

@@ -173,19 +173,16 @@ async fn is_upgraded_under_load<A: Replication<Node: Replica<Machine = Bank>>>()
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn raft_loses_nothing_in_a_rolling_upgrade_by_kill_9() {
     is_upgraded_under_load::<Raft<Bank>>().await;
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn multi_paxos_loses_nothing_in_a_rolling_upgrade_by_kill_9() {
     is_upgraded_under_load::<MultiPaxos<Bank>>().await;
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn a_chain_loses_nothing_in_a_rolling_upgrade_by_kill_9() {
     is_upgraded_under_load::<Chain<Bank>>().await;
 }

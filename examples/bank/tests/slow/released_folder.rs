@@ -77,7 +77,6 @@ ledger!(second, { Statement, Freeze(String), Pay { to: String, from: String, cen
 });
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn it_is_converted_at_the_first_boot() {
     let folder = Folder::new("released", "ledger", 1);
     let (sample, data) =

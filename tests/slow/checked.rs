@@ -43,7 +43,6 @@ fn a_violated_invariant_and_what_clients_saw_are_found_also_with_symmetry() {
 /// Of states that differ only in the names of nodes, symmetry leaves one. With three nodes that is at best one of six,
 /// and less is saved after an opening.
 #[test]
-#[ignore = "slow"]
 fn symmetry_leaves_one_of_each_and_the_verdict() {
     for (scope, without_symmetry, with_symmetry) in [("boot", 15_597, 2_619), ("takeover", 6_991, 3_498)] {
         let options = options(Some(scope), Engine::Dfs { symmetry: true });

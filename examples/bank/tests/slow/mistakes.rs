@@ -134,7 +134,6 @@ fn sweep<A: Simulated>(seeds: u64) -> Result<(), String> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn each_mistake_of_a_machine_is_named() {
     let mistakes = [
         (Mistake::None, "the sweep passes"),
@@ -204,7 +203,6 @@ impl Simulated for OnPaxos {
 }
 
 #[test]
-#[ignore = "slow"]
 fn raft_with_default_settings_takes_snapshots_and_checks_its_records() {
     let mistakes = [
         (Mistake::RestoreForgets, "does not read back from a snapshot"),
@@ -215,14 +213,12 @@ fn raft_with_default_settings_takes_snapshots_and_checks_its_records() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn multi_paxos_with_default_settings_takes_snapshots() {
     let mistakes = [(Mistake::RestoreForgets, " violated")];
     assert_found("multi_paxos_with_default_settings_takes_snapshots", &mistakes, || sweep::<OnPaxos>(30));
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_sweep_that_checks_too_few_seeds_fails_and_says_why() {
     let report = sweep::<OnRaft>(12).expect_err("most histories are too hard");
     assert!(report.contains("of 12 seeds could not be checked, which is more than a quarter"), "{report}");

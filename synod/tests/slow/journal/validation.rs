@@ -12,7 +12,7 @@ use synod_tla::{Followed, SpecDir, follow_with_details};
 use super::{Do::*, *};
 
 impl Conforms for Journal {
-    const SPEC: &'static str = "tests/it/journal/Counter";
+    const SPEC: &'static str = "tests/slow/journal/Counter";
     const TELLS_CRASHES: bool = true;
 
     fn actions(done: &Done<'_, Journal>) -> Vec<(usize, Json)> {

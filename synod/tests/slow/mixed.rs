@@ -184,7 +184,6 @@ fn settings_in(result: Result<(), String>) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_holder_that_relies_on_its_own_setting_is_found() {
     assert_snapshot!(settings_in(Sweep::of::<Lease<OWN_LENGTH>>(test("mixed-own")).run(0..1000)), @"
     ✗ seed 172: One Holder violated: 2 nodes hold the lease
@@ -209,13 +208,11 @@ fn a_setting_that_changes_at_a_restart_is_found() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_lease_that_rests_on_the_grant_holds() {
     assert_eq!(Sweep::of::<Lease<CORRECT>>(test("mixed-correct")).set("mixed.share", 1).run(0..100), Ok(()));
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_setting_stays_the_same_if_the_user_or_the_algorithm_says_so() {
     let sweep = || Sweep::of::<Lease<OWN_LENGTH>>(test("mixed-off"));
     assert_eq!(sweep().set("mixed.share", 0).run(0..100), Ok(()));

@@ -11,7 +11,6 @@ fn sweep(bug: &'static str, seeds: Range<u64>) -> Result<(), String> {
 
 /// A lost Prepare blocks its call until the next call's Prepare repairs the gap.
 #[test]
-#[ignore = "slow"]
 fn a_call_that_is_never_answered_is_reported() {
     let report = sweep("no-resend", 0..300).expect_err("a call is never answered");
     assert!(report.contains(synod::properties::Violation::LIVENESS), "{report}");
@@ -19,7 +18,6 @@ fn a_call_that_is_never_answered_is_reported() {
 
 /// The other replicas can serve without one whose only request for their state was lost.
 #[test]
-#[ignore = "slow"]
 fn a_replica_that_never_recovers_is_reported() {
     let report = sweep("diskless-recovers-once", 0..100).expect_err("a replica never recovers");
     assert!(report.contains(synod::properties::Violation::TERMINATION), "{report}");
@@ -27,14 +25,12 @@ fn a_replica_that_never_recovers_is_reported() {
 
 /// This bug needs a new primary, whose event follows a long message.
 #[test]
-#[ignore = "slow"]
 fn a_diagram_keeps_its_events() {
     let report = sweep("early-cut", 100..1000).expect_err("a committed operation is lost");
     assert!(report.contains("LEADS VIEW"), "{report}");
 }
 
 #[test]
-#[ignore = "slow"]
 fn the_right_algorithm_passes_with_and_without_a_disk() {
     for (variant, seeds) in [("diskless-none", 0..200), ("none", 0..50)] {
         sweep(variant, seeds).unwrap_or_else(|report| panic!("{report}"));

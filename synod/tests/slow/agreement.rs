@@ -152,7 +152,6 @@ impl<const VARIANT: u8> Simulated for Replicas<VARIANT> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn replicas_that_repair_themselves_are_equal_after_the_heal() {
     synod::sweep::<Replicas<REPAIR>>(0..60);
 }

@@ -99,7 +99,6 @@ impl Simulated for Pinger {
 }
 
 #[test]
-#[ignore = "slow"]
 fn failures_are_counted_by_place_and_a_panic_speaks_first() {
     let sweep = Sweep::of::<Pinger>(crate::test("counted")).keep_going(true);
     let report = sweep.run(0..12).expect_err("it panics");

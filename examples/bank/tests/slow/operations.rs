@@ -24,7 +24,6 @@ async fn is_backed_up_and_restored<A: Replication<Node: Replica<Machine = Bank>>
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn each_algorithm_is_healthy_and_is_backed_up_and_restored() {
     is_backed_up_and_restored::<Raft<Bank>>().await;
     is_backed_up_and_restored::<MultiPaxos<Bank>>().await;
@@ -32,7 +31,6 @@ async fn each_algorithm_is_healthy_and_is_backed_up_and_restored() {
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn a_member_is_added_and_the_first_one_is_removed() {
     let folder = Folder::new("members", "bank", 1);
     let first = folder.start("bank-raft", "1");
@@ -46,7 +44,6 @@ async fn a_member_is_added_and_the_first_one_is_removed() {
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn the_error_says_whether_a_command_may_have_taken_effect() {
     let folder = Folder::new("errors", "bank", 3);
     let client = folder.client::<Cluster>().await.with_timeout(std::time::Duration::from_secs(2));
@@ -59,7 +56,6 @@ async fn the_error_says_whether_a_command_may_have_taken_effect() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn each_algorithm_is_simulated_and_model_checked_by_the_program() {
     let folder = Folder::new("simulated", "bank", 1);
     for algorithm in ["bank-raft", "bank-paxos", "bank-chain"] {

@@ -136,7 +136,6 @@ fn a_search_says_when_it_finds_nothing_new() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_search_keeps_to_its_memory_limit() {
     let settings = [("nodes", "5"), ("search.steps", "700000"), ("search.memory", "1")];
     let searched = tally::<CasPaxos>(0..1, 1, &settings);
@@ -239,14 +238,12 @@ fn sweep<A: Simulated>(bug: &'static str, seeds: Range<u64>) -> Result<(), Strin
 
 /// Two replicas lose their state in turn, while their messages of a view change are in flight (Michael et al. 2017).
 #[test]
-#[ignore = "slow"]
 fn the_published_recovery_bug_is_found() {
     assert!(sweep::<Vr>("paper", 0..1000).is_err());
 }
 
 /// An acknowledgement from an earlier view of the same primary is counted.
 #[test]
-#[ignore = "slow"]
 fn a_stale_acknowledgement_is_found() {
     assert!(sweep::<Vr>("any-view-ack", 0..1000).is_err());
 }
@@ -283,7 +280,6 @@ fn races_pass_a_correct_algorithm_of_any_size() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn the_correct_algorithms_of_the_benchmark_pass() {
     assert_eq!(sweep::<CasPaxos>("none", 0..30), Ok(()));
     assert_eq!(sweep::<Zab>("none", 0..30), Ok(()));

@@ -134,13 +134,11 @@ fn a_saved_failure_names_its_protocol() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_correct_resource_holds_in_every_order() {
     assert_eq!(check_transfer_and_read(None), Ok(None));
 }
 
 #[test]
-#[ignore = "slow"]
 fn each_mistake_is_found_and_named() {
     for (bug, message) in [
         (Bug::NoLock, "a copy that ran the committed work one by one"),

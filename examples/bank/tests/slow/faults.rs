@@ -11,13 +11,11 @@ fn survives_faults() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_read_sees_a_deposit_whole_or_not_at_all() {
     model_check::<Cluster>([[Command::Deposit { account: 1, amount: 5 }], [Command::Balance(1)]]).check();
 }
 
 #[test]
-#[ignore = "slow"]
 fn survives_faults_on_each_algorithm() {
     Sweep::new::<Cluster>().check(3..20);
     Sweep::new::<MultiPaxos<Bank>>().check(0..20);

@@ -16,7 +16,6 @@ fn side(name: &str) -> &'static Side {
 }
 
 #[test]
-#[ignore = "slow"]
 fn the_page_is_fresh() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
     let all: Vec<_> = synod_lab::ALGORITHMS.iter().filter_map(|entry| entry.contestant).collect();
@@ -36,7 +35,6 @@ fn the_page_is_fresh() {
 
 /// CRAQ answers more reads the longer the chain is; of a plain chain only the tail answers. CRAQ §6.
 #[test]
-#[ignore = "slow"]
 fn reads_grow_with_the_chain_only_where_all_servers_answer() {
     let reads = |name| side(name).by_servers.iter().map(|(_, measured)| measured.reads_per_second());
     let craq: Vec<f64> = reads("craq").collect();
@@ -48,7 +46,6 @@ fn reads_grow_with_the_chain_only_where_all_servers_answer() {
 
 /// The more is written, the more reads find an object dirty. CRAQ §6.
 #[test]
-#[ignore = "slow"]
 fn more_writes_make_more_reads_dirty() {
     let dirty = |name, percent| side(name).with_writes(percent).map_or(0.0, Measured::dirty_share);
     let shares = [0, 5, 10, 20].map(|percent| dirty("craq", percent));
@@ -58,7 +55,6 @@ fn more_writes_make_more_reads_dirty() {
 
 /// A dirty read waits for the tail's reply as well. CRAQ §2.3.
 #[test]
-#[ignore = "slow"]
 fn dirty_reads_take_longer_than_clean_ones() {
     let craq = &side("craq").mixed;
     let [clean, dirty] = [&craq.clean, &craq.dirty].map(|took| Measured::percentile(took, 0.5));
@@ -70,7 +66,6 @@ fn dirty_reads_take_longer_than_clean_ones() {
 
 /// Batching explains why the page shows a tail that answers more calls than it could receive in separate messages.
 #[test]
-#[ignore = "slow"]
 fn one_message_down_the_chain_brings_several_writes() {
     let (writes, updates) = side("chain").writes_and_updates().unwrap_or_default();
     assert!(writes > updates && updates > 0, "{writes} writes in {updates} messages");
@@ -78,7 +73,6 @@ fn one_message_down_the_chain_brings_several_writes() {
 
 /// If a later window has the same figures, the window of the page lies after the warm-up.
 #[test]
-#[ignore = "slow"]
 fn under_load_a_later_window_tells_the_same() {
     for one in contestants() {
         // Five servers, with 20 % writes.

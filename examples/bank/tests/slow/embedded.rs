@@ -137,25 +137,21 @@ async fn carries_all_values<A: Replication<Node: Replica<Machine = Journal>>>(se
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn raft_carries_all_values() {
     carries_all_values::<Raft<Journal>>("snapshot_after_bytes = 100").await;
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn multi_paxos_carries_all_values() {
     carries_all_values::<MultiPaxos<Journal>>("snapshot_every = 3").await;
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn a_chain_carries_all_values() {
     carries_all_values::<Chain<Journal>>("").await;
 }
 
 #[tokio::test]
-#[ignore = "slow"]
 async fn a_node_that_cannot_start_says_why_and_a_dropped_one_frees_its_folder() {
     let folder = Folder::new("embedded", "twice", 1);
     let start = |id| EmbeddedNode::<Raft<Journal>>::new(folder.config(), id).start();

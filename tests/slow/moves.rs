@@ -56,7 +56,6 @@ fn a_spared_node_never_goes_down() {
 
 /// A run that ends without a leader breaks no rule. But if no server ever starts an election by itself, no client is answered afterwards.
 #[test]
-#[ignore = "slow"]
 fn a_state_that_leads_nowhere_is_found_and_reported() {
     let subject = Subject::of::<Lazy>();
     let config = |seed| Config { nodes: 3, ..Config::new(seed) };

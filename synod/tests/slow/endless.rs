@@ -27,7 +27,6 @@ fn violation<A: Simulated>() -> String {
 }
 
 #[test]
-#[ignore = "slow"]
 fn endless_messages_timers_and_effects_are_named() {
     assert_snapshot!(violation::<Toy<ECHOES>>(), @"Messages come to an end violated: n5 sends itself one message after the other, 10000 so far, each because of the one before");
     assert_snapshot!(violation::<Toy<SWELLS>>(), @"Messages come to an end violated: n5 has sent itself more than 10000 messages that have not arrived yet");

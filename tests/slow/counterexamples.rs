@@ -65,7 +65,6 @@ fn file<'a>(report: &'a Report, ending: &str) -> &'a str {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_violation_is_shown_in_a_few_steps_and_becomes_files() {
     let (tally, report) = &*DOOMED;
     let text = plain(&report.lines);
@@ -136,7 +135,6 @@ fn a_history_that_nothing_explains_is_shrunk() {
 
 /// A liveness violation depends on timing.
 #[test]
-#[ignore = "slow"]
 fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     let (_, report) = found::<Lazy>(2);
     let found = report.counterexample();
@@ -252,7 +250,6 @@ fn a_counterexample_is_walked_through_to_and_fro() {
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_padded_counterexample_is_shrunk_again() {
     let (_, report) = &*DOOMED;
     let subject = Subject::of::<Doomed>();

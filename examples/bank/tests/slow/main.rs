@@ -1,0 +1,14 @@
+//! Tests the bank, and other state machines of a user, in the simulator and on real nodes.
+mod faults;
+mod mistakes;
+
+#[cfg(unix)]
+mod cluster;
+#[cfg(unix)]
+mod embedded;
+#[cfg(unix)]
+mod operations;
+#[cfg(unix)]
+mod upgrades;
+#[cfg(unix)]
+mod released_folder;

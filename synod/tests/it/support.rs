@@ -1,0 +1,16 @@
+//! Helpers of the quick and the slow tests.
+
+/// A test of this name, with an empty folder for its failures.
+pub(crate) fn test(name: &str) -> synod::testing::Test {
+    let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept").join(name);
+    // It need not be there.
+    let _ = std::fs::remove_dir_all(&folder);
+    synod::testing::Test::new(name, folder)
+}
+
+#[track_caller]
+pub(crate) fn assert_says(report: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(report.contains(part), "{part:?} is not in\n{report}");
+    }
+}

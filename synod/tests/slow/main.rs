@@ -1,0 +1,39 @@
+//! Sweeps and model checks of many small algorithms, most with planted bugs. Each compiles the harnesses once more.
+extern crate self as register;
+
+#[path = "../../../cli/verbs/template/src/lib.rs"]
+mod algorithm;
+pub use algorithm::*;
+
+#[path = "../../../cli/verbs/template/tests/faults.rs"]
+mod faults;
+
+#[path = "../it/support.rs"]
+mod support;
+use support::{assert_says, test};
+
+// These algorithms have planted bugs.
+#[path = "../it/toy.rs"]
+mod toy;
+mod abd;
+mod fenced;
+mod planted;
+
+mod agreement;
+mod choices;
+mod diagrams;
+mod endless;
+mod explored;
+mod fault_model;
+mod journal;
+mod late;
+mod lock;
+mod logging;
+mod mixed;
+mod options;
+mod progress;
+mod reports;
+mod search;
+mod small_scope;
+mod tokens;
+mod with_proptest;
