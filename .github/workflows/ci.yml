@@ -15,7 +15,7 @@ concurrency:
 
 jobs:
   ci:
-    # The image has rustup, a C compiler, Git, Java, Python, Go and Chrome, which .ci/run needs.
+    # The image has rustup, a C compiler, Git, Java, Python and Go, which .ci/run needs.
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -29,11 +29,11 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # The runner's Python needs the runner's glibc, and the checkout belongs to the runner's user.
+      # The runner's Python needs the runner's glibc, and the checkout belongs to the runner's user. The tests need a browser.
       - if: matrix.container
         run: |
           apt-get update
-          apt-get install --yes python-is-python3 python3-venv
+          apt-get install --yes --no-install-recommends python-is-python3 python3-venv chromium fonts-dejavu-core
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - if: ${{ !matrix.container }}
         uses: actions/setup-python@v7

@@ -1,4 +1,4 @@
-# Runs CI with the checks that take hours: all labs, the large TLC models, all mutants, and the check of the public API.
+# Runs CI with the checks that take hours: all labs, the large TLC models, all mutants, Wine, and the check of the public API.
 name: Weekly
 
 on:
@@ -22,7 +22,8 @@ jobs:
       fail-fast: false
       matrix:
         steps:
-          - --skip all-labs,all-tlc,all-mutants
+          - --skip all-labs,all-tlc,all-mutants,wine
+          - --only wine
           - --only all-labs
           - --only all-tlc
           - --only all-mutants

@@ -6,6 +6,7 @@ pub(crate) enum Task {
     Help,
     List,
     Ci(Vec<&'static Step>),
+    Slow(Vec<String>),
     Api,
     Fix,
     Comparison,
@@ -27,6 +28,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Task,
             algorithm: arguments.get(1).cloned().unwrap_or_default(),
             arguments: arguments.iter().skip(2).cloned().collect(),
         }),
+        ["slow", "--", ..] => Ok(Task::Slow(arguments[2..].to_vec())),
+        ["slow", ..] => Ok(Task::Slow(arguments[1..].to_vec())),
         ["api"] => Ok(Task::Api),
         ["fix"] => Ok(Task::Fix),
         ["comparison"] => Ok(Task::Comparison),
@@ -94,7 +97,7 @@ mod tests {
 
     #[test]
     fn the_scheduled_steps_run_with_all_or_by_name() {
-        for name in ["all-labs", "all-tlc", "all-mutants", "api"] {
+        for name in ["all-labs", "all-tlc", "all-mutants", "api", "wine"] {
             assert!(!steps("ci --skip test").contains(&name), "{name}");
             assert!(steps("ci --skip test --all").contains(&name), "{name}");
             assert_eq!(steps(&format!("ci --only {name}")), [name]);
@@ -108,6 +111,7 @@ mod tests {
         let parsed = |line: &str| parse(line.split(' ').map(str::to_owned));
         let Ok(Task::Synod { verb, algorithm, arguments }) = parsed("sweep 2pc --help") else { panic!() };
         assert_eq!((&*verb, &*algorithm, arguments), ("sweep", "2pc", vec!["--help".to_owned()]));
+        assert!(matches!(parsed("slow paxos"), Ok(Task::Slow(rest)) if rest == ["paxos"]));
         assert!(matches!(parsed("mutants --help"), Ok(Task::Mutants(rest)) if rest == ["--help"]));
     }
 

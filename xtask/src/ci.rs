@@ -1,10 +1,5 @@
 //! The steps of CI. None of them changes a file of the repository.
-use std::{
-    fs, io,
-    path::PathBuf,
-    process::{Child, Command, Stdio},
-    time::Instant,
-};
+use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 
@@ -12,7 +7,7 @@ use synod_xtask::algorithms::quick_program_with;
 
 use crate::{
     command::{Missing, built_for_tests, cargo, optimised, root, run_checked, rustfmt_of_labs, target},
-    determinism, facade, labs, licences, one_build, projects,
+    determinism, facade, labs, licences, one_build, projects, slow,
 };
 
 #[derive(Debug)]
@@ -20,7 +15,7 @@ pub(crate) struct Step {
     pub(crate) name: &'static str,
     /// The question that the step answers, for the list and the progress output.
     pub(crate) asks: &'static str,
-    run: fn() -> Result<()>,
+    pub(crate) run: fn() -> Result<()>,
 }
 
 /// The steps of every run. The README's test command comes first, and those that need more than Rust come last.
@@ -28,19 +23,44 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "test", asks: "does plain `cargo test` pass?", run: test },
     Step { name: "fmt", asks: "is everything formatted?", run: fmt },
     Step { name: "lock", asks: "does Cargo.lock fit the manifests?", run: lock },
+    Step { name: "rules", asks: "do the tracked files keep the repository's rules? (needs Git)", run: rules },
     Step { name: "clippy", asks: "is clippy silent, for all targets?", run: clippy },
     Step { name: "one-build", asks: "do `cargo run` and `cargo test` share one build?", run: one_build::run },
     Step {
-        name: "labs",
-        asks: "do three labs of Raft and Paxos give their solutions all points, and their mistakes not?",
-        run: labs::fixed_set,
+        name: "slow",
+        asks: "do the slow tests pass, except those that build a lab? (needs Git and Bash)",
+        run: slow,
     },
-    Step { name: "slow", asks: "do the slow tests pass?", run: slow },
     Step {
         name: "scripts",
         asks: "do the scripts pass their linters and tests, and are the generated tables current? (needs ruff, mypy and shellcheck)",
         run: scripts,
     },
+    Step {
+        name: "conform",
+        asks: "do `synod spec` and `synod conform` accept Raft's spec, and a run?",
+        run: conform,
+    },
+    Step {
+        name: "torture",
+        asks: "do five real processes of Raft keep their promises through half a minute of faults?",
+        run: torture,
+    },
+    Step {
+        name: "any-language",
+        asks: "do the libraries for Python and Go pass their tests, and their nodes Synod's? (needs both)",
+        run: any_language,
+    },
+    Step { name: "tlc", asks: "does TLC find the counts of the small models? (needs Java)", run: small_tlc },
+    Step {
+        name: "deny",
+        asks: "are licences, sources and advisories in order? (needs cargo-deny)",
+        run: licences::run,
+    },
+];
+
+/// The steps that `--all` adds. Most build Synod a second time, and together they take hours.
+pub(crate) const SCHEDULED_STEPS: &[Step] = &[
     Step {
         name: "alone",
         asks: "do `raft` and the smaller programs build without the others' features?",
@@ -58,35 +78,15 @@ pub(crate) const STEPS: &[Step] = &[
     },
     Step { name: "mutants", asks: "are three planted bugs caught? (the commit picks them)", run: mutants },
     Step {
-        name: "conform",
-        asks: "do `synod spec` and `synod conform` accept Raft's spec, and a run?",
-        run: conform,
-    },
-    Step {
-        name: "torture",
-        asks: "do five real processes of Raft keep their promises through half a minute of faults?",
-        run: torture,
-    },
-    Step {
-        name: "any-language",
-        asks: "do the libraries for Python and Go pass their tests, and their nodes Synod's? (needs both)",
-        run: any_language,
+        name: "labs",
+        asks: "do four labs give only their solutions all points, and do the grader's tests pass?",
+        run: labs::fixed_set,
     },
     Step {
         name: "playground",
         asks: "does Raft's playground compile to WebAssembly, and work in a browser? (needs Chromium)",
         run: playground,
     },
-    Step { name: "tlc", asks: "does TLC find the counts of the small models? (needs Java)", run: small_tlc },
-    Step {
-        name: "deny",
-        asks: "are licences, sources and advisories in order? (needs cargo-deny)",
-        run: licences::run,
-    },
-];
-
-/// The steps that `--all` adds. Together they take hours.
-pub(crate) const SCHEDULED_STEPS: &[Step] = &[
     Step {
         name: "api",
         asks: "do programs for the last release compile? (needs cargo-semver-checks)",
@@ -101,6 +101,11 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
         name: "other-systems",
         asks: "do all targets type-check for Windows and macOS? (needs Python)",
         run: other_systems,
+    },
+    Step {
+        name: "wine",
+        asks: "do the quick tests and the README's commands work in the Windows build? (needs Linux)",
+        run: wine,
     },
     Step {
         name: "all-playground",
@@ -131,48 +136,6 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
     Step { name: "all-mutants", asks: "is every planted bug caught?", run: all_mutants },
 ];
 
-/// Runs the steps, up to the first that does not hold. `labs` uses one core for most of its time, so it runs beside the later steps.
-pub(crate) fn run(steps: &[&Step]) -> Result<()> {
-    let began = Instant::now();
-    let mut labs = None;
-    let others = steps.iter().zip(1..).try_for_each(|(step, number)| {
-        eprintln!("[{number}/{}] {}: {}", steps.len(), step.name, step.asks);
-        if step.name == "labs" && number < steps.len() {
-            labs = Some(start_labs()?);
-            return Ok(());
-        }
-        let began = Instant::now();
-        (step.run)().with_context(|| format!("{} does not hold", step.name))?;
-        eprintln!("[{number}/{}] {} holds ({:.1} s)", steps.len(), step.name, began.elapsed().as_secs_f32());
-        anyhow::Ok(())
-    });
-    if let Some((mut child, log)) = labs {
-        if let Err(error) = &others {
-            eprintln!("{error:#}");
-        }
-        eprintln!("waiting for the step `labs`, which writes to {}", log.display());
-        let status = child.wait()?;
-        // The end of the output should show the step that failed.
-        if others.is_ok() {
-            io::copy(&mut fs::File::open(&log)?, &mut io::stderr())?;
-            ensure!(status.success(), "labs does not hold");
-        }
-    }
-    others?;
-    eprintln!("all of it holds ({:.1} s)", began.elapsed().as_secs_f32());
-    Ok(())
-}
-
-/// Starts the step `labs` in a process of its own, and returns that with the file of its output.
-fn start_labs() -> Result<(Child, PathBuf)> {
-    let path = target()?.join("labs.log");
-    let log = fs::File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
-    // `cargo test` has replaced the file that this process was started from, so `current_exe` would name a deleted one.
-    let mut labs = Command::new(built_for_tests("synod-xtask")?);
-    labs.args(["ci", "--only", "labs"]).stdout(log.try_clone()?).stderr(log);
-    Ok((labs.spawn().context("cannot start the step `labs`")?, path))
-}
-
 fn fmt() -> Result<()> {
     run_checked(&mut cargo("fmt --all --check"))?;
     run_checked(rustfmt_of_labs()?.arg("--check"))
@@ -199,24 +162,43 @@ fn scripts() -> Result<()> {
     run_checked(
         Command::new("shellcheck").args(["common.sh", "setup.sh", "run_autograder"]).current_dir(autograder),
     )?;
+    run_checked(
+        Command::new("shellcheck").args([".ci/run", "scripts/only-rust", "scripts/wine"]).current_dir(root()),
+    )?;
     run_checked(&mut script("eslint"))?;
     run_checked(Command::new("python3").args(["-B", "-m", "unittest"]).current_dir(root().join("scripts")))?;
     run_checked(script("tables").args(["--check", "--synod"]).arg(built_for_tests("synod")?))
 }
 
 fn clippy() -> Result<()> {
-    let features = "synod-teaching/grading-tests";
-    run_checked(&mut cargo(&format!(
-        "clippy --locked --workspace --all-targets --features {features} -- -D warnings"
-    )))
+    let options = "--locked --workspace --features synod-teaching/grading-tests";
+    for targets in ALL_TARGETS {
+        run_checked(&mut cargo(&format!("clippy {options} {targets} -- -D warnings")))?;
+    }
+    Ok(())
 }
+
+/// Two calls of Cargo cover all targets. `--all-targets` would skip the slow test programs, and check each library again as a benchmark.
+pub(crate) const ALL_TARGETS: [&str; 2] = ["--lib --bins --tests --examples --bench *", "--test *"];
 
 fn test() -> Result<()> {
     run_checked(&mut cargo("test --locked"))
 }
 
+/// `cargo test` skips these rules without Git, and `.ci/run` calls it without.
+fn rules() -> Result<()> {
+    let mut git = Command::new("git");
+    git.args(["ls-files", "--error-unmatch", "Cargo.toml"]).current_dir(root());
+    let is_clone = root().join(".git").exists() && git.output().is_ok_and(|output| output.status.success());
+    ensure!(is_clone, Missing("Git, or this folder is no clone; use --skip rules"));
+
+    // These modules of `tests/it` ask Git for the files.
+    let modules = "checkout:: docs:: layers:: listed:: public_api:: spec_link:: tidy::";
+    run_checked(&mut cargo(&format!("test --locked --quiet --test it -- {modules}")))
+}
+
 fn slow() -> Result<()> {
-    run_checked(&mut cargo("test --locked --no-fail-fast --tests -- --ignored"))
+    slow::run(&labs::TESTS_THAT_BUILD_A_LAB.map(|name| format!("--skip={name}")))
 }
 
 fn alone() -> Result<()> {
@@ -299,6 +281,10 @@ fn any_language() -> Result<()> {
 
 fn other_systems() -> Result<()> {
     run_checked(&mut script("other-systems"))
+}
+
+fn wine() -> Result<()> {
+    run_checked(&mut script("wine"))
 }
 
 fn playground() -> Result<()> {

@@ -13,6 +13,8 @@ mod labs;
 mod licences;
 mod one_build;
 mod projects;
+mod schedule;
+mod slow;
 
 use arguments::Task;
 
@@ -26,9 +28,11 @@ Chores:
   sweep NAME [ARGS]   the same for `synod sweep`, optimised
   check NAME [ARGS]   the same for `synod check`, optimised
   mutants [NAME...]   plants bugs in a copy, and fails unless each is caught; see `cargo x mutants --help`
-  ci                  everything that CI checks, in order, up to the first failure; `labs` runs beside
-                      the other steps. It writes nothing outside target/
-    --all             also all labs, TLC models and mutants, the release build and `api` (hours)
+  slow [WORD...]      the tests that `cargo test` leaves out, or those with a word in their names:
+                      `cargo x slow paxos`. Some need Git or Bash
+  ci                  everything that CI checks, up to the first failure, with the time of each step.
+                      It writes nothing outside target/
+    --all             also the steps that build Synod again: labs, mutants, docs, Windows and more (hours)
     --only a,b        these steps only
     --skip a,b        all but these steps
     --list            the steps, and what each of them asks
@@ -57,12 +61,13 @@ fn run(task: Task) -> Result<ExitCode> {
     match task {
         Task::Help => print!("{HELP}"),
         Task::List => {
-            let print = |step: &ci::Step| println!("{:12} {}", step.name, step.asks);
+            let print = |step: &ci::Step| println!("{:15} {}", step.name, step.asks);
             ci::STEPS.iter().for_each(print);
             println!("\nWith --all, or by name:");
             ci::SCHEDULED_STEPS.iter().for_each(print);
         }
-        Task::Ci(steps) => ci::run(&steps)?,
+        Task::Ci(steps) => schedule::run(&steps)?,
+        Task::Slow(arguments) => slow::run(&arguments)?,
         Task::Synod { verb, algorithm, arguments } => {
             let mut synod = Algorithms::read(command::root())?.synod(&verb, &algorithm, &arguments)?;
             return command::hand_over(&mut synod);

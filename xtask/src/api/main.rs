@@ -24,7 +24,7 @@ use build_dir::Build;
 use manifests::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "7f5fd1e";
+const RELEASE: &str = "80bb256";
 
 fn main() -> ExitCode {
     command::exit(run().map(|()| ExitCode::SUCCESS))

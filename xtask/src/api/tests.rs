@@ -126,6 +126,7 @@ fn paths_follow_re_exports_and_a_missing_json_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_crate_folder_or_feature_fails() {
     let root = release("manifests");
     edit(&root, "base/Cargo.toml", "['small']\nsmall = []\nlarge = []", "[]\nsmall = []");
@@ -141,6 +142,7 @@ The other checks need every crate, and did not run.";
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clone_without_the_release_fails_with_the_remedy() {
     let root = release("shallow");
     let error = check(&root, "2cd2620", &root.join("target"), |_, _| Ok(true)).unwrap_err();
