@@ -42,6 +42,8 @@ fn specs_in(folder: &Path) -> Vec<String> {
     // TLC leaves a module `…_TTrace_…` beside a spec after each violation.
     paths
         .filter(|path| is_spec(path) && !path.to_string_lossy().contains("_TTrace_"))
+        // A user's own spec in another encoding must not stop the build.
+        .filter(|path| fs::read_to_string(path).is_ok())
         .map(|path| path.display().to_string())
         .collect()
 }

@@ -96,8 +96,11 @@ fn locked(file: io::Result<File>) -> Option<File> {
 }
 
 impl OutputFolder {
-    /// Creates the folder after [`check`] has accepted it, and deletes the leftovers of a killed job.
+    /// Creates the folder if [`check`] accepts it, and deletes the leftovers of a killed job.
     pub(crate) fn create(out: &Path) -> Result<OutputFolder, Error> {
+        // Another job may have begun here, or even finished, while this one listed its input.
+        check(out)?;
+
         let is_new = !out.exists();
         let mut folder =
             OutputFolder { out: out.to_owned(), is_new, named: Vec::new(), marks_success: false, lock: None };
@@ -112,7 +115,10 @@ impl OutputFolder {
             // The scratch folder is deleted last, because it marks the other files as leftovers.
             fs::remove_dir_all(&scratch).map_err(Error::file(&scratch))?;
         }
-        fs::create_dir_all(&scratch).map_err(Error::file(&scratch))?;
+
+        // Of two jobs that get here together, only one can create the scratch folder.
+        fs::create_dir_all(out).map_err(Error::file(&scratch))?;
+        fs::create_dir(&scratch).map_err(Error::file(&scratch))?;
         // The file is locked before it is renamed, so that no other job finds it unlocked.
         let unnamed = scratch.join("unnamed");
         folder.lock = locked(File::create(&unnamed));
@@ -143,10 +149,16 @@ impl OutputFolder {
         // An fsync of the folder makes the names durable. The success marker is written after it.
         self.sync()?;
 
+        // A job that has not asked for the marker is complete without it.
+        self.marks_success = marks_success;
+        let marked = self.mark_success();
+        if marks_success { marked } else { Ok(()) }
+    }
+
+    fn mark_success(&mut self) -> Result<(), Error> {
         let mark = self.out.join(SUCCESS);
         File::create(&mark).map_err(Error::file(&mark))?;
         self.named.push(mark);
-        self.marks_success = marks_success;
         self.sync()
     }
 
@@ -163,9 +175,11 @@ impl OutputFolder {
     /// Errors are ignored: a finished job keeps its output whatever is left beside it, and a failed job reports its first error.
     pub(crate) fn clean_up(mut self, has_finished: bool) {
         if !has_finished {
-            // `_SUCCESS` goes first and the scratch folder last, so that what a kill leaves here never looks complete.
+            // `_SUCCESS` goes first and the scratch folder last, so that what is left here never looks complete.
             for file in self.named.iter().rev() {
-                let _ = fs::remove_file(file);
+                if fs::remove_file(file).is_err() {
+                    return;
+                }
             }
         }
 
@@ -188,14 +202,45 @@ impl OutputFolder {
 mod tests {
     use super::*;
 
+    /// Returns the folder of a job whose one part has its final name.
+    fn committed(out: &Path) -> OutputFolder {
+        let mut folder = OutputFolder::create(out).expect("the folder is empty");
+        let attempt = folder.scratch().join("attempt");
+        fs::write(&attempt, "plum").expect("the scratch folder is there");
+        folder.commit([attempt].into_iter(), "", false).expect("the part is there");
+        folder
+    }
+
+    #[test]
+    fn a_failed_job_stays_marked_as_incomplete_if_a_part_cannot_be_deleted() -> io::Result<()> {
+        let out = tempfile::tempdir()?;
+        let out = out.path();
+        let folder = committed(out);
+
+        fs::remove_file(part_of(out, 0))?;
+        fs::create_dir(part_of(out, 0))?;
+        folder.clean_up(false);
+
+        assert!(scratch_of(out).exists() && !out.join(SUCCESS).exists());
+        Ok(())
+    }
+
+    #[test]
+    fn only_a_job_that_asks_for_the_marker_fails_without_it() -> io::Result<()> {
+        let out = tempfile::tempdir()?;
+        let mut folder = OutputFolder::create(out.path()).expect("the folder is empty");
+        fs::create_dir(out.path().join(SUCCESS))?;
+
+        assert!(folder.commit([].into_iter(), "", false).is_ok());
+        assert!(folder.commit([].into_iter(), "", true).is_err());
+        Ok(())
+    }
+
     #[test]
     fn a_finished_job_keeps_its_output_if_its_temporary_files_cannot_be_deleted() -> io::Result<()> {
         let out = tempfile::tempdir()?;
         let out = out.path();
-        let mut folder = OutputFolder::create(out).expect("the folder is empty");
-        let attempt = folder.scratch().join("attempt");
-        fs::write(&attempt, "plum")?;
-        folder.commit([attempt].into_iter(), "", false).expect("the part is there");
+        let mut folder = committed(out);
 
         // With a file in place of the folder, `remove_dir_all` fails on every system, and also for root.
         folder.lock = None;
@@ -205,7 +250,7 @@ mod tests {
 
         assert!(scratch_of(out).exists());
         assert_eq!(fs::read_to_string(part_of(out, 0))?, "plum");
-        assert!(check(out).is_err(), "the next job would delete the output as a killed job's");
+        assert!(OutputFolder::create(out).is_err(), "the next job would delete the output as a killed job's");
         Ok(())
     }
 }

@@ -8,7 +8,7 @@ use std::{
     sync::LazyLock,
 };
 
-use synod_tests_child::Program;
+use synod_tests_child::{Program, tracked_paths};
 
 #[derive(Clone)]
 pub(crate) struct File {
@@ -80,20 +80,6 @@ pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the repository")
 }
 
-fn tracked_paths(root: &Path) -> Option<Vec<String>> {
-    if !root.join(".git").exists() {
-        return None;
-    }
-    let git = Program::new("git").args(["ls-files", "-z"]).current_dir(root).try_start().ok()?.output();
-    if !git.status.success() {
-        return None;
-    }
-
-    // A file may be deleted and not committed yet.
-    let listing = String::from_utf8_lossy(&git.stdout);
-    Some(listing.split_terminator('\0').filter(|path| root.join(path).exists()).map(str::to_owned).collect())
-}
-
 #[test]
 #[ignore = "slow"]
 fn only_tracked_files_are_judged() {
@@ -110,4 +96,17 @@ fn only_tracked_files_are_judged() {
     }
     assert_eq!(tracked_paths(&clone), Some(vec!["ours.md".to_owned()]));
     assert_eq!(paths().is_some(), root().join(".git").exists(), "the rules must not skip a clone");
+}
+
+/// CI's `cargo test` has no Git, so a module that the step `rules` does not name would never judge a file there.
+#[test]
+#[ignore = "slow"]
+fn the_step_rules_names_each_module_that_needs_git() {
+    holds(|file| {
+        let module = file.path.strip_prefix("tests/it/")?.strip_suffix(".rs").filter(|it| *it != "files")?;
+        let needs_git = [" files()", " paths()", " holds("].iter().any(|call| file.text.contains(call));
+        let steps = fs::read_to_string(root().join("xtask/src/ci.rs")).expect("CI has its steps there");
+        (needs_git && !steps.contains(&format!("{module}::")))
+            .then(|| "add it to `rules` in xtask/src/ci.rs".into())
+    });
 }

@@ -21,7 +21,7 @@ use crate::{
     value::{Value, View},
 };
 
-fn checkout_specs() -> SpecDir {
+pub(crate) fn checkout_specs() -> SpecDir {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().find(|it| it.ends_with("tla"));
     SpecDir::open(folder.expect("the package is `tla` or `tla/tests`")).expect("the specs of this checkout")
 }

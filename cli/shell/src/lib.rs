@@ -77,13 +77,14 @@ fn quote_for_unix(text: &str) -> Cow<'_, str> {
 }
 
 fn quote_for_windows(text: &str) -> Cow<'_, str> {
-    // To PowerShell, `@name` is a variable, and a comma at either end joins two arguments.
-    let is_syntax = text.is_empty() || text.starts_with(['@', ',']) || text.ends_with(',');
+    // PowerShell reads commas as a list and `@name` as a variable, splits `-x.y` at its dot, and swallows `--%`.
+    let is_syntax = text.split(',').any(|item| item.is_empty() || item.starts_with('@'))
+        || text.starts_with('-') && text.contains(['.', '%']);
     if !is_syntax && text.chars().all(|letter| is_plain(letter) || letter == '\\') {
         return text.into();
     }
-    // PowerShell expands these two between double quotes, and `cmd` has no other quotes. PowerShell wins, as the default shell.
-    if text.contains(['$', '`']) {
+    // PowerShell interprets these between double quotes, and `cmd` has no other quotes. PowerShell wins, as the default shell.
+    if text.contains(['$', '`', '“', '”', '„']) {
         return format!("'{}'", text.replace('\'', "''")).into();
     }
 
@@ -125,6 +126,9 @@ mod tests {
             (r"out\é.jsonl", r"out\é.jsonl"),
             ("", r#""""#),
             ("it's a&b", r#""it's a&b""#),
+            ("crash,loss", "crash,loss"),
+            ("a,,b", r#""a,,b""#),
+            ("-x.y", r#""-x.y""#),
             ("@home", r#""@home""#),
             (r"my runs\", r#""my runs\\""#),
             (r#"{"Put":7}"#, r#""{""Put"":7}""#),

@@ -19,7 +19,9 @@ const DOC_REPLAYS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories"
 fn the_pictures_in_the_documentation_are_what_the_code_does() {
     let dir = folder("pictures");
     let files = names_in(Path::new(DOC_REPLAYS));
-    let replays: Vec<_> = files.iter().filter_map(|name| name.strip_suffix(".replay.jsonl")).collect();
+    let mut replays: Vec<_> = files.iter().filter_map(|name| name.strip_suffix(".replay.jsonl")).collect();
+    // A replay without a picture is the user's own. The test of links finds a picture that the docs lack.
+    replays.retain(|name| files.contains(&format!("{name}.svg")));
     assert!(replays.len() >= 3, "{replays:?}");
     for name in replays {
         // The runs were played by hand, and only this one violates something.

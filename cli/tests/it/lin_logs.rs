@@ -19,7 +19,7 @@ fn with_fault(log: &str, fault: usize) -> String {
 fn proposes(output: &str, flag: &str) -> bool {
     let (name, meaning) = flag.split_once('=').unwrap_or((flag, ""));
     let role = meaning.split('_').next().unwrap_or_default();
-    let output = output.replace('\'', "");
+    let output = output.replace(['\'', '"'], "");
     output.contains(flag)
         || [role, "MEANING", "OPERATION"].iter().any(|it| output.contains(&format!("{name}={it}")))
 }

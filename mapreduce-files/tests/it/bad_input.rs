@@ -98,7 +98,7 @@ fn a_signal_that_ends_workers_is_named() {
     // Python, for one, starts programs with this signal ignored. The children of a process that handles it get the default action.
     signal_hook::flag::register(signal_hook::consts::SIGXFSZ, Arc::default()).expect("it can be handled");
     let folder = Folder::with_text((0..30_000).map(|number| format!("{number}\n")).collect::<String>());
-    let worker = folder.write("worker", format!("#!/bin/bash\nulimit -f 16; exec {WORKER}\n"));
+    let worker = folder.write("worker", format!("#!/bin/sh\nulimit -f 32; exec \"{WORKER}\" 2>/dev/null\n"));
     fs::set_permissions(&worker, fs::Permissions::from_mode(0o755)).expect("it is mine");
     let options = Options { program: Some(worker), ..folder.options("text") };
     assert_snapshot!(without_task(&error_of(&Sort, &options)), @"has crashed 4 workers, the last one with signal: 25 (SIGXFSZ): a file exceeded the size limit (`ulimit -f`)");

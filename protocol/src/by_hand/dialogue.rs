@@ -72,6 +72,7 @@ macro_rules! dialogues {
             let mut files: ::std::vec::Vec<_> = ::std::fs::read_dir(dialogues())
                 .expect("cannot open tests/dialogues")
                 .map(|entry| entry.expect("cannot list tests/dialogues").path())
+                .filter(|path| path.extension().is_some_and(|ending| ending == "txt"))
                 .map(|path| path.file_stem().expect("it has a name").to_string_lossy().into_owned())
                 .collect();
             files.sort();

@@ -88,7 +88,10 @@ impl FaultInjector<'_> {
         if fault != Fault::HungDisk && self.local.pid(id).is_some() {
             self.kill();
         }
-        fs::remove_file(&trigger_file).map_err(file_error)?;
+        if fs::remove_file(&trigger_file).is_err() {
+            // Under another name the file triggers nothing, so the run still gets its verdict.
+            fs::rename(&trigger_file, trigger_file.with_extension("discarded")).map_err(file_error)?;
+        }
         Ok(Some(format!("{id} {description}")))
     }
 

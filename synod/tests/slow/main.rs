@@ -13,6 +13,7 @@ mod support;
 use support::{assert_says, test};
 
 // These algorithms have planted bugs.
+#[allow(dead_code, reason = "the quick tests use the other bugs")]
 #[path = "../it/toy.rs"]
 mod toy;
 mod abd;

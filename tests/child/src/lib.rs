@@ -17,6 +17,8 @@ use std::{
 
 mod output;
 pub use output::{lines_labelled, portable, redacted};
+mod tracked;
+pub use tracked::tracked_paths;
 
 /// Only a child that hangs reaches this limit, even on an overloaded machine.
 const LIMIT: Duration = Duration::from_secs(600);

@@ -46,13 +46,13 @@ fn definition_at(place: &str, folder: &Path) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::SpecDir;
+    use crate::constants::checkout_specs;
 
     const SEVERAL: &str = "SPECIFICATION Spec\nINVARIANT TypeOK\nPROPERTIES\n  Refines \\* as GrowsOnly\n  Agreement\nCONSTANTS\n  RM = {r1}";
 
     #[test]
     fn a_property_is_named_whatever_tlc_calls_it() {
-        let specs = SpecDir::unpack().expect("the specs are packed");
+        let specs = checkout_specs();
         let folder = specs.folder().join("atomic-commit");
         let spec = fs::read_to_string(folder.join("TwoPhase.tla")).expect("it is there");
         let line = 1 + spec.lines().position(|line| line.starts_with("Refines ==")).expect("it refines");

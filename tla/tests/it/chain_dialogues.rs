@@ -30,6 +30,10 @@ fn dialogues_are_behaviours_of_the_spec() {
     let mut craq_dialogues = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
+        if path.extension().is_none_or(|ending| ending != "txt") {
+            continue;
+        }
+
         let (script::Stage { cluster, .. }, _) = play(&fs::read_to_string(&path).expect("it can be read"));
         let name = path.file_name().unwrap_or_default().display().to_string();
         if cluster.config.reads == Reads::Tail {

@@ -116,6 +116,7 @@ fn every_dialogue_file_is_listed() {
     let mut files: Vec<String> = fs::read_dir(dialogue_folder())
         .expect("the dialogues are there")
         .map(|file| file.expect("it can be listed").file_name().to_string_lossy().into_owned())
+        .filter(|name| name.ends_with(".txt"))
         .collect();
     files.sort();
     let listed = [

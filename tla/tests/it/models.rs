@@ -5,7 +5,6 @@
 //! `When::Ci` by TLC.
 use std::{
     collections::BTreeSet,
-    fs,
     num::NonZero,
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -50,27 +49,20 @@ fn published_counts_are_reproduced() {
     }
 }
 
+/// This needs Git, because a user may keep a cfg of their own beside a spec.
 #[test]
+#[ignore = "slow"]
 fn every_cfg_has_an_expectation_and_the_other_way_round() {
     let specs = checkout_specs();
     let expected: BTreeSet<_> = specs.models().iter().map(|model| model.cfg.clone()).collect();
     assert_eq!(expected.len(), specs.models().len(), "a model is listed twice");
+
+    let Some(paths) = synod_tests_child::tracked_paths(&crate::tla_folder().join("..")) else { return };
     let mut on_disk = BTreeSet::new();
-    for algorithm in expected.iter().filter_map(|cfg| cfg.split_once('/')).map(|(folder, _)| folder) {
-        let files = |subfolder| {
-            fs::read_dir(specs.folder().join(algorithm).join(subfolder))
-                .expect("a folder of specs can be read")
-        };
-        for file in files(".").chain(files("models")) {
-            let name = file.expect("a folder of specs can be read").file_name();
-            // Two kinds of cfg have no expected result: `*.follow.cfg` is for trace validation, and a plain `MCRaft.cfg` repeats another
-            // model.
-            let name = name.to_string_lossy();
-            if let Some(cfg) =
-                name.strip_suffix(".cfg").filter(|cfg| cfg.contains('.') && !cfg.ends_with(".follow"))
-            {
-                on_disk.insert(format!("{algorithm}/{cfg}"));
-            }
+    for cfg in paths.iter().filter_map(|path| path.strip_prefix("tla/")?.strip_suffix(".cfg")) {
+        // Two kinds of cfg have no expected result: `*.follow.cfg` is for trace validation, and a plain `MCRaft.cfg` repeats another model.
+        if !cfg.starts_with("tests/") && cfg.contains('.') && !cfg.ends_with(".follow") {
+            on_disk.insert(cfg.replace("/models/", "/"));
         }
     }
     assert_eq!(expected, on_disk);

@@ -26,6 +26,10 @@ fn dialogues_are_behaviours_of_the_spec() {
     let mut played = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
+        if path.extension().is_none_or(|ending| ending != "txt") {
+            continue;
+        }
+
         // `Stage` wraps the cluster that has executed the script's commands.
         let (script::Stage(cluster), _transcript) = play(&fs::read_to_string(&path).expect("it can be read"));
         let events = to_spec_events::<Raft>(&cluster.steps);

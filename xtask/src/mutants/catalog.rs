@@ -180,8 +180,10 @@ pub fn read(root: &Path) -> Result<Vec<Mutant>> {
 
 fn files(root: &Path) -> Result<BTreeSet<PathBuf>> {
     let mut files = BTreeSet::new();
-    for family in fs::read_dir(root)? {
-        let folder = Path::new(&family?.file_name()).join("mutants");
+    let manifest: toml::Table = fs::read_to_string(root.join("Cargo.toml"))?.parse()?;
+    let members = manifest.get("workspace").and_then(|workspace| workspace.get("members")?.as_array());
+    for family in members.into_iter().flatten().filter_map(toml::Value::as_str) {
+        let folder = Path::new(family).join("mutants");
         if root.join(&folder).is_dir() {
             for file in fs::read_dir(root.join(&folder))? {
                 files.insert(folder.join(file?.file_name()));

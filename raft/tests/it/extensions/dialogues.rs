@@ -19,7 +19,8 @@ use crate::{
 #[test]
 fn each_dialogue_goes_as_written() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dialogues_beyond");
-    let files: Vec<_> = fs::read_dir(folder).expect("the folder is there").flatten().collect();
+    let mut files: Vec<_> = fs::read_dir(folder).expect("the folder is there").flatten().collect();
+    files.retain(|file| file.path().extension().is_some_and(|ending| ending == "txt"));
     assert_eq!(files.len(), 3);
     for path in files.iter().map(|file| file.path()) {
         let written = fs::read_to_string(&path).expect("it can be read");
