@@ -29,7 +29,7 @@ CLUSTER_SECONDS = 40
 
 
 def main() -> None:
-    os.environ["WINEPATH"] += f";{sys.argv[1]}"
+    os.environ["WINEPATH"] = sys.argv[1]
     with tempfile.TemporaryDirectory(prefix="synod é ") as temporary:
         # Some commands write beside the current folder.
         folder = Path(temporary) / "here"

@@ -263,6 +263,9 @@ fn not_started(command: &Command<'_>, program: &str, shipped: Option<&Path>, sou
             None if !program.contains('/') => format!("; for the file in this folder, write ./{program}"),
             None => String::new(),
         },
+        ErrorKind::NotFound if cfg!(windows) => {
+            "; a backslash is an escape here, so write a path with `/`".to_owned()
+        }
         ErrorKind::PermissionDenied if is_here => format!("; `chmod +x {program}` makes it executable"),
         _ => String::new(),
     });

@@ -45,8 +45,12 @@ pub fn expand_wildcards(argument: &Path) -> Vec<PathBuf> {
 pub fn expand_wildcards(argument: &Path) -> Vec<PathBuf> {
     let mut paths = Vec::new();
     if let Some(pattern) = argument.to_str().filter(|text| text.contains(['*', '?'])) {
-        // On Windows, a bracket is an ordinary letter of a name.
-        let pattern = pattern.replace('[', "[[]");
+        // On Windows, a bracket is an ordinary letter of a name, and `*.*` also matches a name without a dot.
+        let mut pattern = pattern.replace('[', "[[]");
+        if pattern.ends_with("*.*") {
+            pattern.truncate(pattern.len() - ".*".len());
+        }
+
         let options = glob::MatchOptions {
             case_sensitive: false,
             require_literal_separator: true,
@@ -136,6 +140,13 @@ mod tests {
         ] {
             assert_eq!(quote_for_windows(text), quoted);
         }
+    }
+
+    #[test]
+    #[cfg(windows)]
+    fn star_dot_star_also_matches_a_name_without_a_dot() {
+        let names = expand_wildcards(Path::new("*.*"));
+        assert!(names.contains(&"Cargo.toml".into()) && names.contains(&"src".into()), "{names:?}");
     }
 
     #[test]

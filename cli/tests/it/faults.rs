@@ -39,7 +39,9 @@ fn lines(trace: &str) -> Vec<Value> {
 }
 
 pub(crate) fn fault_events(trace: &str) -> Vec<FaultEvent> {
-    let faults = lines(trace).into_iter().filter(|step| step["what"].get("fault").is_some());
+    // Parsing every line of a long trace would take a minute.
+    let candidates: String = trace.split_inclusive('\n').filter(|line| line.contains("\"fault\"")).collect();
+    let faults = lines(&candidates).into_iter().filter(|step| step["what"].get("fault").is_some());
     faults.map(|step| serde_json::from_value(step["fault_event"].clone()).unwrap()).collect()
 }
 

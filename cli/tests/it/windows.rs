@@ -13,8 +13,8 @@ fn wildcards_are_expanded_in_file_arguments() {
     }
 
     has_all(&prints(&dir, r"lin RUN*\history.json?", 0), &["run[1]", "run[2]"]);
-    exits(&dir, r"trace run[1]\trace*.jsonl", 0);
-    fails(&dir, "lin none*.jsonl", 2, "none*.jsonl");
+    exits(&dir, r"trace run[1]\t?ace.jsonl", 0);
+    fails(&dir, "lin none*.jsonl", 2, "no file matches none*.jsonl");
 }
 
 #[test]

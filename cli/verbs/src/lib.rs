@@ -90,7 +90,13 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
 }
 
 fn exit_code() -> ExitCode {
-    let arguments = wildcards::expanded_arguments();
+    let arguments = match wildcards::expanded_arguments() {
+        Ok(arguments) => arguments,
+        Err(what) => {
+            eprintln!("error: {what}");
+            return Exit::Usage.into();
+        }
+    };
 
     // This subcommand has Maelstrom's exit codes, also for usage errors, so it reads its own options.
     #[cfg(feature = "algorithms")]

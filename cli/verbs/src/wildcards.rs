@@ -11,18 +11,36 @@ use std::{
 use clap::{ArgMatches, Command, ValueHint};
 
 /// Returns the command line, with the program's name first.
-pub(crate) fn expanded_arguments() -> Vec<OsString> {
+///
+/// # Errors
+/// A pattern matches nothing. Windows would call it an invalid name.
+pub(crate) fn expanded_arguments() -> Result<Vec<OsString>, String> {
     let arguments: Vec<OsString> = env::args_os().collect();
+    if !cfg!(windows) {
+        return Ok(arguments);
+    }
+
     let mut expanded = Vec::new();
     for (index, argument) in arguments.iter().enumerate() {
-        let paths = synod_cli_shell::expand_wildcards(Path::new(argument));
-        if paths != [Path::new(argument)] && is_file_argument(crate::command(), &arguments, index) {
-            expanded.extend(paths.into_iter().map(OsString::from));
-        } else {
+        let text = argument.to_string_lossy();
+        if !is_pattern(&text) || !is_file_argument(crate::command(), &arguments, index) {
             expanded.push(argument.clone());
+            continue;
         }
+
+        let paths = synod_cli_shell::expand_wildcards(Path::new(argument));
+        if paths == [Path::new(argument)] {
+            return Err(format!("no file matches {text}"));
+        }
+        expanded.extend(paths.into_iter().map(OsString::from));
     }
-    expanded
+    Ok(expanded)
+}
+
+/// Neither a link to the playground nor the prefix of a verbatim path has wildcards.
+fn is_pattern(text: &str) -> bool {
+    let is_link = text.contains("://") || text.contains("algorithm=") || text.starts_with('#');
+    !is_link && text.trim_start_matches(r"\\?\").contains(['*', '?'])
 }
 
 fn is_file_argument(command: Command, arguments: &[OsString], index: usize) -> bool {

@@ -172,9 +172,12 @@ mod tests {
     fn a_copy_of_the_handle_does_not_keep_a_dropped_folder_locked() -> io::Result<()> {
         let path = std::env::temp_dir().join(format!("synod-unlocked-{}", std::process::id()));
         let folder = OsFolder::open(&path)?;
-        let _of_a_child = folder.lock.try_clone()?;
+        let of_a_child = folder.lock.try_clone()?;
         drop(folder);
         drop(OsFolder::open(&path)?);
+
+        // Some file systems keep a folder while one of its files is open.
+        drop(of_a_child);
         fs::remove_dir_all(path)
     }
 }

@@ -6,6 +6,7 @@
 use insta::assert_snapshot;
 use synod_storage::{Error, Folder, Options, Tree};
 use synod_storage_crash::SimFolder;
+use synod_tests_child::portable;
 
 use crate::support::{bytes_of, simulated, tiny};
 
@@ -129,6 +130,6 @@ fn a_table_in_the_place_of_another_is_noticed() -> Result<(), Error> {
     assert_eq!(old[0], new[0]);
     folder.open("000005.table").and_then(|mut file| file.write(0, &old[..block])).expect("the folder works");
     let error = Tree::open_in(folder, tiny())?.get("a").expect_err("the block is another table's");
-    assert_snapshot!(error, @"simulated/000005.table, offset 0: a block is damaged; restore the folder from a backup");
+    assert_snapshot!(portable(&error.to_string()), @"simulated/000005.table, offset 0: a block is damaged; restore the folder from a backup");
     Ok(())
 }

@@ -4,6 +4,7 @@ use std::{fs, path::Path};
 use insta::assert_snapshot;
 use synod_storage::{Batch, Error, FORMAT, Filters, Folder, Options, Tree};
 use synod_storage_crash::SimFolder;
+use synod_tests_child::portable;
 
 use crate::support::{bytes_of, format_scan, simulated};
 
@@ -81,5 +82,5 @@ fn a_later_format_is_refused() {
     let folder = sample();
     folder.open("manifest").and_then(|mut file| file.write(8, &[2])).expect("the copy works");
     let error = Tree::open_in(folder, OPTIONS).expect_err("the format is unknown").to_string();
-    assert_snapshot!(error, @"simulated/manifest, offset 8: the folder has format 2, and this release reads format 1; open it with the release that wrote it");
+    assert_snapshot!(portable(&error), @"simulated/manifest, offset 8: the folder has format 2, and this release reads format 1; open it with the release that wrote it");
 }

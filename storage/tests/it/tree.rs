@@ -7,7 +7,7 @@ use std::{fs, ops::Bound};
 use insta::assert_snapshot;
 use synod_storage::{Batch, Compaction, Error, Filters, Folder, Options, Tree};
 use synod_storage_crash::{Fault, Rng};
-use synod_tests_child::redacted;
+use synod_tests_child::{portable, redacted};
 
 use crate::support::{format_scan, scratch, simulated, tiny};
 
@@ -166,7 +166,7 @@ fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
     // The next file operation writes the log, and the one after it, the fsync, fails.
     folder.inject(Fault::IoError, 1, 0);
     let error = tree.sync().expect_err("the sync fails").to_string();
-    assert_snapshot!(error, @"simulated/000001.wal: injected fault");
+    assert_snapshot!(portable(&error), @"simulated/000001.wal: injected fault");
     assert!(matches!(
         (tree.sync(), tree.put("b", "2"), tree.work()),
         (Err(Error::Failed), Err(Error::Failed), Err(Error::Failed))

@@ -91,7 +91,8 @@ pub(crate) fn assert_received_run(
         all
     };
     let received = sorted(normalized::from_otlp(requests));
-    let time_resolution_ns = 1;
+    // The exporter's times are `SystemTime`s, which are coarser on Windows.
+    let time_resolution_ns = if cfg!(windows) { 100 } else { 1 };
     let expected =
         sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), time_resolution_ns));
     assert_eq!(received.len(), expected.len());

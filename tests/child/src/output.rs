@@ -49,6 +49,9 @@ pub fn redacted(text: &str) -> String {
         let folder = portable(folder.to_string_lossy().trim_end_matches(path::is_separator));
         text = text.replace(&(folder + "/"), "/dir/");
     }
+    // Under Wine, the checkout is named as on Linux, and a canonical path has this drive before it.
+    text = text.replace("Z:/dir/", "/dir/");
+
     let is_separator = |letter: char| letter.is_whitespace() || "\"`()".contains(letter);
     let mut redacted = String::new();
     for piece in text.split_inclusive(is_separator) {

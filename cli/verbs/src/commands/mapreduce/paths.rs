@@ -97,7 +97,7 @@ fn matching(pattern: &str) -> Vec<PathBuf> {
             // Hadoop writes hidden files beside its output, and `*` does not match them.
             let names = names.filter(|name| {
                 let name = name.to_string_lossy();
-                !name.starts_with(['.', '_']) && matches(part, &name)
+                !name.starts_with(['.', '_']) && matches_on_this_system(part, &name)
             });
             names.map(|name| folder.join(name)).collect()
         };
@@ -105,6 +105,14 @@ fn matching(pattern: &str) -> Vec<PathBuf> {
     }
     found.retain(|path| path.exists());
     found
+}
+
+/// Windows ignores case, and its `*.*` also matches a name without a dot.
+fn matches_on_this_system(pattern: &str, name: &str) -> bool {
+    if cfg!(windows) {
+        return pattern == "*.*" || matches(&pattern.to_lowercase(), &name.to_lowercase());
+    }
+    matches(pattern, name)
 }
 
 /// Returns whether a name is of this form: `*` stands for any letters, `?` for one, and `[a-c]` or `[^a-c]` for one of these or of the
