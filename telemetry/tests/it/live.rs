@@ -91,10 +91,7 @@ pub(crate) fn assert_received_run(
         all
     };
     let received = sorted(normalized::from_otlp(requests));
-    // The exporter's times are `SystemTime`s, which are coarser on Windows.
-    let time_resolution_ns = if cfg!(windows) { 100 } else { 1 };
-    let expected =
-        sorted(normalized::expected(spans, Epoch::ending_at(export_time(), spans), time_resolution_ns));
+    let expected = sorted(normalized::expected_live(spans, Epoch::ending_at(export_time(), spans)));
     assert_eq!(received.len(), expected.len());
     let mut exported_ids = BTreeMap::new();
     for (received, expected) in received.iter().zip(&expected) {

@@ -42,7 +42,16 @@ pub(crate) fn expected_shifted(
     unit: u64,
     days: fn(&Trace) -> u64,
 ) -> Vec<NormalizedSpan> {
-    let time = |trace: &Trace, at| (epoch.nanos(at) + days(trace) * DAY) / unit;
+    with_times(spans, |trace, at| (epoch.nanos(at) + days(trace) * DAY) / unit)
+}
+
+/// Converts the original spans, with the times of a live export. Those are `SystemTime`s, which are coarser on Windows.
+pub(crate) fn expected_live(spans: &Spans, epoch: Epoch) -> Vec<NormalizedSpan> {
+    const RESOLUTION_NS: u64 = if cfg!(windows) { 100 } else { 1 };
+    with_times(spans, |_, at| epoch.nanos(at) / RESOLUTION_NS * RESOLUTION_NS)
+}
+
+fn with_times(spans: &Spans, time: impl Fn(&Trace, synod_protocol::Time) -> u64) -> Vec<NormalizedSpan> {
     let normalized = |trace: &Trace, span: &Span| NormalizedSpan {
         trace: trace.id.to_string(),
         span: span.id.to_string(),
