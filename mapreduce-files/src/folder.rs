@@ -116,7 +116,7 @@ impl OutputFolder {
             fs::remove_dir_all(&scratch).map_err(Error::file(&scratch))?;
         }
 
-        // Of two jobs that get here together, only one can create the scratch folder.
+        // `create_dir` fails if the folder exists, so only one of two concurrent jobs can claim it.
         fs::create_dir_all(out).map_err(Error::file(&scratch))?;
         fs::create_dir(&scratch).map_err(Error::file(&scratch))?;
         // The file is locked before it is renamed, so that no other job finds it unlocked.

@@ -3,7 +3,7 @@
 /// A test of this name, with an empty folder for its failures.
 pub(crate) fn test(name: &str) -> synod::testing::Test {
     let folder = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("kept").join(name);
-    // It need not be there.
+    // The folder exists only if an earlier run has left it.
     let _ = std::fs::remove_dir_all(&folder);
     synod::testing::Test::new(name, folder)
 }
