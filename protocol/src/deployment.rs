@@ -14,7 +14,7 @@ use alloc::{
     string::{String, ToString},
     vec::Vec,
 };
-use core::fmt::Display;
+use core::{fmt::Display, ops::RangeInclusive};
 
 use crate::{DiskId, Node, NodeId};
 
@@ -37,6 +37,9 @@ pub struct Deployment<N: Node> {
     /// Whether a replaced disk may boot again.
     #[doc(hidden)]
     pub old_disks_return: bool,
+    /// See [`Deployment::alternatives`].
+    #[doc(hidden)]
+    pub alternatives: fn(&N::Config) -> Vec<N::Config>,
 }
 
 type Check<T> = fn(&T) -> Result<(), String>;
@@ -50,6 +53,7 @@ impl<N: Node> Default for Deployment<N> {
             check_durable: None,
             check_request: None,
             old_disks_return: true,
+            alternatives: |_| Vec::new(),
         }
     }
 }
@@ -72,6 +76,14 @@ impl<N: Node> Deployment<N> {
         self
     }
 
+    /// Lists the configs that some nodes of a sweep may have while the others have the given one. Use it for the free settings that a
+    /// sweep cannot vary by itself, such as a list of nodes. The run keeps the fault model and the properties of the given config, and
+    /// checks only safety. A node that an alternative drops from a list keeps the given config.
+    pub fn alternatives(mut self, alternatives: fn(&N::Config) -> Vec<N::Config>) -> Self {
+        self.alternatives = alternatives;
+        self
+    }
+
     /// Declares that the algorithm relies on its operator never to boot a replaced disk again. Sweeps then leave out the fault `old-disk`.
     pub fn old_disks_never_return(mut self) -> Self {
         self.old_disks_return = false;
@@ -86,10 +98,24 @@ impl<N: Node> Deployment<N> {
         self
     }
 
+    /// Declares that the node is Synod's Multi-Paxos server, whose request `Reconfigure` picks the voters among the nodes of the config.
+    #[doc(hidden)]
+    pub fn reconfigures(mut self) -> Self {
+        self.settings.reconfigures = true;
+        self
+    }
+
+    /// Declares that all nodes come to answer this request, in JSON, alike once the writes have stopped.
+    #[doc(hidden)]
+    pub fn converges_on(mut self, read: &'static str) -> Self {
+        self.settings.converging_read = Some(read);
+        self
+    }
+
     /// Returns `default` if this declares nothing.
     #[doc(hidden)]
     pub fn or(self, default: Self) -> Self {
-        let Settings { fixed, free, replicates_members } = self.settings;
+        let Settings { fixed, free, replicates_members, .. } = self.settings;
         let is_empty = fixed.is_empty() && free.is_empty() && !replicates_members && self.report.is_none();
         if is_empty { default } else { self }
     }
@@ -107,6 +133,8 @@ pub struct Settings {
     fixed: &'static str,
     free: &'static str,
     replicates_members: bool,
+    reconfigures: bool,
+    converging_read: Option<&'static str>,
 }
 
 impl Settings {
@@ -114,6 +142,18 @@ impl Settings {
     #[doc(hidden)]
     pub fn replicates_members(&self) -> bool {
         self.replicates_members
+    }
+
+    /// See [`Deployment::reconfigures`].
+    #[doc(hidden)]
+    pub fn reconfigures(&self) -> bool {
+        self.reconfigures
+    }
+
+    /// See [`Deployment::converges_on`].
+    #[doc(hidden)]
+    pub fn converging_read(&self) -> Option<&'static str> {
+        self.converging_read
     }
 
     /// Lists the settings that must not change.
@@ -169,6 +209,21 @@ pub struct Report {
     /// These are the latest disks in the node's log, including those whose admissions are not committed yet.
     #[doc(hidden)]
     pub latest_disks: Vec<(NodeId, DiskId)>,
+    /// Some committed positions of the log, and the voters after each of them. No correct node has other voters there.
+    #[doc(hidden)]
+    pub committed_voters: Option<(RangeInclusive<u64>, Vec<NodeId>)>,
+    /// The number of the configuration that has the `voters`, if a change must name the one that it replaces.
+    #[doc(hidden)]
+    pub voters_epoch: Option<u64>,
+    /// Whether the quorums of the `voters` are other than majorities.
+    #[doc(hidden)]
+    pub has_flexible_quorums: bool,
+    /// Whether the cluster has yet to accept this node's disk. Until then, an earlier disk of the node may come back.
+    #[doc(hidden)]
+    pub awaits_admission: bool,
+    /// If this is not empty, all calls of the client `c` need the node at the index `c` modulo its length.
+    #[doc(hidden)]
+    pub coordinators: Vec<NodeId>,
 }
 
 /// A condition for readiness. The runtime evaluates it, because only the runtime knows which peers the node reaches.
@@ -185,6 +240,9 @@ pub enum Need {
     Chain { masters: Vec<NodeId>, servers: Vec<NodeId>, least: usize, is_in_chain: bool, last: u64 },
     /// The node is not ready for this reason, such as "it is changing views".
     Unmet(&'static str),
+    /// The node has a new disk, and has yet to copy its data from these peers. Once none is left, the need stays met at later boots.
+    #[doc(hidden)]
+    Refill { from: Vec<NodeId> },
 }
 
 impl Report {
