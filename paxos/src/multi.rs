@@ -19,6 +19,8 @@ pub use request::{Reconfiguration, Refusal, Request, Response};
 mod schedule;
 pub use schedule::{Era, Schedule};
 
+mod address_book;
+
 mod message;
 pub use message::{Accept, Accepted, MultiPaxosMessage, Promise};
 

@@ -1,7 +1,10 @@
 //! Clients: each call takes effect exactly once, however often it is tried.
 use synod_protocol::{Caller, ClientId, Effects, Replicated, Seen, Shared, StateMachine};
 
-use super::{MultiPaxos, MultiPaxosEvent, Request, Response, Schedule, Value, node::Role, schedule::Outcome};
+use super::{
+    MultiPaxos, MultiPaxosEvent, Refusal, Request, Response, Schedule, Value,
+    address_book::unknown_to_the_log, node::Role, schedule::Outcome,
+};
 
 impl<S: StateMachine> MultiPaxos<S> {
     /// Handles a call. Any server answers an executed call. Otherwise the leader gives it a slot, once per ballot, and others redirect.
@@ -39,6 +42,13 @@ impl<S: StateMachine> MultiPaxos<S> {
         if self.waiting.get(&client).is_some_and(|waiting| *waiting >= (number, ballot)) {
             return;
         }
+
+        let unknown = || unknown_to_the_log(request, &self.config, &self.replicated, &self.schedule);
+        if let Some(node) = unknown().find(|server| !self.servers.contains(server)) {
+            return out.reply(from, Response::Refused(Refusal::Stranger { node }));
+        }
+        leadership.to_introduce.extend(unknown());
+
         self.waiting.insert(client, (number, ballot));
         leadership.enqueue(from, Shared::new(request.clone()));
         self.drive(out);

@@ -3,15 +3,19 @@
 //! The released types cannot gain a variant or a field. So the terms of a lease travel in a message's `round`
 //! ([`Round::encode`]), and its length is stored under slot 0, which never has a value. The record is a short snapshot of that
 //! slot, and the acceptor keeps the length in the place of a vote for it.
+//!
+//! The introduction of a server is that server's call number 0, which no client uses: a change to no members. Every release refuses that,
+//! and remembers the call in its snapshots.
 use alloc::{borrow::Cow, collections::BTreeMap, sync::Arc};
 use core::{mem, time::Duration};
 
-use synod_protocol::{StateMachine, Time, round::Round};
+use synod_protocol::{ClientId, NodeId, Replicated, Shared, StateMachine, Time, round::Round};
 
 use crate::Ballot;
 
 use super::{
-    Accept, Accepted, Acceptor, Record, Schedule, Slot, Value, Vote,
+    Accept, Accepted, Acceptor, Reconfiguration, Record, Request, Schedule, Slot, Value, Vote,
+    client::recall,
     phase_2::{Phase2a, Phase2b},
 };
 
@@ -43,6 +47,36 @@ impl Phase2b {
         let Phase2b { ballot, first, count, round, missing } = self;
         Accepted { ballot, first, count, round: round.encode(), missing }
     }
+}
+
+/// The call number of an introduction.
+const INTRODUCTION: u64 = 0;
+
+impl<C> Value<C> {
+    /// Returns the value that makes this server known to the log.
+    pub(crate) fn introduction(server: NodeId) -> Self
+    where
+        C: core::hash::Hash,
+    {
+        let command = Shared::new(Request::Reconfigure(Reconfiguration::to([])));
+        Value::Command { client: ClientId::of_node(server), number: INTRODUCTION, command }
+    }
+
+    /// Returns the server that this value makes known to the log, if it is no client's call.
+    #[doc(hidden)]
+    pub fn introduces(&self) -> Option<NodeId> {
+        let Value::Command { client, number: INTRODUCTION, command } = self else { return None };
+        let server = NodeId(client.0.checked_sub(ClientId::of_node(NodeId(0)).0)?);
+        matches!(&**command, Request::Reconfigure(change) if change.members.is_empty()).then_some(server)
+    }
+}
+
+pub(crate) fn is_introduced<S: StateMachine>(
+    server: NodeId,
+    replicated: &Replicated<S>,
+    schedule: &Schedule,
+) -> bool {
+    recall(replicated, schedule, ClientId::of_node(server), INTRODUCTION).is_some()
 }
 
 impl<S: StateMachine> Record<S> {
@@ -102,7 +136,7 @@ fn nanos(length: Duration) -> u64 {
 #[cfg(test)]
 mod tests {
     use synod_kv::Store;
-    use synod_protocol::{Durable, NodeId, round::Terms};
+    use synod_protocol::{Durable, round::Terms};
 
     use super::*;
     use crate::multi::Config;

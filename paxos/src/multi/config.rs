@@ -12,7 +12,7 @@ use crate::{QuorumError, QuorumSizes, quorums::Quorums};
 pub struct Config {
     /// Each is proposer, acceptor, learner and replica. They decide until the log says otherwise.
     pub members: Vec<NodeId>,
-    /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members.
+    /// The rest of the address book: they learn, and a [`super::Reconfiguration`] can make them members. Servers may differ in this.
     pub spares: Vec<NodeId>,
     /// How many of the members must answer in each phase.
     pub quorums: QuorumSizes,

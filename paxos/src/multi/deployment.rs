@@ -1,11 +1,14 @@
 //! Describes a server to real nodes, and to tests and clients that know only its state machine.
+use alloc::vec::Vec;
+
 use synod_protocol::{
     Node, StateMachine,
     deployment::{Deployment, Report},
     replica::Replica,
 };
 
-use super::{MultiPaxos, Request, Response};
+use super::{Config, MultiPaxos, Request, Response};
+use crate::QuorumSizes;
 
 impl<S: StateMachine> Replica for MultiPaxos<S> {
     type Machine = S;
@@ -30,10 +33,20 @@ impl<S: StateMachine> Replica for MultiPaxos<S> {
 pub(super) fn deployment<S: StateMachine>() -> Deployment<MultiPaxos<S>> {
     let free = "spares election_timeout heartbeat_interval max_slots_per_message max_runs_in_flight snapshot_every \
                 kept_behind_snapshot lease";
-    let mut deployment = Deployment::new().fixed("members quorums window").free(free);
+    let mut deployment = Deployment::new()
+        .fixed("members quorums window")
+        .free(free)
+        .alternatives(without_a_spare)
+        .reconfigures();
     deployment.report = Some(|server: &MultiPaxos<S>, _| server.status_report());
     deployment.leads = Some(MultiPaxos::is_leader);
     deployment
+}
+
+/// A new spare enters the servers' configs one after the other, so some lack it for a while.
+fn without_a_spare(config: &Config) -> Vec<Config> {
+    let mut shorter = config.clone();
+    Vec::from_iter(shorter.spares.pop().map(|_| shorter))
 }
 
 impl<S: StateMachine> MultiPaxos<S> {
@@ -41,8 +54,20 @@ impl<S: StateMachine> MultiPaxos<S> {
     #[doc(hidden)]
     pub fn status_report(&self) -> Report {
         let view = self.view();
-        let mut report = Report::new().term(view.promised.round).voters(self.schedule().latest().members());
+        let latest = self.schedule.latest();
+        let voters = latest.members();
+        let mut report = Report::new().term(view.promised.round).voters(voters);
         report.snapshot_index = Some(view.snapshot.0);
-        report.follows(view.leader, view.chosen.0, view.last_voted.0)
+
+        let slot_of_change = latest.from.minus(self.config.window);
+        report.committed_voters = Some((slot_of_change.0..=self.executed.0, voters.into()));
+        report.voters_epoch = Some(latest.epoch);
+        report.has_flexible_quorums = latest.quorums() != QuorumSizes::majorities(voters.len());
+
+        let lacks_a_voter = voters.iter().any(|voter| !self.servers.contains(voter));
+        report.follows(view.leader, self.executed.0, view.last_voted.0).unready_if(
+            lacks_a_voter,
+            "its config lacks a voter; restart it with all nodes in its config, the new ones as `spares`",
+        )
     }
 }

@@ -64,6 +64,7 @@ fn first_three(items: impl ExactSizeIterator<Item = String>) -> String {
 fn kind<C>(value: &Value<C>) -> &'static str {
     match value {
         Value::NoOp => "no-op",
+        _ if value.introduces().is_some() => "introduction",
         Value::Command { command, .. } => match **command {
             Request::Command(_) => "command",
             Request::Reconfigure(_) => "members",
@@ -74,6 +75,9 @@ fn kind<C>(value: &Value<C>) -> &'static str {
 impl<C> Value<C> {
     /// Formats the value for a violation: `call 3 of c1`.
     pub(crate) fn label(&self) -> String {
+        if let Some(server) = self.introduces() {
+            return format!("the introduction of {server}");
+        }
         match self {
             Value::NoOp => "a no-op".to_owned(),
             Value::Command { client, number, .. } => format!("call {number} of {client}"),

@@ -134,14 +134,14 @@ impl ClientRequests {
         self.0.insert((caller.client, caller.number, digest(request)));
     }
 
-    /// 2. Every proposed value is exactly a client's request, or a no-op.
+    /// 2. Every proposed value is exactly a client's request, a no-op, or the introduction of a server.
     ///
     /// # Errors
     /// If no client asked for it.
     pub fn validity<C: Data>(&self, id: NodeId, slot: Slot, value: &Value<C>) -> Checked {
         match value {
             Value::Command { client, number, command }
-                if !self.0.contains(&(*client, *number, digest(command))) =>
+                if value.introduces().is_none() && !self.0.contains(&(*client, *number, digest(command))) =>
             {
                 let message = format!(
                     "{id} proposed or accepted {} for slot {slot}, with a command which no client asked for",

@@ -57,7 +57,7 @@ pub(crate) fn expanded<S: StateMachine>(acceptor: &Acceptor<S>, record: &Record<
         if let Value::Command { client, number, command } = &acceptor.votes.get(&slot)?.value {
             let call = (*client, *number);
             execute_call(&mut replicated, &mut calls, call, command, |calls, change| {
-                calls.execute(call, change, slot, 0, &[])
+                calls.execute(call, change, slot, 0, None)
             });
         }
     }

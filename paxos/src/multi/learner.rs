@@ -7,6 +7,7 @@ use synod_protocol::{Caller, ClientId, Effects, Replicated, StateMachine, weight
 use super::{
     MultiPaxos, MultiPaxosEvent, Reconfiguration, Record, Request, Response, Schedule, Slot, Snapshot, Timer,
     Value,
+    address_book::unknown_to_the_log,
     client::{Executed, recall},
     large_state::{SNAPSHOT_RATE, large_size},
     schedule::Outcome,
@@ -17,6 +18,33 @@ use super::{
 pub(crate) struct Weights {
     pub(crate) due: usize,
     log: usize,
+}
+
+/// The reasons for a snapshot that does not wait for the log to grow.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct EarlySnapshot {
+    /// Other acceptors decide from now on. The former ones may be switched off, so a crash must not make this server ask them again.
+    has_new_acceptors: bool,
+    /// The outcome of this slot has depended on the address book, because an earlier release proposed it. The slot must leave the log,
+    /// so that neither a later boot nor another server executes it with other `spares`.
+    unchecked_change: Option<Slot>,
+}
+
+impl EarlySnapshot {
+    /// A snapshot of an earlier release may have left an unchecked change among the slots that are kept behind it.
+    pub(crate) fn at_boot<S: StateMachine>(server: &MultiPaxos<S>) -> EarlySnapshot {
+        let mut early = EarlySnapshot::default();
+        for (slot, vote) in server.persistent.votes.range(..=server.executed) {
+            if let Value::Command { command, .. } = &vote.value
+                && unknown_to_the_log(command, &server.config, &server.replicated, &server.schedule)
+                    .next()
+                    .is_some()
+            {
+                early.unchecked_change = Some(*slot);
+            }
+        }
+        early
+    }
 }
 
 impl Weights {
@@ -96,8 +124,17 @@ impl<S: StateMachine> MultiPaxos<S> {
             let client = *client;
             let number = *number;
             let call = (client, number);
+
+            let mut stranger = None;
+            for server in unknown_to_the_log(command, &self.config, &self.replicated, &self.schedule) {
+                self.early_snapshot.unchecked_change = Some(*slot);
+                if !self.servers.contains(&server) {
+                    stranger.get_or_insert(server);
+                }
+            }
+
             let reconfigure = |schedule: &mut Schedule, change: &Reconfiguration| {
-                let outcome = schedule.execute(call, change, *slot, self.config.window, &self.servers);
+                let outcome = schedule.execute(call, change, *slot, self.config.window, stranger);
                 if let Ok((epoch, from)) = outcome {
                     out.note(MultiPaxosEvent::Reconfigured { epoch, from });
                 }
@@ -115,7 +152,10 @@ impl<S: StateMachine> MultiPaxos<S> {
         }
         assert!(executed == through, "Agreement: what is executed is known");
         self.executed = through;
+        let epoch = self.schedule.current().epoch;
         self.schedule.executed(through);
+        self.early_snapshot.has_new_acceptors |= self.schedule.current().epoch > epoch;
+
         if through < self.chosen {
             out.set_timer(Timer::Execute, Duration::ZERO..Duration::ZERO);
         } else {
@@ -132,10 +172,14 @@ impl<S: StateMachine> MultiPaxos<S> {
         let last = self.persistent.snapshot.as_ref();
         let every = out.threshold("snapshot_slots", self.config.snapshot_every);
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
-        if through < earliest || self.weights.log <= self.weights.due {
+        let early = mem::take(&mut self.early_snapshot);
+        let is_due = through >= earliest && self.weights.log > self.weights.due;
+        if !is_due && early == EarlySnapshot::default() {
             return;
         }
-        let cut = through.minus(self.config.kept_behind_snapshot).max(self.persistent.cut);
+
+        let least_cut = self.persistent.cut.max(early.unchecked_change.unwrap_or_default());
+        let cut = through.minus(self.config.kept_behind_snapshot).max(least_cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
         let schedule = self.schedule.clone();
         let image = self.replicated.image();

@@ -10,8 +10,12 @@ use crate::Ballot;
 
 use super::{
     Accept, Accepted, Acceptor, Config, MultiPaxosEvent, MultiPaxosMessage, Record, Request, Response,
-    RoleName, Schedule, Slot, Snapshot, View, election::Candidacy, large_state, learner::Weights,
-    proposer::Leadership, slow_disks::Backoff,
+    RoleName, Schedule, Slot, Snapshot, View,
+    election::Candidacy,
+    large_state,
+    learner::{EarlySnapshot, Weights},
+    proposer::Leadership,
+    slow_disks::Backoff,
 };
 
 /// A server of a cluster that replicates `S`.
@@ -32,6 +36,7 @@ pub struct MultiPaxos<S: StateMachine> {
     pub(crate) executed: Slot,
     /// The byte counts that decide when the next snapshot is due.
     pub(crate) weights: Weights,
+    pub(crate) early_snapshot: EarlySnapshot,
     /// The factor by which failed elections have lengthened the election timeout.
     pub(crate) backoff: Backoff,
     /// The state machine and the sessions, after the slots up to `executed`.
@@ -115,6 +120,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
             chosen: through,
             executed: through,
             weights: snapshot.map_or_else(Weights::default, |it| Weights::after(it, &replicated, out)),
+            early_snapshot: EarlySnapshot::default(),
             backoff: Backoff::default(),
             replicated,
             waiting: BTreeMap::new(),
@@ -124,6 +130,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         };
         // After a crash, the server does not know until when it was bound, so it is bound for a whole lease.
         node.resume_lease(out);
+        node.early_snapshot = EarlySnapshot::at_boot(&node);
         node.execute(node.persistent.chosen, out);
         out.set_timer(Timer::Election, node.election_timeout());
         node
@@ -197,7 +204,7 @@ impl<S: StateMachine> MultiPaxosMessage<S> {
         let to = server.id;
         let is_well_formed = |snapshot: &Snapshot<S>| {
             let Snapshot { through, schedule, .. } = snapshot;
-            *through <= Slot::LAST && schedule.is_well_formed(*through, server.config.window, &server.servers)
+            *through <= Slot::LAST && schedule.is_well_formed(*through, server.config.window)
         };
         // A leader that proposes for slot j has executed slot j − α.
         let is_in_window = |first: Slot, slots, chosen: Slot| {

@@ -11,6 +11,7 @@ use synod_protocol::{Caller, Effects, NodeId, Shared, StateMachine};
 
 use super::{
     MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Record, Request, Slot, Value, Vote,
+    address_book::unknown_to_the_log,
     catch_up::Progress,
     lease::Lease,
     node::{Role, Timer},
@@ -39,6 +40,8 @@ pub(crate) struct Leadership<C> {
     pub(crate) runs: VecDeque<Run>,
     /// Calls that wait for a slot.
     queue: VecDeque<(Caller, Shared<Request<C>>)>,
+    /// The servers whose introductions wait for a slot.
+    pub(crate) to_introduce: BTreeSet<NodeId>,
     pub(crate) followers: BTreeMap<NodeId, Progress>,
     /// The followers that were heard recently. The leader steps down if they are no quorum.
     pub(crate) contact: Contact,
@@ -117,6 +120,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             latest,
             runs: VecDeque::new(),
             queue: VecDeque::new(),
+            to_introduce: BTreeSet::new(),
             followers: self.peers().map(|peer| (peer, Progress::default())).collect(),
             contact: Contact::default(),
             round: 0,
@@ -153,6 +157,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         let switch = self.schedule.latest().from;
         let window = self.config.window;
         let (most_runs, most_slots) = (self.config.max_runs_in_flight, self.config.max_slots_per_message);
+
         while let Role::Leader(leadership) = &mut self.role
             && leadership.runs.len() < most_runs
         {
@@ -160,13 +165,21 @@ impl<S: StateMachine> MultiPaxos<S> {
             let last =
                 window_end.min(first.plus(most_slots - 1)).min(self.schedule.last_governed_with(first));
             let (mut values, mut no_ops) = (Vec::new(), 0);
+            // A reconfiguration waits until the introductions of its members are executed.
+            let is_due = |(_, request): &mut (Caller, Shared<Request<S::Command>>)| {
+                unknown_to_the_log(request, &self.config, &self.replicated, &self.schedule).next().is_none()
+            };
             for slot in (first.0..=last.0).map(Slot) {
                 if let Some(after) = leadership.leave_out_votes(slot, window) {
                     out.note(MultiPaxosEvent::IgnoredVotes { after });
                 }
                 let value = if slot <= leadership.recovered {
                     leadership.latest.remove(&slot).map_or(Value::NoOp, |vote| vote.value)
-                } else if let Some((Caller { client, number, .. }, command)) = leadership.queue.pop_front() {
+                } else if let Some(server) = leadership.to_introduce.pop_first() {
+                    Value::introduction(server)
+                } else if let Some((Caller { client, number, .. }, command)) =
+                    leadership.queue.pop_front_if(is_due)
+                {
                     Value::Command { client, number, command }
                 } else if slot < switch {
                     Value::NoOp

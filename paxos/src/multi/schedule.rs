@@ -153,29 +153,27 @@ impl Schedule {
         Schedule { current: self.current.clone(), later: self.later.clone(), calls: BTreeMap::new() }
     }
 
-    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call.
+    /// Executes the reconfiguration in `slot`, which is the first executed slot of its call. `stranger` is an unknown server that it
+    /// names.
     pub(crate) fn execute(
         &mut self,
         (client, number): (ClientId, u64),
         change: &Reconfiguration,
         slot: Slot,
         window: usize,
-        servers: &[NodeId],
+        stranger: Option<NodeId>,
     ) -> Outcome {
-        let outcome = self.scheduled(change, slot, window, servers);
+        let outcome = match stranger {
+            Some(node) => Err(Refusal::Stranger { node }),
+            None => self.scheduled(change, slot, window),
+        };
         self.calls.insert(client, (number, outcome));
         outcome
     }
 
     /// A change takes effect α slots later: up to there, leaders may have proposed without knowing what it says.
-    fn scheduled(
-        &mut self,
-        change: &Reconfiguration,
-        slot: Slot,
-        window: usize,
-        servers: &[NodeId],
-    ) -> Outcome {
-        let quorums = change.quorums(servers)?;
+    fn scheduled(&mut self, change: &Reconfiguration, slot: Slot, window: usize) -> Outcome {
+        let quorums = Quorums::new(&change.members, change.quorums).map_err(Refusal::Quorums)?;
         let latest = self.latest().epoch;
         if let Some(after) = change.after.filter(|after| *after != latest) {
             return Err(Refusal::NotTheLatest { after, latest });
@@ -195,25 +193,12 @@ impl Schedule {
     }
 
     /// Returns whether executed slots could have led to this schedule. One that came with a message is untrusted.
-    pub(crate) fn is_well_formed(&self, through: Slot, window: usize, servers: &[NodeId]) -> bool {
+    pub(crate) fn is_well_formed(&self, through: Slot, window: usize) -> bool {
         let ascend = self.eras().zip(self.eras().skip(1)).all(|(a, b)| a.epoch < b.epoch && a.from < b.from);
-        let known =
-            |era: &Era| era.quorums.is_well_formed() && era.members().iter().all(|it| servers.contains(it));
         ascend
-            && self.eras().all(known)
+            && self.eras().all(|era| era.quorums.is_well_formed())
             && self.current.from <= through.next()
             && self.later.first().is_none_or(|era| era.from > through.next())
             && self.latest().from <= through.plus(window)
-    }
-}
-
-impl Reconfiguration {
-    /// # Errors
-    /// If the members include an unknown server, or their quorums are invalid.
-    pub(crate) fn quorums(&self, servers: &[NodeId]) -> Result<Quorums, Refusal> {
-        if let Some(node) = self.members.iter().find(|node| !servers.contains(node)) {
-            return Err(Refusal::Stranger { node: *node });
-        }
-        Quorums::new(&self.members, self.quorums).map_err(Refusal::Quorums)
     }
 }

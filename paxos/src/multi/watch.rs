@@ -169,6 +169,7 @@ impl<S: StateMachine> Watch<S> {
     fn check_proposal(&mut self, slot: Slot, value: &Value<S::Command>, id: NodeId) -> Checked {
         self.asked.validity(id, slot, value)?;
         if let Value::Command { command, .. } = value
+            && value.introduces().is_none()
             && let Request::Reconfigure(Reconfiguration { quorums: QuorumSizes { phase_2: 1, .. }, .. }) =
                 **command
         {

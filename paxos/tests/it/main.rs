@@ -4,6 +4,7 @@ mod servers;
 mod paper_single;
 mod paper_multi;
 mod paper_reconfiguration;
+mod address_book;
 mod paper_replicas;
 mod lease_settings;
 mod checkpoints;

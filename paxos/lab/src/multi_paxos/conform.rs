@@ -323,6 +323,10 @@ fn values_of(values: &[Value<Command>]) -> Json {
 
 /// Names the call that a value came from. The spec ignores the store's commands, but not reconfigurations.
 fn value_of(value: &Value<Command>) -> Json {
+    // All servers of the spec know each other, so an introduction is a command without a client there.
+    if let Some(server) = value.introduces() {
+        return json!([0, server.0]);
+    }
     match value {
         Value::NoOp => json!([]),
         Value::Command { client, number, command } => match &**command {

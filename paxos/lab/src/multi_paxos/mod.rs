@@ -137,8 +137,12 @@ impl Simulated for MultiPaxos {
         clients::tolerance(load, nodes)
     }
 
+    /// Spares are in no quorum at first, so the healed nodes must contain one even if they include all spares.
     fn needed(config: &Config) -> Option<u32> {
-        larger_than_majority(config.quorums, config.members.len())
+        if config.spares.is_empty() {
+            return larger_than_majority(config.quorums, config.members.len());
+        }
+        Some((config.quorums.phase_1.max(config.quorums.phase_2) + config.spares.len()) as u32)
     }
 
     const HAS_LEADER: bool = true;
@@ -164,11 +168,16 @@ impl Simulated for MultiPaxos {
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
         // No lease is shorter than the shortest election timeout: it would end before another leader can be elected, and could
-        // never be wrong. How far clocks drift apart is filled in by `on_clocks`. This draw comes last, so that seeds from
-        // before there were leases still draw the same settings otherwise.
+        // never be wrong. How far clocks drift apart is filled in by `on_clocks`.
         let lengths = [None, None, None, Some(timeout.start), Some(timeout.end), Some(4 * timeout.end)];
         let length = draws.pick(&lengths).copied().flatten();
         config.lease = length.map(|length| LeaseConfig { length: ms(length), drift: Duration::ZERO });
+
+        // Three members remain beside a spare, so one of them may fail.
+        if nodes > 3 && draws.chance(0.3) {
+            config.spares.extend(config.members.pop());
+            config.quorums = QuorumSizes::majorities(config.members.len());
+        }
         config
     }
 

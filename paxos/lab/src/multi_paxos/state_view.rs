@@ -18,9 +18,10 @@ pub(crate) fn votes<S: StateMachine>(node: &MultiPaxos<S>, written: fn(&S::Comma
     let acceptor = node.acceptor();
     vec![Row::log("log", acceptor.cut.next().0..=node.last_voted().0, &|slot| {
         let vote = acceptor.votes.get(&Slot(slot))?;
-        let text = match &vote.value {
-            Value::NoOp => "no-op".to_owned(),
-            Value::Command { command, .. } => match &**command {
+        let text = match (&vote.value, vote.value.introduces()) {
+            (_, Some(server)) => format!("introduce {server}"),
+            (Value::NoOp, _) => "no-op".to_owned(),
+            (Value::Command { command, .. }, _) => match &**command {
                 Request::Command(command) => written(command),
                 Request::Reconfigure(change) => Request::<u8>::Reconfigure(change.clone()).to_string(),
             },

@@ -34,6 +34,9 @@ impl Judge<MultiPaxosNode> for MultiPaxosJudge {
         match effect {
             Effect::Persist(Record::Voted { values, .. }) => values.iter().try_for_each(|value| {
                 let Value::Command { client, number, command } = value else { return Ok(()) };
+                if value.introduces().is_some() {
+                    return Ok(());
+                }
                 was_asked(*client, *number, &**command, at.asked(*client, *number).contains(command))
             }),
             Effect::Event(Event::Chose { through, .. } | Event::Learned { through, .. }) => {
@@ -96,6 +99,7 @@ fn command_of(request: &Request<Command>) -> Option<&Command> {
 
 fn entry_of(value: &Value<Command>) -> Entry {
     match value {
+        _ if value.introduces().is_some() => Entry::Nothing,
         Value::Command { client, number, command } => {
             Entry::Call(*client, *number, command_of(command).cloned())
         }
