@@ -16,7 +16,7 @@ pub struct Config {
     /// Which servers answer reads, and with which guarantee.
     pub reads: Reads,
     /// A chain of fewer servers than this does not answer. So `least − 1` servers may be lost permanently at any time, even after others
-    /// were wrongly suspected.
+    /// were wrongly suspected. The master stores this with the first chain, so it cannot change.
     pub least: usize,
     /// The time between a server's heartbeats to the master.
     pub heartbeat_interval: Duration,

@@ -1,11 +1,13 @@
 //! Describes a node to real nodes, and to tests and clients that know only its state machine.
+use alloc::{vec, vec::Vec};
+
 use synod_protocol::{
     NodeId, StateMachine,
     deployment::{Deployment, Need, Report},
     replica::Replica,
 };
 
-use crate::{Chain, Config, RoleName};
+use crate::{Chain, Config, Configurations, Reads, RoleName};
 
 impl<S: StateMachine> Replica for Chain<S> {
     type Machine = S;
@@ -28,10 +30,24 @@ impl<S: StateMachine> Replica for Chain<S> {
 }
 
 pub(crate) fn deployment<S: StateMachine>() -> Deployment<Chain<S>> {
-    let free =
-        "reads least heartbeat_interval detection_interval resend_interval max_entries_per_update rejoins";
-    let deployment = Deployment::<Chain<S>>::new().fixed("servers master").free(free);
+    let free = "reads heartbeat_interval detection_interval resend_interval max_entries_per_update rejoins";
+    let deployment = Deployment::<Chain<S>>::new()
+        .fixed("servers master least")
+        .free(free)
+        .alternatives(Config::alternatives);
     deployment.report(|node, config| node.status_report(config, &[config.master]))
+}
+
+impl Config {
+    /// Returns the configs that switch between chain replication and CRAQ, and that turn `rejoins` on or off.
+    #[doc(hidden)]
+    pub fn alternatives(&self) -> Vec<Config> {
+        let reads = if self.reads == Reads::Tail { Reads::Apportioned } else { Reads::Tail };
+        let mut configs =
+            vec![Config { reads, ..self.clone() }, Config { rejoins: !self.rejoins, ..self.clone() }];
+        configs.retain(|config| config.validate().is_ok());
+        configs
+    }
 }
 
 impl<S: StateMachine> Chain<S> {
@@ -45,6 +61,22 @@ impl<S: StateMachine> Chain<S> {
         let servers = config.servers.clone();
         report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
         report.snapshot_index = Some(last);
+        report.awaits_admission = self.is_nobody();
+        let report = self.persistent.configurations.note_other_least(config, report);
         report.list("chain", &self.configuration().chain)
+    }
+}
+
+impl Configurations {
+    /// Adds the master's `least` to its status if the config has another. An earlier release let that setting change without an effect.
+    #[doc(hidden)]
+    pub fn note_other_least(&self, config: &Config, report: Report) -> Report {
+        if self.current.epoch.0 == 0 || self.least == config.least {
+            return report;
+        }
+        report.detail(
+            "least",
+            format_args!("is {}, and not the config's {}; see docs/upgrading.md", self.least, config.least),
+        )
     }
 }

@@ -421,9 +421,10 @@ impl<S: StateMachine> Master<S> for Chain<S> {
         out.send(server, message);
     }
 
-    /// The disk does not say with which settings an earlier life ran.
+    /// The disk does not say with which settings an earlier life ran, and a server may have run with others than its master. So this is
+    /// assumed only of a lone server, which could get its state from no other.
     fn names_every_disk(&self) -> bool {
-        self.config.rejoins && self.persistent.life == 1
+        self.config.rejoins && self.persistent.life == 1 && self.config.servers.len() == 1
     }
 }
 

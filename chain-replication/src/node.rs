@@ -16,7 +16,7 @@ use crate::{
     event::{ChainEvent, View},
     master::Master as _,
     message::{Body, ChainMessage},
-    pieces::Transfer,
+    pieces::{Reception, Transfer},
     read::WaitingReads,
     record::{Persistent, Record},
     update::Link,
@@ -36,8 +36,8 @@ pub struct Chain<S: StateMachine> {
     pub(crate) kept: VecDeque<Entry<S::Command>>,
     /// As a tail: the large state that the joining server is being sent.
     pub(crate) transfer: Option<Box<Transfer<S>>>,
-    /// As a joining server: the index of the arriving state, and how many of its pieces arrived in this epoch since the boot.
-    pub(crate) received: Option<(Index, u64)>,
+    /// As a joining server: the large state that is arriving.
+    pub(crate) reception: Option<Box<Reception<S>>>,
     /// Updates that came too early: one before them is missing.
     pub(crate) early: BTreeMap<Index, Entry<S::Command>>,
     pub(crate) reads: WaitingReads<S::Command>,
@@ -108,7 +108,7 @@ impl<S: StateMachine> Node for Chain<S> {
             link: Link::default(),
             kept: VecDeque::new(),
             transfer: None,
-            received: None,
+            reception: None,
             early: BTreeMap::new(),
             reads: WaitingReads::default(),
             unanswered: 0,

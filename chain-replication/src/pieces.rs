@@ -1,13 +1,14 @@
 //! A large state goes to the joining server in pieces, so that neither server falls silent and is considered dead.
 //!
-//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server builds the state in place of its own. Its
-//! old state is no longer needed:
+//! The tail freezes a copy of its state, and sends one piece for each receipt. The joining server builds the state in place of its own,
+//! unless that may still be needed:
 //!
-//! 1. The chain of this epoch answers. So the master can go back to no chain that has this server (`Configurations::base`).
-//! 2. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it has acknowledged is less
+//! 1. If the chain of this epoch answers, the master can go back to no chain that has this server (`Configurations::base`).
+//! 2. Otherwise it can, but only if the server has every update that was answered, and so can compute the state of the pieces itself. The
+//!    server therefore first compares the pieces with its own state. If all match, it keeps that state, and one record replaces the updates
+//!    after it. If one differs, the server lacks an answered update, and the transfer begins again.
+//! 3. The server has no copy of this epoch, or one that ends before the state of the pieces. So all that it has acknowledged is less
 //!    than the tail has answered, and the tail neither has reported it as joined nor will for those acknowledgements.
-//!
-//! The state goes in one message if the chain does not answer, or if the server has fallen behind while it was catching up.
 //!
 //! A chain "answers" if it is long enough to serve clients. A "copy" is a complete state that the joining server received in this epoch,
 //! and `link.has` the last update that this server has acknowledged.
@@ -69,14 +70,9 @@ impl<S: StateMachine> Transfer<S> {
 
 /// The tail's side.
 impl<S: StateMachine> Chain<S> {
-    /// Returns whether the state should go in pieces: it is large, the chain serves, and no catch-up is in progress.
+    /// Returns whether the state is too large for one message.
     pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
-        // No catch-up is in progress if the joining server has acknowledged nothing, or if this tail has restarted and so lost the
-        // updates that it kept for that server.
-        let begins = self.link.has.is_none() || self.link.catch_up.is_none();
-        self.configuration.serves
-            && begins
-            && self.state_machine().size() > Some(out.threshold("large_bytes", LARGE))
+        self.state_machine().size() > Some(out.threshold("large_bytes", LARGE))
     }
 
     /// Returns whether the pieces in flight replace a copy that ends here.
@@ -87,6 +83,9 @@ impl<S: StateMachine> Chain<S> {
     /// Begins a transfer, or sends its present piece again.
     pub(crate) fn send_piece(&mut self, joining: NodeId, out: &mut Effects<Self>) {
         let mut transfer = self.transfer.take().unwrap_or_else(|| {
+            if self.link.catch_up.is_some() {
+                self.link.fell_behind += 1;
+            }
             self.link.has = None;
             self.begin_to_catch_up(joining, out);
             // This placeholder only carries the index. `cut` replaces it with the first piece.
@@ -133,6 +132,43 @@ impl<S: StateMachine> Chain<S> {
     }
 }
 
+/// The state that a joining server is receiving.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Reception<S: StateMachine> {
+    index: Index,
+    /// How many pieces have arrived in this epoch since the boot.
+    pieces: u64,
+    own_state: OwnState<S>,
+}
+
+/// What a joining server knows about the state that it had before the transfer.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+enum OwnState<S: StateMachine> {
+    /// No chain will need it, so the pieces overwrite it.
+    Dispensable,
+    /// The server knows that the updates of the pieces are committed, and has applied them.
+    Committed,
+    /// Its own uncommitted updates lead to `state`, which has matched the pieces up to this command and this client.
+    Matching { state: Replicated<S>, command: Option<S::Command>, client: Option<ClientId> },
+}
+
+impl<S: StateMachine> OwnState<S> {
+    /// Compares the next piece with this state, if that is needed, and returns whether they differ.
+    fn is_refuted_by(&mut self, piece: &StatePiece<S>) -> bool {
+        let OwnState::Matching { state, command, client } = self else { return false };
+        // An empty list means that nothing follows, so at least one item is compared.
+        let commands =
+            state.state_machine().commands_after(command.as_ref()).take(piece.commands.len().max(1));
+        let sessions = state.sessions_after(*client).take(piece.sessions.len().max(1));
+        let matches = commands.eq(piece.commands.iter().cloned())
+            && sessions.eq(piece.sessions.iter().map(|(client, call, output)| (*client, *call, output)));
+
+        *command = piece.commands.last().cloned().or(command.take());
+        *client = piece.sessions.last().map(|session| session.0).or(*client);
+        !matches
+    }
+}
+
 /// The side of the joining server.
 impl<S: StateMachine> Chain<S> {
     /// A tail that has restarted sends a later state, which takes the place of the pieces so far, or of a copy that ends before it.
@@ -142,31 +178,67 @@ impl<S: StateMachine> Chain<S> {
         let index = piece.index;
         let updates = piece.entries.as_ref().map_or(0, |entries| entries.len());
         let is_for_me = self.configuration.is_joining(self.id) && self.configuration.is_tail(from);
-        if !is_for_me || !self.configuration.serves || index.0.checked_add(updates as u64).is_none() {
+        if !is_for_me || index.0.checked_add(updates as u64).is_none() {
             return out.note(ChainEvent::IgnoredNonsense { from });
         }
         let has_state = |server: &Self| server.has_copy() && server.last() >= index;
         if has_state(self) {
             return self.acknowledge(out);
         }
-        // Find how many pieces of this state have arrived. A piece of an older state is ignored, and a newer state starts from 0.
-        let mut pieces = match self.received.filter(|_| !self.has_copy()) {
-            Some((of, _)) if of > index => return,
-            Some((of, pieces)) if of == index => pieces,
-            _ => 0,
+
+        // A piece of an older state is ignored, and a newer state starts from 0.
+        let mut reception = match self.reception.take() {
+            Some(newer) if newer.index > index => return self.reception = Some(newer),
+            Some(same) if same.index == index => same,
+            _ => Box::new(Reception { index, pieces: 0, own_state: self.own_state(index) }),
         };
-        if piece.number == pieces {
-            pieces += 1;
-            self.received = Some((index, pieces));
-            if piece.entries.is_some() {
-                out.note(ChainEvent::Restored { epoch: self.epoch(), index: index.plus(updates) });
-            }
-            self.persistent.write(Record::Piece(piece.clone()), out);
+        if piece.number == reception.pieces {
+            self.take_piece(&mut reception, piece, out);
         }
+
         if has_state(self) {
-            self.acknowledge(out)
-        } else {
-            self.send(from, Body::Received { index, pieces }, out)
+            return self.acknowledge(out);
+        }
+        self.send(from, Body::Received { index, pieces: reception.pieces }, out);
+        self.reception = Some(reception);
+    }
+
+    /// Judges this server's state at the beginning of a transfer of the state after `index`.
+    fn own_state(&self, index: Index) -> OwnState<S> {
+        if self.configuration.serves || self.last() < index || self.last() == Index::ZERO {
+            return OwnState::Dispensable;
+        }
+        if self.acked() >= index {
+            return OwnState::Committed;
+        }
+
+        let mut state = self.replicated().clone();
+        for Entry { caller, command } in self.sent().take(index.since(self.acked())) {
+            state.apply(caller.client, caller.number, command);
+        }
+        OwnState::Matching { state, command: None, client: None }
+    }
+
+    /// Takes the piece that is due. A server that keeps its state writes only the last one.
+    fn take_piece(
+        &mut self,
+        reception: &mut Reception<S>,
+        piece: &Arc<StatePiece<S>>,
+        out: &mut Effects<Self>,
+    ) {
+        if reception.own_state.is_refuted_by(piece) {
+            reception.own_state = OwnState::Dispensable;
+            reception.pieces = 0;
+            return;
+        }
+
+        reception.pieces += 1;
+        if let Some(entries) = &piece.entries {
+            out.note(ChainEvent::Restored { epoch: self.epoch(), index: piece.index.plus(entries.len()) });
+            self.early.clear();
+        }
+        if piece.entries.is_some() || matches!(reception.own_state, OwnState::Dispensable) {
+            self.persistent.write(Record::Piece(piece.clone()), out);
         }
     }
 }

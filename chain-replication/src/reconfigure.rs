@@ -61,7 +61,7 @@ impl<S: StateMachine> Chain<S> {
         self.persistent.write(Record::Configured(configuration.clone()), out);
         self.link = Link { sent: self.acked(), ..Link::default() };
         self.kept = VecDeque::new();
-        self.received = None;
+        self.reception = None;
         self.end_transfer(out);
         self.early.clear();
         if !self.configuration.is_joining(self.id) {
@@ -179,6 +179,7 @@ impl<S: StateMachine> Chain<S> {
             out.note(ChainEvent::Restored { epoch: self.epoch(), index: index.plus(entries.len()) });
             let (image, entries) = (Arc::clone(image), Arc::clone(entries));
             self.persistent.write(Record::Restored { index, image, entries }, out);
+            self.reception = None;
             self.early.clear();
         }
         self.acknowledge(out);

@@ -96,6 +96,7 @@ pub enum Record<S: StateMachine> {
         disk: Time,
     },
     /// The server was given a part of a large state. The first piece drops all that it had, and it has no update until the last.
+    /// A server that has this state already writes only the last piece.
     Piece(Arc<StatePiece<S>>),
 }
 
@@ -114,18 +115,7 @@ impl<S: StateMachine> Durable for Persistent<S> {
                 self.handed_over = false;
             }
             Record::Updated { entries } => self.append(entries),
-            Record::Committed { index } => {
-                while self.acked < *index
-                    && let Some(entry) = self.sent.pop_front()
-                {
-                    let Entry { caller, command } = entry;
-                    self.replicated.apply(caller.client, caller.number, &command);
-                    self.acked = self.acked.next();
-                    if self.pending.get(&caller.client) == Some(&caller.number) {
-                        self.pending.remove(&caller.client);
-                    }
-                }
-            }
+            Record::Committed { index } => self.commit(*index),
             Record::Restored { index, image, entries } => {
                 self.replicated = Replicated::restore(image);
                 self.copied(*index, entries);
@@ -152,6 +142,20 @@ impl<S: StateMachine> Persistent<S> {
         self.acked.plus(self.sent.len())
     }
 
+    /// Applies the updates of `Sent` up to this one.
+    fn commit(&mut self, index: Index) {
+        while self.acked < index
+            && let Some(entry) = self.sent.pop_front()
+        {
+            let Entry { caller, command } = entry;
+            self.replicated.apply(caller.client, caller.number, &command);
+            self.acked = self.acked.next();
+            if self.pending.get(&caller.client) == Some(&caller.number) {
+                self.pending.remove(&caller.client);
+            }
+        }
+    }
+
     /// Applies one piece of a state transfer. The first piece discards the old state, and the last one brings the uncommitted updates.
     fn add(&mut self, piece: &StatePiece<S>) {
         if piece.number == 0 {
@@ -164,7 +168,10 @@ impl<S: StateMachine> Persistent<S> {
             self.replicated.rebuild_session(*client, *number, output.clone());
         }
         if let Some(entries) = &piece.entries {
-            self.copied(piece.index, entries);
+            // A server that has kept its own state may have applied fewer updates than the tail, or more.
+            self.commit(piece.index);
+            let applied = self.acked.since(piece.index);
+            self.copied(piece.index.plus(applied), entries.get(applied..).unwrap_or_default());
         }
     }
 

@@ -38,6 +38,8 @@ pub(crate) struct Link {
     pub(crate) catch_up: Option<CatchUp>,
     /// How often it was time to send the state to the successor, which is joining. It is not sent each time.
     pub(crate) lacked_state: u32,
+    /// How often the successor, which is joining, has needed a large state again. Twice as many updates are kept for it each time.
+    pub(crate) fell_behind: u32,
     /// The successor is joining and has everything. The master is told so until it changes the configuration.
     pub(crate) has_joined: bool,
 }
@@ -163,6 +165,7 @@ impl<S: StateMachine> Chain<S> {
             self.kept.extend(answered);
             let most =
                 self.config.max_entries_per_update.saturating_mul(out.threshold("kept_messages", MAX_KEPT));
+            let most = most.saturating_mul(2_usize.saturating_pow(self.link.fell_behind));
             self.kept.drain(..self.kept.len().saturating_sub(most));
         }
         self.acknowledge(out);

@@ -5,15 +5,21 @@ use synod_chain_replication::{Body, Config, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::weight;
 
-use crate::cluster::{Cluster, config, done, put};
+use crate::cluster::{Cluster, config, done, get, holds, put};
 
-/// n1 has 10 MB, and n2 is to join with an older state.
-fn joining(least: usize) -> Cluster {
-    let mut cluster = Cluster::with(Config { least, ..config(2) });
+/// All servers have 10 MB.
+fn filled(servers: u32, least: usize) -> Cluster {
+    let mut cluster = Cluster::with(Config { least, ..config(servers) });
     for key in 0..20 {
         let value = Value::Text(key.to_string().repeat(if key < 10 { 500_000 } else { 250_000 }));
         assert_eq!(cluster.ask(1, key as u32 + 1, 1, Command::Put { key, value }), [done()]);
     }
+    cluster
+}
+
+/// n2 is to join n1, which has had one more write if it could serve alone.
+fn joining(least: usize) -> Cluster {
+    let mut cluster = filled(2, least);
     cluster.reconfigure(&[1]);
     cluster.ask(1, 30, 1, put(0, 7));
     cluster.detect(&[1, 2]);
@@ -104,7 +110,50 @@ fn a_late_first_piece_after_a_restart_does_not_stall_the_transfer() {
 fn a_server_keeps_its_state_while_the_chain_is_too_short_to_answer() {
     let mut cluster = joining(2);
     check_joins(&mut cluster);
-    assert_eq!(pieces(&cluster), 0);
+    assert_eq!(pieces(&cluster), 1, "only the last piece is written");
+    assert!(cluster.records(2).iter().all(|record| weight(record) < 2 << 20));
+}
+
+/// One of the two has applied a write that the other holds as uncommitted.
+#[test]
+fn a_server_keeps_a_state_that_is_a_little_ahead_or_behind() {
+    for (stays, joins) in [(1, 2), (2, 1)] {
+        let mut cluster = filled(2, 2);
+        cluster.call(1, 30, 1, put(0, 7));
+        cluster.deliver_link(1, 2);
+        cluster.drop_if(|_| true);
+        cluster.reconfigure(&[stays]);
+
+        assert_eq!(pieces_to_join(&mut cluster, stays, joins), 1);
+        assert_eq!(cluster.ask(joins, 31, 1, get(0)), [holds(7)]);
+    }
+}
+
+/// The history of the former head is as long as the tail's, and ends in a write that no other server got.
+#[test]
+fn a_diverged_state_is_overwritten_although_the_chain_is_too_short_to_answer() {
+    let mut cluster = filled(3, 2);
+    cluster.call(1, 30, 1, put(19, 7));
+    cluster.drop_if(|_| true);
+    cluster.reconfigure(&[2, 3]);
+    assert_eq!(cluster.ask(2, 30, 1, put(19, 8)), [done()]);
+    cluster.reconfigure(&[3]);
+
+    assert!(pieces_to_join(&mut cluster, 3, 1) > 1);
+    assert_eq!(cluster.ask(1, 31, 1, get(19)), [holds(8)]);
+}
+
+/// Lets a server join a chain of one, and returns how many pieces it has written.
+#[track_caller]
+fn pieces_to_join(cluster: &mut Cluster, tail: u32, joining: u32) -> usize {
+    cluster.detect(&[tail, joining]);
+    for _ in 0..4 {
+        cluster.deliver();
+        cluster.fire(tail, Timer::Resend);
+    }
+    assert_eq!(cluster.decided().1, [tail, joining]);
+    assert!(cluster.node(tail).replicated() == cluster.node(joining).replicated(), "the states differ");
+    cluster.records(joining).iter().filter(|record| matches!(record, Record::Piece(_))).count()
 }
 
 /// n2 has all pieces, but n1 restarts before it hears that, and has lost the update that n2 lacks. The ack arrives late or never.

@@ -214,12 +214,6 @@ impl Master {
 }
 
 impl chain::Master<Store> for Master {
-    /// Returns whether every disk was registered before it took part, which the setting `rejoins` requires. The current setting suffices:
-    /// only real nodes can change it, and they refuse a replaced disk in a cluster that has run without it.
-    fn names_every_disk(&self) -> bool {
-        self.config.chain.rejoins
-    }
-
     type Out = Effects<ChainRaftNode>;
 
     fn decided(&self) -> &Configurations {

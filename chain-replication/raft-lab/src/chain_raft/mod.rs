@@ -244,14 +244,18 @@ impl Simulated for ChainRaft {
 
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
-            .fixed("masters.members chain.servers chain.master")
+            .fixed("masters.members chain.servers chain.master chain.least")
             .free("masters chain")
+            .alternatives(|config| {
+                let chains = config.chain.alternatives().into_iter();
+                chains.map(|chain| Config { chain, ..config.clone() }).collect()
+            })
             .report(|node, config| match (node.master(), node.chain()) {
-                (Some(master), _) => synod_raft_lab::raft::report(master).role(if master.is_leader() {
-                    "leading master"
-                } else {
-                    "master"
-                }),
+                (Some(master), _) => {
+                    let role = if master.is_leader() { "leading master" } else { "master" };
+                    let report = synod_raft_lab::raft::report(master).role(role);
+                    master.state_machine().note_other_least(&config.chain, report)
+                }
                 (_, Some(server)) => {
                     synod_chain_replication_lab::chain::report(server, &config.chain, &config.masters.members)
                         .role(server.role())
