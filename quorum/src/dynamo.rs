@@ -39,6 +39,7 @@ mod get;
 mod handoff;
 mod tree;
 mod compare;
+mod refill;
 mod collect;
 
 mod node;

@@ -26,6 +26,10 @@ impl<V: Data> Dynamo<V> {
         self.compared = other;
         self.send(other, Body::Hashes(vec![(Trees::ROOT, self.trees.hash(other, Trees::ROOT))]), out);
         out.set_timer(Timer::Compare, self.config.compare_every.clone());
+
+        for peer in self.refills_from().unwrap_or_default() {
+            self.ask_for_list(peer, out);
+        }
     }
 
     pub(super) fn on_hashes(&self, from: NodeId, hashes: &[(u32, u64)], out: &mut Effects<Self>) {
@@ -49,14 +53,14 @@ impl<V: Data> Dynamo<V> {
         }
     }
 
-    fn list_keys(&self, other: NodeId, leaves: BTreeSet<u32>, out: &mut Effects<Self>) {
+    pub(super) fn list_keys(&self, other: NodeId, leaves: BTreeSet<u32>, out: &mut Effects<Self>) {
         out.note(DynamoEvent::TreesDiffer { with: other, leaves: leaves.len() });
         let keys = self.shared_keys(other, &leaves).collect();
         self.send(other, Body::Differ { leaves, keys }, out);
     }
 
     pub(super) fn on_differ(
-        &self,
+        &mut self,
         from: NodeId,
         leaves: &BTreeSet<u32>,
         keys: &[(Key, u64)],
@@ -69,6 +73,10 @@ impl<V: Data> Dynamo<V> {
         let theirs: BTreeMap<_, _> = keys.iter().copied().collect();
         for (key, _) in self.shared_keys(from, leaves).filter(|(key, ours)| theirs.get(key) != Some(ours)) {
             self.send(from, Body::Repair { key, versions: self.versions(key) }, out);
+        }
+
+        if leaves.contains(&Trees::ROOT) {
+            self.on_list(from, keys, out);
         }
     }
 

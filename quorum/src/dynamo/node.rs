@@ -13,7 +13,7 @@ use synod_quorum_hashing::Ring;
 
 use super::{
     Body, Config, Disk, DynamoEvent, DynamoMessage, Record, Request, Response, View, calls::Call,
-    collect::Census, tree::Trees,
+    collect::Census, refill::Refill, tree::Trees,
 };
 use crate::{CallId, Key};
 
@@ -33,6 +33,8 @@ pub struct Dynamo<V: Data> {
     /// The server with which this one has compared last.
     pub(super) compared: NodeId,
     pub(super) census: Option<Census>,
+    /// With a replaced disk: the peers whose keys this server has not copied since its boot.
+    pub(super) refills: BTreeMap<NodeId, Refill>,
 }
 
 /// The timeout of a call, and the timers of background work. [`Config`] has a range for each.
@@ -78,7 +80,13 @@ impl<V: Data> Node for Dynamo<V> {
             calls: BTreeMap::new(),
             compared: id,
             census: None,
+            refills: BTreeMap::new(),
         };
+        if server.disks_replaced > 0 {
+            let peers = config.members.iter().filter(|member| **member != id);
+            server.refills = peers.map(|peer| (*peer, Refill::default())).collect();
+        }
+
         keys.into_iter().for_each(|key| server.index(key, out));
         out.set_timer(Timer::Compare, config.compare_every.clone());
         server

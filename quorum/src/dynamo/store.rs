@@ -46,6 +46,7 @@ impl<V: Data> Dynamo<V> {
             out.note(DynamoEvent::Repaired { key, by: from });
             self.join(key, versions, None, out);
         }
+        self.note_copied(from, key, out);
     }
 
     /// Adds versions to those of the key, and writes a record if that changes anything.

@@ -32,6 +32,8 @@ pub(super) struct Trees {
 
 impl Trees {
     pub(super) const ROOT: u32 = 1;
+    /// Even a tree of `MAX_LEVELS` has no such branch.
+    pub(super) const BELOW_ALL_LEAVES: u32 = u32::MAX;
 
     pub(super) fn new(levels: u32) -> Trees {
         Trees { levels, keys: BTreeMap::new(), branches: BTreeMap::new() }

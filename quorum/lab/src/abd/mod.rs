@@ -158,11 +158,11 @@ impl Simulated for Abd {
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new().fixed("members read_quorum write_quorum").free("retry").report(
             |_, config| {
-                Report::new().voters(&config.members).needs(
-                    config.read_quorum.max(config.write_quorum),
-                    &config.members,
-                    "servers",
-                )
+                let mut report = Report::new().voters(&config.members);
+                // The first member takes the writes of client 1.
+                report.coordinators.clone_from(&config.members);
+                report.coordinators.rotate_right(1);
+                report.needs(config.read_quorum.max(config.write_quorum), &config.members, "servers")
             },
         )
     }

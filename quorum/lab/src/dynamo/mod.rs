@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use synod_protocol::{
     Algorithm, ClientId, NodeId, Note,
-    deployment::{Deployment, Report},
+    deployment::{Deployment, Need, Report},
     has_place, majority,
 };
 use synod_quorum::dynamo::{
@@ -210,12 +210,17 @@ impl Simulated for Dynamo {
         Deployment::<Self::Node>::new()
             .fixed("members points replicas read_quorum write_quorum")
             .free("sloppy collects tree_levels patience hand_off_every compare_every collect_every")
-            .report(|_, config| {
-                Report::new().voters(&config.members).needs(
-                    config.read_quorum.max(config.write_quorum),
-                    &config.members,
-                    "servers",
-                )
+            .alternatives(|config| {
+                // Strict quorums keep every property of sloppy ones, but not the other way round.
+                vec![
+                    Config { sloppy: false, ..config.clone() },
+                    Config { collects: !config.collects, ..config.clone() },
+                ]
+            })
+            .report(|node, config| {
+                let mut report = Report::new().voters(&config.members);
+                report.needs.extend(node.refills_from().map(|from| Need::Refill { from }));
+                report.needs(config.read_quorum.max(config.write_quorum), &config.members, "servers")
             })
     }
 }
