@@ -1,11 +1,11 @@
 //! Sweeps an algorithm, to check that it keeps its guarantees under the faults that it tolerates, and reaches its coverage goals.
 //!
 //! A coverage goal (`sometimes`) is a situation that some seed should reach.
-use std::{env, sync::atomic::AtomicBool};
+use std::{collections::BTreeSet, env, sync::atomic::AtomicBool};
 
 use synod_lab_core::{
     Fault, Simulated, Subject,
-    draw::Overrides,
+    draw::{Overrides, draw},
     sweep::{Options, coverage::Coverage, plan::Seeds, sweep_with_coverage, tally::Tally},
 };
 use synod_simulator::Tally as Goals;
@@ -65,7 +65,7 @@ pub fn sweep_holds<A: Simulated>() {
 }
 
 /// Checks that a longer sweep finds no violation, reaches each coverage goal of [`Simulated::sometimes`], and checks each property in
-/// some seed. It belongs in a slow test.
+/// some seed. Each free setting of a built-in algorithm must also change node by node. It belongs in a slow test.
 pub fn sweep_reaches_every_goal<A: Simulated>() {
     let name = A::NAME;
     let lost_disk_seeds = 20;
@@ -73,6 +73,30 @@ pub fn sweep_reaches_every_goal<A: Simulated>() {
     assert_eq!(goals.unreached().collect::<Vec<_>>(), [] as [&str; 0], "{name}: {goals:?}");
     for checked in coverage.iter() {
         assert!(checked.seeds() > 0, "{name}: no seed checks {}: {}", checked.property, checked.reason());
+    }
+    if A::IS_BUILT_IN {
+        each_free_setting_changes::<A>();
+    }
+}
+
+/// Checks that a sweep of the usual size varies every free setting, and runs the first seed that varies each.
+fn each_free_setting_changes<A: Simulated>() {
+    const SEEDS: u64 = 1_000;
+    let subject = const { without_reports::<A>() };
+    let options = Options::new(&subject, Seeds { from: 0, to: SEEDS });
+    assert_eq!(options.check_all_settings_vary(&subject), Ok(()), "{}", A::NAME);
+
+    let mut changed = BTreeSet::new();
+    for seed in 0..SEEDS {
+        let timed = draw(&subject, seed, &options.faults, &options.overrides);
+        let Some(mixed) = options.mixed_config(&subject, &timed) else { continue };
+        let before = changed.len();
+        changed.extend(mixed.new_values().map(|(setting, _)| setting.to_owned()));
+        if changed.len() > before {
+            let one_seed = Options::new(&subject, Seeds { from: seed, to: seed + 1 });
+            let (swept, _) = sweep_with_coverage(&subject, &one_seed, &AtomicBool::new(false), &mut ());
+            assert!(swept.tally.violated.is_empty(), "{}: {:?}", A::NAME, swept.tally.violated);
+        }
     }
 }
 

@@ -36,7 +36,7 @@ mod setup;
 pub(crate) use setup::{adapted_to_faults, load, with_hooks};
 pub use setup::{scenario, simulate, simulation, simulation_of};
 mod mixing;
-pub(crate) use mixing::{Mixing, new_config};
+pub(crate) use mixing::{Mixing, dropped_nodes, new_config};
 mod label;
 
 mod defaults;

@@ -253,6 +253,13 @@ fn new_values_are_valid_and_only_drawn_ones_must_make_progress() {
 }
 
 #[test]
+fn a_sweep_fails_on_request_if_a_free_setting_never_differs() {
+    let sweep = Sweep::new::<Lease<CORRECT>>().set("mixed.share", "100%").varying_all_settings();
+    let error = sweep.seeds(0..40).expect_err("one setting is left out");
+    assert!(error.starts_with("no run changes these free settings node by node: clock_error."), "{error}");
+}
+
+#[test]
 fn numbers_differ_although_a_duration_cannot_be_scaled() {
     let options = options(&[("mixed.share", "100%"), ("node.clock_error", "400ms")]);
     let mixed = |seed| options.mixed_config(&BUGGY, &draw(&BUGGY, seed, BUGGY.faults, &options.overrides));

@@ -2,11 +2,12 @@
 //! boots with either the old settings or new ones.
 //!
 //! Settings often depend on each other in ways that no validation states, so drawing each new value separately could break a correct
-//! algorithm. The new settings come from one of three sources instead:
+//! algorithm. The new settings come from one of four sources instead:
 //!
 //! 1. The settings that the algorithm draws for another seed, if they differ only where nodes may differ.
 //! 2. The old settings, with numbers and durations multiplied by one factor.
 //! 3. The old settings with one value changed. This is for an algorithm that draws no settings, whose flags would never vary otherwise.
+//! 4. One of the `alternatives` that the algorithm declares, for what the other sources cannot vary.
 use std::{cmp::Ordering, collections::BTreeSet, time::Duration};
 
 use serde_json::Value as Json;
@@ -17,8 +18,9 @@ use super::{Overrides, one_of};
 use crate::{
     durations,
     load::compat::remove_requirements,
-    node_fields::{Difference, differences, field, format_value, leaves},
+    node_fields::{Difference, differences, field, format_value, is_within, leaves},
     node_knobs,
+    simulated::dropped_nodes,
     subject::Subject,
 };
 
@@ -62,7 +64,7 @@ pub(crate) fn mixed_run(
     let has_user_values = base_run.new_values().next().is_some();
     let mut config = if has_user_values {
         base_run.clone()
-    } else if let Some(config) = search.with_one_setting_changed() {
+    } else if let Some(config) = search.with_an_alternative().or_else(|| search.with_one_setting_changed()) {
         config
     } else {
         let config = if draws.chance(if isolates { 0.8 } else { 0.2 }) {
@@ -72,6 +74,8 @@ pub(crate) fn mixed_run(
         };
         config.or_else(|| search.partly_scaled(factor))?
     };
+    let new = mixing_rules.new_settings(&config, &old).ok()??;
+
     if isolates {
         // Scaled values are the larger ones, so a run that starts with them lowers its timeouts.
         let starts_new = !has_user_values || draws.chance(0.5);
@@ -80,10 +84,16 @@ pub(crate) fn mixed_run(
     if !config.is_mixed() {
         draw_boots(&mut config, draws);
     }
+    let is_alternative = (mixing_rules.alternatives)(&old).contains(&new);
+    if is_alternative {
+        for node in dropped_nodes(&old, &new) {
+            config.set_mixed_boots(node, &[]);
+        }
+    }
+
     // Requirements such as the longest allowed outage were chosen for the old settings.
     remove_requirements(&mut config);
-    let new = mixing_rules.new_settings(&config, &old).ok()??;
-    if may_prevent_progress(&differences(&old, &new)) {
+    if is_alternative || may_prevent_progress(&differences(&old, &new)) {
         skip_liveness_check(&mut config);
     }
     Some(config)
@@ -136,6 +146,29 @@ impl SettingsSearch<'_> {
             let settings_of_other_seed = self.overrides.drawn_node(self.algorithm, &other);
             self.config_changing_to(settings_of_other_seed)
         })
+    }
+
+    /// Picks one of the algorithm's own alternatives. This takes one in four mixed runs of settings that have any.
+    fn with_an_alternative(&self) -> Option<Config> {
+        let mixing_rules = &self.algorithm.table().mixing;
+        let draws = &mut Draws::new(self.base_run.seed, Site::Swarm, MIXED_KEY, 2);
+        if !draws.chance(0.25) {
+            return None;
+        }
+
+        let pinned = self.overrides.node_overrides();
+        let is_pinned = |setting: &str| {
+            let mut names = pinned.iter().map(|(name, _)| name.trim_start_matches(node_knobs::PREFIX));
+            names.any(|name| is_within(name, setting) || is_within(setting, name))
+        };
+        let mut alternatives = (mixing_rules.alternatives)(self.old);
+        // An alternative must undo neither what the user has set, nor what the run's faults call for.
+        alternatives.retain(|new| {
+            !differences(self.old, new).iter().any(|difference| is_pinned(&difference.setting))
+                && (mixing_rules.adapted_to_faults)(self.base_run, new).as_ref() == Some(new)
+        });
+        draws.shuffle(&mut alternatives);
+        alternatives.iter().find_map(|new| self.with_new_values(new))
     }
 
     /// Flips a flag, turns an option off, or halves a number that cannot be doubled. This takes one in four mixed runs of an algorithm
@@ -242,12 +275,17 @@ impl SettingsSearch<'_> {
         {
             return None;
         }
+        self.with_new_values(&new)
+    }
+
+    fn with_new_values(&self, new: &Json) -> Option<Config> {
+        let mixing_rules = &self.algorithm.table().mixing;
         let mut config = self.base_run.clone();
-        for Difference { setting, new, .. } in changed {
+        for Difference { setting, new, .. } in differences(self.old, new) {
             config.set_new_value(&setting, Some(format_value(new)));
         }
         // A run stores only the changed values, as text. Applying them to the old settings must give the new ones again.
-        (mixing_rules.new_settings(&config, self.old).ok()?? == new).then_some(config)
+        (mixing_rules.new_settings(&config, self.old).ok()?? == *new).then_some(config)
     }
 }
 

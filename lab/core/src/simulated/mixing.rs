@@ -3,11 +3,11 @@
 //! In a mixed run, each node boots with the `old` or the `new` settings. The old ones are those of the whole run, from which the lab
 //! derives the fault model and the properties. The simulator's `Config` holds the values that the new ones change.
 use serde_json::Value as Json;
-use synod_protocol::{ConfigOf, Node, deployment::Settings};
+use synod_protocol::{ConfigOf, Node, NodeId, deployment::Settings};
 use synod_simulator::{Config, from_json};
 
 use super::{Simulated, adapted_to_faults, to_json};
-use crate::node_fields::{is_within, set_field};
+use crate::node_fields::{differences, is_within, set_field};
 
 /// The type-erased functions of an algorithm that mixed runs need.
 #[derive(Clone, Copy, Debug)]
@@ -23,6 +23,8 @@ pub(crate) struct Mixing {
     pub(crate) has_same_model: fn(&Json, &Json, u32) -> Result<bool, String>,
     /// Adapts valid settings to the faults of a run.
     pub(crate) adapted_to_faults: fn(&Config, &Json) -> Option<Json>,
+    /// Returns the new settings that the algorithm itself offers for these old ones.
+    pub(crate) alternatives: fn(&Json) -> Vec<Json>,
 }
 
 impl Mixing {
@@ -33,6 +35,10 @@ impl Mixing {
             same_on_all_nodes: A::SAME_ON_ALL_NODES,
             read: |settings| parse_settings::<A>(settings).map(drop),
             has_same_model: has_same_model::<A>,
+            alternatives: |old| {
+                let alternatives = parse_settings::<A>(old).map(|old| (A::deployment().alternatives)(&old));
+                alternatives.unwrap_or_default().iter().filter_map(|new| to_json(new).ok()).collect()
+            },
             adapted_to_faults: |config, settings| {
                 to_json(&adapted_to_faults::<A>(config, parse_settings::<A>(settings).ok()?)).ok()
             },
@@ -62,6 +68,13 @@ impl Mixing {
             }
         }
         let Some(new) = new else { return Ok(None) };
+        if (self.alternatives)(old).contains(&new) {
+            let is_new = |node: &NodeId| config.mixed_boots(*node).contains(&true);
+            return match dropped_nodes(old, &new).into_iter().find(is_new) {
+                Some(node) => Err(format!("mixed.node.* leaves {node} out, so mixed.{node} must be old")),
+                None => Ok(Some(new)),
+            };
+        }
         match (self.has_same_model)(old, &new, config.nodes) {
             Ok(true) => Ok(Some(new)),
             Ok(false) => {
@@ -71,6 +84,17 @@ impl Mixing {
             Err(why) => Err(format!("with mixed.node.*, {why}")),
         }
     }
+}
+
+/// Returns the nodes that a list of the old settings has, and the same list of the new ones lacks. They cannot boot with the new ones.
+pub(crate) fn dropped_nodes(old: &Json, new: &Json) -> Vec<NodeId> {
+    let nodes_in = |list| from_json::<Vec<NodeId>>(list).unwrap_or_default();
+    let mut dropped = Vec::new();
+    for difference in differences(old, new) {
+        let kept = nodes_in(difference.new);
+        dropped.extend(nodes_in(difference.old).into_iter().filter(|node| !kept.contains(node)));
+    }
+    dropped
 }
 
 /// Returns the new settings of a run in the algorithm's own type, or `None` if it changes no value.

@@ -5,7 +5,7 @@
 //!
 //! `subject` is the algorithm under test, and `overrides` has the user's scenario and settings. A configuration's `extra().mixed` holds its
 //! settings `mixed.*`, and `new_values` lists the node settings that change in its run.
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::Range};
 
 use synod_simulator::Config;
 
@@ -42,36 +42,70 @@ impl Options {
         )
     }
 
+    /// Draws the mixed runs of this sweep, without running them.
+    ///
+    /// # Errors
+    /// Nodes may differ in a setting that none of these runs changes.
+    #[doc(hidden)]
+    pub fn check_all_settings_vary(&self, subject: &Subject) -> Result<(), String> {
+        let seeds = self.seeds.from..self.seeds.to;
+        let mut unchanged = self.unchanged(subject, seeds, &|timed| self.mixed_config(subject, timed));
+        unchanged.retain(|setting| subject.table().mixing.may_differ(setting));
+        if unchanged.is_empty() {
+            return Ok(());
+        }
+        Err(format!(
+            "no run changes these free settings node by node: {}. Sweep more seeds, offer new values by `Deployment::alternatives`, or \
+             declare them fixed",
+            unchanged.join(", ")
+        ))
+    }
+
     /// Tells a user who has set `mixed.share` which free settings the mixed runs leave alone.
     pub(super) fn mixed_note(&self, subject: &Subject) -> Option<String> {
         self.overrides.set.iter().find(|(name, _)| name.starts_with(MIXED_PREFIX))?;
-        // The algorithm declares which of its settings may differ between nodes. Those are the free ones.
-        let change_rules = (subject.table().mixing.declared)();
-        let mut unchanged = BTreeSet::new();
-        let mut changed = BTreeSet::new();
-        for seed in 0..SAMPLED_SEEDS {
-            // `try_draw` returns the configurations of the simulator and of the nodes that the sweep uses for this seed.
-            let (timed, node_settings) = try_draw(subject, seed, &self.faults, &self.overrides).ok()?;
-            // No note is needed if mixed runs are off, or if the settings already give the new values.
-            timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;
-            // The settings form a JSON tree. Every leaf counts as unchanged, until the changed ones are removed below.
-            unchanged.extend(leaves(&node_settings).into_iter().map(|(setting, _)| setting));
-            if let Some(mixed) = mixed_run(subject, &timed, &self.faults, &self.overrides, EVERY_SEED) {
-                changed.extend(mixed.new_values().map(|(setting, _)| setting.to_owned()));
-            }
-        }
-        if change_rules.free().next().is_none() {
+        // No note is needed if mixed runs are off, or if the settings already give the new values.
+        let (timed, _) = try_draw(subject, 0, &self.faults, &self.overrides).ok()?;
+        timed.extra().mixed.share.filter(|share| *share > 0.0 && timed.new_values().next().is_none())?;
+        if (subject.table().mixing.declared)().free().next().is_none() {
             return Some(
                 "there are no mixed runs, because `Simulated::deployment` declares no free setting"
                     .to_owned(),
             );
         }
-        // A leaf also changes if a setting that contains it does.
-        unchanged.retain(|it| {
-            change_rules.may_change(it) == Some(true) && !changed.iter().any(|other| is_within(it, other))
-        });
-        let names = Vec::from_iter(unchanged).join(", ");
+
+        let mixed = |timed: &Config| mixed_run(subject, timed, &self.faults, &self.overrides, EVERY_SEED);
+        let names = self.unchanged(subject, 0..SAMPLED_SEEDS, &mixed).join(", ");
         (!names.is_empty())
             .then(|| format!("in a sample of {SAMPLED_SEEDS} seeds, no mixed run changes {names}"))
+    }
+
+    /// Returns the free settings that none of these seeds changes. `mixed` draws the mixed run of a timed one.
+    fn unchanged(
+        &self,
+        subject: &Subject,
+        seeds: Range<u64>,
+        mixed: &dyn Fn(&Config) -> Option<Config>,
+    ) -> Vec<String> {
+        let mut all = BTreeSet::new();
+        let mut changed = BTreeSet::new();
+        for seed in seeds {
+            let Ok((timed, node_settings)) = try_draw(subject, seed, &self.faults, &self.overrides) else {
+                continue;
+            };
+            all.extend(leaves(&node_settings).into_iter().map(|(setting, _)| setting));
+            let run = mixed(&timed).unwrap_or(timed);
+            if run.is_mixed() {
+                changed.extend(run.new_values().map(|(setting, _)| setting.to_owned()));
+            }
+        }
+
+        // A setting also changes with one that contains it.
+        let declared = (subject.table().mixing.declared)();
+        all.retain(|setting| {
+            declared.may_change(setting) == Some(true)
+                && !changed.iter().any(|outer| is_within(setting, outer))
+        });
+        all.into_iter().collect()
     }
 }

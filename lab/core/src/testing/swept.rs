@@ -63,17 +63,17 @@ const REPLAY_NOTE: &str = "  this is a replay of a kept failure, with its own no
 /// # Mixed settings
 ///
 /// One seed in four adds a *mixed run*, in which some nodes have new values of the settings that `Simulated::deployment` declares free.
-/// The new values pass `validate`, and `on_clocks` and `losing_disks` apply to them. They have one of three sources:
+/// The new values pass `validate`, and `on_clocks` and `losing_disks` apply to them. They have one of four sources:
 ///
 /// - Another result of `drawn_config`, which agrees in all settings that must not differ. Only this source varies enums, floats, strings,
 ///   zeros, negative numbers and options that are off.
 /// - The old durations and whole numbers, all multiplied by 2, 4 or 8. Durations keep their order: if a lease of 100 ms would outgrow a
 ///   fixed timeout of 150 ms, the lease and all shorter durations stay as they are.
 /// - If `drawn_config` draws nothing, one flag is flipped, one option is turned off, or one number that cannot be doubled is halved.
+/// - One of the algorithm's own `Deployment::alternatives`, which is not validated.
 ///
-/// These settings never differ:
+/// A setting never differs if `node.NAME` or a scenario gives it, or if `SAME_ON_ALL_NODES` names it. Only an alternative varies these:
 ///
-/// - one that `node.NAME` or a scenario gives, or that `SAME_ON_ALL_NODES` names;
 /// - a list, such as `spares`, because it may name nodes;
 /// - one that changes `clock_bound`, `needed`, `groups`, `max_down`, `reconnected` or `properties`, such as Spanner's `uncertainty`,
 ///   because a run has one fault model and one list of properties.
@@ -99,6 +99,7 @@ pub struct Sweep {
     shrink_time_limit: Duration,
     keep_going: bool,
     shows_settings: bool,
+    must_vary_all_settings: bool,
     /// Prints a violation and the progress of its shrinking. By default the test harness captures these, because the caller may expect them.
     print_violation: fn(&str),
     /// The name of each property that is checked only on request, with what the user must supply for that check.
@@ -162,6 +163,7 @@ impl Sweep {
             shrink_time_limit: limit::DEFAULT_TIME_LIMIT,
             keep_going: false,
             shows_settings: false,
+            must_vary_all_settings: false,
             print_violation: |line| eprintln!("{line}"),
             optional_properties: &[],
             faults: None,
@@ -198,6 +200,12 @@ impl Sweep {
     #[must_use]
     pub fn showing_settings(self) -> Sweep {
         Sweep { shows_settings: true, ..self }
+    }
+
+    /// Fails if a free setting differs between the nodes in no [mixed run](Sweep#mixed-settings), so that its change is untested.
+    #[must_use]
+    pub fn varying_all_settings(self) -> Sweep {
+        Sweep { must_vary_all_settings: true, ..self }
     }
 
     /// Names properties that not every subject offers, each with what it needs. Those that no seed checks get a note, and no warning.
@@ -264,6 +272,9 @@ impl Sweep {
         let undecided = tally.undecided.len() as u64;
         if undecided == tally.runs || undecided > MAX_UNDECIDED.max(tally.runs / MAX_UNDECIDED_ONE_IN) {
             return Err(self.undecided_report(&tally, &options));
+        }
+        if self.must_vary_all_settings {
+            options.check_all_settings_vary(subject)?;
         }
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);

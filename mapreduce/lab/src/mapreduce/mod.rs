@@ -190,6 +190,11 @@ impl Simulated for MapReduce {
         Deployment::<Self::Node>::new()
             .fixed("coordinator")
             .free("workers heartbeat_interval lease backup_after regions_survive work")
+            .alternatives(|config| {
+                let mut fewer = config.clone();
+                fewer.workers.pop();
+                if fewer.workers.is_empty() { Vec::new() } else { vec![fewer] }
+            })
             .report(|_, config| {
                 Report::new().needs(1, &[config.coordinator], "coordinators").needs(
                     1,

@@ -198,8 +198,18 @@ impl Simulated for FullRaft {
 
     fn deployment() -> Deployment<Self::Node> {
         FullNode::default_deployment()
+            .alternatives(with_other_spares)
             .report(|node, _| node.status_report().store_bytes(node.state_machine().bytes()))
     }
+}
+
+/// Some servers do not know the last spare yet, or are the first to know one that has yet to start.
+fn with_other_spares(settings: &Settings) -> Vec<Settings> {
+    let mut other = settings.clone();
+    if other.spares.pop().is_none() {
+        other.spares.push(NodeId(settings.members.len() as u32 + 1));
+    }
+    vec![other]
 }
 
 fn has_rejoined(node: &FullNode) -> bool {

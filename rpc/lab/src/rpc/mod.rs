@@ -204,6 +204,7 @@ impl Simulated for RemoteCalls {
         Deployment::<Self::Node>::new()
             .fixed("nodes layers semantics")
             .free(free)
+            .alternatives(|config| vec![Config { checked_as: Some(config.checked()), ..config.clone() }])
             .report(|_, _| Report::new())
     }
 }

@@ -151,10 +151,13 @@ impl Simulated for Saga {
 
     /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
-        Deployment::<Self::Node>::new()
-            .fixed("nodes style marks stock")
-            .free("resend deadline")
-            .report(|_, _| Report::new())
+        Deployment::<Self::Node>::new().fixed("nodes style marks stock").free("resend deadline").report(
+            |_, config| {
+                let mut report = Report::new();
+                report.coordinators = (0..config.nodes).map(|client| config.home(ClientId(client))).collect();
+                report
+            },
+        )
     }
 }
 

@@ -223,6 +223,14 @@ impl Simulated for Spanner {
         Deployment::<Self::Node>::new()
             .fixed("servers replicas keys clock")
             .free("uncertainty commit_wait retry lock_timeout")
+            .alternatives(|config| {
+                // With commit wait, each node relies only on the bound of its own clock.
+                let doubled = Config { uncertainty: 2 * config.uncertainty, ..config.clone() };
+                if config.waits() { vec![doubled] } else { Vec::new() }
+            })
             .report(SpannerNode::report)
     }
+
+    /// One coordinator that does not wait is enough to break strict serializability.
+    const SAME_ON_ALL_NODES: &'static str = "commit_wait";
 }
