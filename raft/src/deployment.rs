@@ -74,6 +74,9 @@ impl<S: StateMachine> Server<S> {
         report.pending = pending.map(|it| (it.voters().into(), it.learners().into()));
         report.addresses =
             pending.into_iter().chain([self.members()]).flat_map(|it| it.addresses()).cloned().collect();
+        let commit = self.commit_index();
+        let since = self.log().last_change().min(commit);
+        report.committed_voters = Some((since.0..=commit.0, self.members_at(commit).voters().into()));
         report.admitted_disks = self.members_at(self.commit_index()).disks().into();
         report.latest_disks = self.members().disks().into();
         if !report.admitted_disks.is_empty() {

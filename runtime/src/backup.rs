@@ -54,7 +54,7 @@ impl Replay for DiscardRecords {
 /// algorithm, in JSON. The file is either complete and verified, or unchanged.
 ///
 /// # Errors
-/// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written.
+/// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written or is another cluster's backup.
 pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
     if path.exists() && !archive::is_backup(path) {
         return Err(Error::Setup(format!(
@@ -82,9 +82,19 @@ pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> R
     let verification_error = |error| {
         Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
     };
-    Source::open(&temp.path)
-        .and_then(|source| source.replay(&mut DiscardRecords))
-        .map_err(verification_error)?;
+    let backup = Source::open(&temp.path).map_err(verification_error)?;
+    backup.replay(&mut DiscardRecords).map_err(verification_error)?;
+
+    if let Some(earlier) = Source::open(path).ok().filter(|earlier| earlier.is_foreign_to(&backup)) {
+        let other = match earlier.identity.cluster == config.name {
+            true => "another cluster of the same name. If nodes have started with empty folders, it may be the only copy of the data".to_owned(),
+            false => format!("another cluster, {}", earlier.identity.cluster.escape_debug()),
+        };
+        return Err(Error::Setup(format!(
+            "{} is a backup of {other}. It is unchanged; move it away, or name another file",
+            path.display()
+        )));
+    }
     temp.replace(path).map_err(Error::file(path))?;
     Ok((id, bytes))
 }

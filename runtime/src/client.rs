@@ -60,6 +60,10 @@ pub(crate) const TYPED_CLIENT: &str = "synod-typed";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
+/// The response to `Open` has this metadata if another cluster of the same name answers at the addresses of these peers.
+pub(crate) const OTHER_CLUSTER_AT: &str = "synod-other-cluster-at";
+/// A node has this metadata in its errors while `begin_with_all` makes it wait.
+pub(crate) const NOT_BEGUN: &str = "synod-not-begun";
 /// An overload error has this metadata if the node is still answering other calls.
 pub(crate) const EXPECTED_WAIT: &str = "expected_wait_ms";
 /// An overload error names the refusing node in this metadata.
@@ -145,6 +149,8 @@ pub(crate) struct Connections {
     pacing: Pacing,
     /// The indices of the nodes whose reported failure in the last `retry` was a timeout.
     silent_nodes: BTreeSet<usize>,
+    /// The value of `OTHER_CLUSTER_AT` that came with the last session.
+    other_cluster_at: Option<String>,
 }
 
 impl Connections {
@@ -155,7 +161,7 @@ impl Connections {
     }
 
     /// Prepares the connections. With `only`, the client is pinned to that node.
-    fn to(config: &Config, only: Option<NodeId>) -> Result<Connections, Error> {
+    pub(crate) fn to(config: &Config, only: Option<NodeId>) -> Result<Connections, Error> {
         only.map(|id| config.require(id)).transpose()?;
         let tls = Tls::read(config, certs::CLIENT)?;
         Connections::with_tls(config, only, tls)
@@ -181,6 +187,7 @@ impl Connections {
             is_pinned: only.is_some(),
             pacing: Pacing::new(),
             silent_nodes: BTreeSet::new(),
+            other_cluster_at: None,
         };
         config.nodes.iter().try_for_each(|node| connections.add(node.id, &node.address))?;
         Ok(connections)
@@ -232,6 +239,10 @@ impl Connections {
     }
 
     pub(crate) async fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
+        self.status_responses().await.into_iter().map(|response| response.map(Response::into_inner)).collect()
+    }
+
+    async fn status_responses(&self) -> Vec<Result<Response<proto::StatusResponse>, String>> {
         let ask = |index| {
             let mut admin = AdminClient::new(self.channel(index, None));
             tokio::spawn(async move { timeout(ATTEMPT_TIMEOUT, admin.status(proto::StatusRequest {})).await })
@@ -248,11 +259,17 @@ impl Connections {
                 Ok(Ok(Ok(status))) if status.get_ref().id != node.id.0 => {
                     Err(format!("n{} answers at its address", status.get_ref().id))
                 }
-                Ok(Ok(answer)) => answer.map(Response::into_inner).map_err(|status| reason(&status)),
+                Ok(Ok(answer)) => answer.map_err(|status| reason(&status)),
                 _ => Err(NO_ANSWER.to_owned()),
             });
         }
         statuses
+    }
+
+    pub(crate) async fn describe(&self, id: NodeId) -> Option<proto::Description> {
+        let mut admin = AdminClient::new(self.channel(self.index_of(id)?, None));
+        let answer = timeout(ATTEMPT_TIMEOUT, admin.describe(proto::StatusRequest {})).await;
+        Some(answer.ok()?.ok()?.into_inner())
     }
 
     #[cfg(unix)]
@@ -278,6 +295,7 @@ impl Connections {
         let opened = self.open_session(deadline).await?;
         // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be refused for certain.
         let header = |name| opened.metadata().get(name)?.to_str().ok();
+        self.other_cluster_at = header(OTHER_CLUSTER_AT).map(str::to_owned);
         if may_write
             && !self.is_pinned
             && let Some(index) = self.find_leader(header(LEADER), header(LEADER_ADDRESS), &BTreeMap::new())

@@ -49,7 +49,8 @@ mod disk;
 mod inbound;
 mod peer_table;
 mod profile;
-mod lineage;
+pub(crate) mod lineage;
+pub(crate) mod affiliation;
 mod outbound;
 mod listener;
 mod router;
@@ -70,7 +71,7 @@ pub use peer_table::next_disk;
 
 use event_loop::{Control, EventLoop, Inputs, Outputs};
 use members::FirstMembers;
-pub use members::{LAYOUT, stored_first_members};
+pub use members::{LAYOUT, is_unused, stored_first_members};
 use reload::LiveConfig;
 use slots::Slots;
 use start::{OpenedFolder, Startup};

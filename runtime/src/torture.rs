@@ -16,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-use synod_protocol::{ClientId, NodeId, Time};
+use synod_protocol::{ClientId, NodeId, Time, deployment::Settings};
 use tokio::{
     task::spawn_blocking,
     time::{Instant, sleep},
@@ -32,7 +32,9 @@ mod old_disk;
 mod changes;
 mod machine_faults;
 mod proxy;
+mod convergence;
 
+pub use convergence::Convergence;
 pub use nemesis::Fault;
 pub use proxy::Proxies;
 
@@ -65,6 +67,17 @@ pub struct Plan {
     pub interrupted: Arc<AtomicBool>,
 }
 
+/// The parts of a plan that [`Plan`] cannot get without breaking released code.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Extras {
+    /// The ports for the extra processes that some mistakes start.
+    pub spare_ports: Option<Range<u16>>,
+    /// The alternative settings through which [`Fault::Settings`] cycles.
+    pub settings: Vec<Vec<(String, String)>>,
+    pub declared: Settings,
+}
+
 /// A call with all its tries. Requests and responses are JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
@@ -85,7 +98,7 @@ pub struct Call {
 pub struct Report {
     /// The calls, in the order in which they began.
     pub calls: Vec<Call>,
-    /// How often each fault was injected.
+    /// How often each fault happened. One that a node refused, or that had no victim, does not count.
     pub faults: BTreeMap<Fault, u64>,
     /// How many processes were killed.
     pub kills: u64,
@@ -137,11 +150,25 @@ pub fn run_on(
 /// # Errors
 /// The cluster cannot be started or reached.
 pub fn run_with(
-    mut plan: Plan,
+    plan: Plan,
     spare_ports: Option<Range<u16>>,
     settings: &[Vec<(String, String)>],
     log: &mut dyn FnMut(Duration, u64, &str),
 ) -> Result<Report, Error> {
+    let extras = Extras { spare_ports, settings: settings.into(), ..Extras::default() };
+    run_with_extras(plan, &extras, log).map(|(report, _)| report)
+}
+
+/// Runs the plan, and then compares the replicas if the algorithm declares that they converge.
+///
+/// # Errors
+/// The cluster cannot be started or reached.
+#[doc(hidden)]
+pub fn run_with_extras(
+    mut plan: Plan,
+    extras: &Extras,
+    log: &mut dyn FnMut(Duration, u64, &str),
+) -> Result<(Report, Option<Convergence>), Error> {
     crate::runtime()?.block_on(async {
         let mut own_cluster = None;
         if let Some((launch, proxies)) = plan.own.take() {
@@ -160,7 +187,7 @@ pub fn run_with(
         let ends = Instant::now() + plan.duration;
         let mut report = Report::default();
         let mut nemesis = own_cluster.map(|(launch, local, links)| {
-            nemesis::Nemesis::new(&plan, launch, local, links, &connections, spare_ports, settings)
+            nemesis::Nemesis::new(&plan, launch, local, links, &connections, extras)
         });
         match &mut nemesis {
             Some(nemesis) => nemesis.inject_until(ends, &mut report, &mut log).await?,
@@ -188,11 +215,15 @@ pub fn run_with(
         if let Some(puts) = calls.witness_puts {
             report.witness = Some(clients::read_back(&connections, puts, is_serving).await);
         }
+        let convergence = match extras.declared.converging_read() {
+            Some(read) => Some(convergence::check(&plan.config, read, Instant::now() + time_limit).await?),
+            None => None,
+        };
         if let Some(nemesis) = &mut nemesis {
             // A last look at the nodes adds unexpected exits and torn records to the report.
             nemesis.observe(&mut report).await;
         }
-        Ok(report)
+        Ok((report, convergence))
     })
 }
 

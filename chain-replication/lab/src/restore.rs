@@ -12,7 +12,7 @@ use synod_lab_core::restore::{
     puts::{self, Batch, CLIENT},
 };
 use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{Recency, Salvage, SalvagedData, salvage_ranked};
 
 use crate::{
     chain::{Chain, ChainNode},
@@ -24,7 +24,7 @@ use crate::{
 pub(crate) const CHAIN: Restorable = Restorable { read: puts::read_request_json::<Command>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage::<ChainNode>(Chain::config(2), read_chain)
+    salvage_ranked::<ChainNode>(Chain::config(2), read_chain, recency)
 }
 
 /// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a replacement, and stores that number as
@@ -56,7 +56,9 @@ fn refuse_master<S: StateMachine>(durable: &Persistent<S>) -> Result<(), String>
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
         read: machine::restore::read::<synod_chain_replication::Chain<M>>,
-        salvage: || salvage::<synod_chain_replication::Chain<M>>(Chain::config(2), read_machine::<M>),
+        salvage: || {
+            salvage_ranked::<synod_chain_replication::Chain<M>>(Chain::config(2), read_machine::<M>, recency)
+        },
     }
 }
 
@@ -94,6 +96,22 @@ fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, Str
     let index = durable.last();
     durable.apply(&Record::Committed { index });
     Ok(format!("epoch {epoch}, update {index}"))
+}
+
+/// A tail stores its commit before it answers, so that counts first. An epoch says something about a server's updates only if the server
+/// is in its chain: one that has just come back knows the latest epoch, and lacks all writes since its crash.
+#[doc(hidden)]
+pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Option<Recency> {
+    let (epoch, warning) = match &durable.configuration {
+        None => (Epoch(1), None),
+        Some(configuration) if configuration.is_member(server) => (configuration.epoch, None),
+        Some(_) => (
+            durable.copied_in,
+            Some("its server was outside the chain, so it may lack writes of earlier epochs"),
+        ),
+    };
+    let (committed, last) = (durable.acked.0, durable.last().0);
+    Some(Recency { committed, last, rank: [committed, epoch.0, last], warning })
 }
 
 /// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced disk for a first one, and

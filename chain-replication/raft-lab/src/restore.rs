@@ -3,12 +3,12 @@
 //! The first decisions set up the initial chain, and register each server's disk. The closure given to `read` runs at restore time, once
 //! for each node, and writes that node's first records. `batches` holds the backup's keys as puts.
 use synod_chain_replication::{Ask, Persistent};
-use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, seed_server};
+use synod_chain_replication_lab::restore::{OF_A_MASTER, first_decisions, read, recency, seed_server};
 use synod_kv::Command;
 use synod_lab_core::restore::{Restorable, puts};
 use synod_protocol::Algorithm;
 use synod_raft_lab::restore as raft;
-use synod_runtime_driver::{Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{Salvage, SalvagedData, salvage_ranked};
 
 use crate::{
     chain_raft::{self, ChainRaft, ChainRaftNode, Disk},
@@ -19,7 +19,9 @@ pub(crate) const CHAIN_RAFT: Restorable =
     Restorable { read: puts::read_request_json::<Command>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft)
+    salvage_ranked::<ChainRaftNode>(ChainRaft::config(2), read_chain_raft, |disk, node| {
+        recency(&disk.chain, node)
+    })
 }
 
 /// Reads the store of a server, and refuses a master.

@@ -128,6 +128,12 @@ impl TelemetryArgs {
     }
 }
 
+/// Returns what the algorithm declares to real nodes.
+fn declared(entry: &Entry) -> synod_protocol::deployment::Settings {
+    let settings = (entry.real.node)((entry.usual)().nodes);
+    (entry.real.unbooted)(&settings, None).settings()
+}
+
 /// Returns the algorithm's settings for this cluster. `source_name` names where they were written.
 fn settings(entry: &Entry, config: &Config, source_name: &str) -> Result<Json, Failure> {
     let stored = config.nodes.iter().find_map(|node| synod_runtime::stored_first_members(config, node.id));

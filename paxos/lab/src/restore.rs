@@ -9,7 +9,7 @@ use synod_paxos::{
     multi::{self, Acceptor, Config, Record, Schedule, Slot, Snapshot, Timer, Value},
 };
 use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Replicated, Shared, StateMachine, Time};
-use synod_runtime_driver::{FirstRecords, Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage_ranked};
 
 use crate::{
     machine::{self, Workload},
@@ -25,7 +25,7 @@ pub(crate) const MULTI_PAXOS: Restorable =
     Restorable { read: puts::read_request_json::<Request>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage::<MultiPaxosNode>(MultiPaxos::config(1), read)
+    salvage_ranked::<MultiPaxosNode>(MultiPaxos::config(1), read, recency)
 }
 
 fn read(acceptor: Acceptor<Store>) -> Result<SalvagedData, String> {
@@ -36,7 +36,7 @@ fn read(acceptor: Acceptor<Store>) -> Result<SalvagedData, String> {
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
         read: machine::restore::read::<multi::MultiPaxos<M>>,
-        salvage: || salvage::<multi::MultiPaxos<M>>(MultiPaxos::config(1), read_machine::<M>),
+        salvage: || salvage_ranked::<multi::MultiPaxos<M>>(MultiPaxos::config(1), read_machine::<M>, recency),
     }
 }
 
@@ -65,6 +65,17 @@ fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
         effects.step(Time::ZERO, &mut server, &Input::Timer(Timer::Execute));
     }
     (server.state_machine().clone(), position)
+}
+
+/// A deposed leader may have many votes that were never chosen, so the ballot of the last vote counts before the length.
+fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency> {
+    let last = last_usable(acceptor);
+    let ballot = acceptor
+        .cast_votes()
+        .rfind(|(slot, _)| **slot == last)
+        .map_or(acceptor.promised, |(_, vote)| vote.ballot);
+    let rank = if last == Slot::ZERO { [0; 3] } else { [ballot.round, ballot.proposer.0.into(), last.0] };
+    Some(Recency { committed: acceptor.chosen.0, last: last.0, rank, warning: None })
 }
 
 /// Returns the last slot that the backup includes.

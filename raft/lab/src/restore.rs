@@ -7,7 +7,7 @@ use synod_raft::{
     Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Server, Settings, Snapshot, Term,
     Timer,
 };
-use synod_runtime_driver::{FirstRecords, Salvage, SalvagedData, salvage};
+use synod_runtime_driver::{FirstRecords, Recency, Salvage, SalvagedData, salvage_ranked};
 
 use crate::{
     machine::{self, Workload},
@@ -23,7 +23,7 @@ pub(crate) const RAFT: Restorable =
     Restorable { read: puts::read_request_json::<Request<Command>>, salvage: reader };
 
 fn reader() -> Box<dyn Salvage> {
-    salvage::<FullNode>(FullRaft::config(1), read)
+    salvage_ranked::<FullNode>(FullRaft::config(1), read, recency)
 }
 
 fn read(durable: Persistent<Command>) -> Result<SalvagedData, String> {
@@ -33,7 +33,7 @@ fn read(durable: Persistent<Command>) -> Result<SalvagedData, String> {
 pub(crate) const fn of_machine<M: Workload>() -> Restorable {
     Restorable {
         read: machine::restore::read::<Server<M>>,
-        salvage: || salvage::<Server<M>>(FullRaft::config(1), read_machine::<M>),
+        salvage: || salvage_ranked::<Server<M>>(FullRaft::config(1), read_machine::<M>, recency),
     }
 }
 
@@ -50,6 +50,12 @@ fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<Salvaged
         });
         records.write_named(&Record::<M::Command>::Snapshot { base: snapshot.index(), snapshot });
     }))
+}
+
+/// Logs are compared as in an election (§5.4.1).
+fn recency<C: Data>(durable: &Persistent<C>, _: NodeId) -> Option<Recency> {
+    let last = durable.log.last();
+    Some(Recency { rank: [last.last_log_term.0, last.last_log_index.0, 0], ..Recency::default() })
 }
 
 /// Rebuilds the state machine from a server's disk, and says how far its log went.

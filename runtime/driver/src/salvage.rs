@@ -13,6 +13,26 @@ pub trait Salvage: Replay {
     /// # Errors
     /// The log holds no data of clients.
     fn finish(self: Box<Self>) -> Result<SalvagedData, String>;
+
+    /// Says how new the log of this node is, or returns `None` if the algorithm cannot compare its logs.
+    #[doc(hidden)]
+    fn recency(&self, _node: NodeId) -> Option<Recency> {
+        None
+    }
+}
+
+/// How new a log is, compared with those of other nodes of its cluster.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Recency {
+    /// The node knew that the entries up to here are committed.
+    pub committed: u64,
+    /// The log ends here, so it lacks writes if another node knew of a later commit.
+    pub last: u64,
+    /// Among the logs that lack no known commit, the one with the highest rank is the newest.
+    pub rank: [u64; 3],
+    /// Why the log may be older than its position suggests.
+    pub warning: Option<&'static str>,
 }
 
 /// The data of a cluster, without its members, votes and sessions.
@@ -66,18 +86,30 @@ impl<'a> FirstRecords<'a> {
 
 /// Reads a log as a node with this config would, and passes its durable state to `finish`.
 pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage> {
+    salvage_ranked::<N>(config, finish, |_, _| None)
+}
+
+/// Works like [`salvage`], for an algorithm that can compare the logs of its nodes.
+#[doc(hidden)]
+pub fn salvage_ranked<N: Node>(
+    config: N::Config,
+    finish: Finish<N>,
+    recency: RecencyOf<N>,
+) -> Box<dyn Salvage> {
     // No node boots, so the test for leadership, the tracer and the deployment are placeholders.
     let setup = Setup::<N> { config, leads: |_| false, tracer: None };
     let deployment = Default::default();
-    Box::new(Salvaging { log: setup.replaying(deployment), finish })
+    Box::new(Salvaging { log: setup.replaying(deployment), finish, recency })
 }
 
 type Finish<N> = fn(<N as Node>::Durable) -> Result<SalvagedData, String>;
+type RecencyOf<N> = fn(&<N as Node>::Durable, NodeId) -> Option<Recency>;
 
 struct Salvaging<N: Node> {
     /// The durable state so far. `Named` is the encoding that identifies fields by name.
     log: Replaying<N, Named>,
     finish: Finish<N>,
+    recency: RecencyOf<N>,
 }
 
 impl<N: Node> Replay for Salvaging<N> {
@@ -97,5 +129,9 @@ impl<N: Node> Replay for Salvaging<N> {
 impl<N: Node> Salvage for Salvaging<N> {
     fn finish(self: Box<Self>) -> Result<SalvagedData, String> {
         (self.finish)(self.log.durable)
+    }
+
+    fn recency(&self, node: NodeId) -> Option<Recency> {
+        (self.recency)(&self.log.durable, node)
     }
 }

@@ -12,6 +12,8 @@ use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use serde::{Deserialize, Serialize};
 use synod_runtime_log::segment::HEADER_BYTES;
 
+use crate::node::lineage::Lineage;
+
 const MAGIC: &str = "synod-backup ";
 const FORMAT: &str = "1";
 const PIECE_BYTES: u64 = 1 << 20;
@@ -22,6 +24,9 @@ struct Manifest {
     /// The seconds since 1970 on the node's clock.
     taken: u64,
     files: Vec<ManifestEntry>,
+    /// Tells the cluster from another of its name. An earlier release writes none.
+    #[serde(default)]
+    lineage: Lineage,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -53,7 +58,7 @@ pub(crate) struct Pieces {
 impl Pieces {
     /// Opens the log of a running node as a crash at this moment would leave it. An open file outlives its name, so the node may go on
     /// and replace any of the files.
-    pub(crate) fn of(data: &Path) -> io::Result<Pieces> {
+    pub(crate) fn of(data: &Path, lineage: Lineage) -> io::Result<Pieces> {
         for _ in 0..1_000 {
             let names = log_files(data)?;
             let opened: io::Result<Vec<_>> = names.iter().map(|name| open(data, name)).collect();
@@ -63,7 +68,8 @@ impl Pieces {
             }
             let (files, mut parts): (Vec<_>, Vec<_>) = opened?.into_iter().unzip();
             let taken = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-            let head = format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&Manifest { taken, files })?);
+            let head =
+                format!("{MAGIC}{FORMAT}\n{}\n", serde_json::to_string(&Manifest { taken, files, lineage })?);
             parts.reverse();
             parts.push(Box::new(Cursor::new(head)));
             return Ok(Pieces { parts, checksum: Some(Context::new(&SHA256)) });
@@ -105,6 +111,7 @@ pub(super) fn is_backup(path: &Path) -> bool {
 /// The contents of a backup whose checksum is right.
 pub(super) struct VerifiedBackup {
     pub(super) taken: u64,
+    pub(super) lineage: Lineage,
     /// The byte range of each file in the backup.
     pub(super) files: BTreeMap<String, Range<u64>>,
 }
@@ -147,12 +154,12 @@ pub(super) fn check(path: &Path) -> io::Result<VerifiedBackup> {
     }
 
     let mut end = (format_line.len() + manifest.len()) as u64;
-    let Manifest { taken, files } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
+    let Manifest { taken, files, lineage } = serde_json::from_slice(&manifest).map_err(|_| damaged())?;
     let byte_range = |ManifestEntry { name, bytes }| {
         let start = end;
         end = start.saturating_add(bytes);
         (name, start..end)
     };
     let files = files.into_iter().map(byte_range).collect();
-    if end == content_bytes { Ok(VerifiedBackup { taken, files }) } else { Err(damaged()) }
+    if end == content_bytes { Ok(VerifiedBackup { taken, files, lineage }) } else { Err(damaged()) }
 }

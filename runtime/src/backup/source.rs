@@ -13,7 +13,7 @@ use std::{
 use synod_runtime_log::{File, Folder, Identity, Log, LogError, Owner, Replay};
 
 use super::archive;
-use crate::{Error, error::printable};
+use crate::{Error, error::printable, node::lineage::Lineage};
 
 /// A backup whose checksum is right, or the data folder of a node that is down.
 pub struct Source {
@@ -21,6 +21,7 @@ pub struct Source {
     pub identity: Identity,
     /// When the backup was taken. `None`: the source is a data folder.
     pub taken: Option<SystemTime>,
+    lineage: Lineage,
     files: Arc<ReadOnlyFolder>,
     /// The node cannot start while this file is open.
     _lock: Option<fs::File>,
@@ -36,9 +37,10 @@ impl Source {
             _ => Error::file(path)(error),
         };
         let slice = |path: PathBuf, extent| FileSlice { path: Some(path), extent };
-        let mut slices = BTreeMap::new();
+        let slices;
         let mut taken = None;
         let mut lock = None;
+        let mut lineage;
         if fs::metadata(path).map_err(failed)?.is_dir() {
             lock = fs::File::open(path.join("lock")).ok();
             if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {
@@ -46,25 +48,46 @@ impl Source {
                     "this folder's node is running; stop it, or take a backup of its cluster",
                 ));
             }
-            for name in archive::log_files(path).map_err(failed)? {
-                slices.insert(name.clone(), slice(path.join(name), 0..u64::MAX));
-            }
+            slices = whole_files(path).map_err(failed)?;
+            // A damaged lineage must not keep the last copy of the data from being read.
+            lineage = Lineage::read(path).unwrap_or_default();
         } else {
             // A backup is one file. Verifying it also yields the byte range of each log file inside.
             let checked = archive::check(path).map_err(failed)?;
             taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
-            slices.extend(checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))));
+            slices =
+                checked.files.into_iter().map(|(name, extent)| (name, slice(path.into(), extent))).collect();
+            lineage = checked.lineage;
         }
         let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
         let identity = slices.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
-        let identity = serde_json::from_slice(&identity)
+        let identity: Identity = serde_json::from_slice(&identity)
             .map_err(|error| refused(&format!("its file `identity` is damaged: {error}")))?;
+        lineage.add(identity.node, identity.disk, identity.folder);
         Ok(Source {
+            lineage,
             identity,
             taken,
             files: Arc::new(ReadOnlyFolder { path: path.into(), slices }),
             _lock: lock,
         })
+    }
+
+    /// Returns whether the log of a data folder is sound and has no record. The caller may hold the folder's lock.
+    pub(crate) fn is_empty_folder(data: &Path, identity: Identity) -> bool {
+        // An empty folder has its identity and one segment, so a large log is never read.
+        let Some(slices) = whole_files(data).ok().filter(|files| files.len() <= 2) else { return false };
+        let files = Arc::new(ReadOnlyFolder { path: data.into(), slices });
+        let source = Source { identity, taken: None, lineage: Lineage::default(), files, _lock: None };
+        source.replay(&mut RefuseRecords).is_ok()
+    }
+
+    /// Returns whether the two are known to be of different clusters, which may have the same name.
+    #[doc(hidden)]
+    pub fn is_foreign_to(&self, other: &Source) -> bool {
+        self.identity.cluster != other.identity.cluster
+            || self.identity.algorithm != other.identity.algorithm
+            || self.lineage.is_foreign_to(&other.lineage)
     }
 
     /// Reads the log as its node would at a boot.
@@ -86,6 +109,24 @@ impl Source {
             ))),
             Err(error) => Err(error.into()),
         }
+    }
+}
+
+fn whole_files(data: &Path) -> io::Result<BTreeMap<String, FileSlice>> {
+    let whole = |name: String| (name.clone(), FileSlice { path: Some(data.join(name)), extent: 0..u64::MAX });
+    Ok(archive::log_files(data)?.into_iter().map(whole).collect())
+}
+
+/// Ends a replay at the first content.
+struct RefuseRecords;
+
+impl Replay for RefuseRecords {
+    fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
+        self.record(content)
+    }
+
+    fn record(&mut self, _: &[u8]) -> Result<(), String> {
+        Err("the log is not empty".into())
     }
 }
 

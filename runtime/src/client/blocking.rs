@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use synod_protocol::NodeId;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::{ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE_TIMEOUT, Operation, Outcome, attempt_once};
@@ -14,6 +14,7 @@ use crate::{
     block_on::BlockingRuntime,
     compat,
     error::reason,
+    node::affiliation::Affiliation,
     proto::{self, admin_client::AdminClient, kv_client::KvClient},
 };
 
@@ -94,15 +95,32 @@ impl Client {
         self.runtime.block_on(self.connections.statuses())
     }
 
+    /// Requests the status of all nodes, and adds a sentence for each node that cannot be in one correct cluster with an earlier one.
+    #[doc(hidden)]
+    pub fn statuses_and_conflicts(&self) -> (Vec<Result<proto::StatusResponse, String>>, Vec<String>) {
+        let responses = self.runtime.block_on(self.connections.status_responses());
+        let nodes: Vec<_> = responses
+            .iter()
+            .flatten()
+            .filter_map(|response| Affiliation::read(response.metadata()))
+            .collect();
+
+        let mut conflicts = Vec::new();
+        for (index, node) in nodes.iter().enumerate() {
+            conflicts.extend(nodes[..index].iter().find_map(|earlier| earlier.conflict_with(node)));
+        }
+        (responses.into_iter().map(|response| response.map(Response::into_inner)).collect(), conflicts)
+    }
+
+    /// Returns the nodes at whose addresses a second cluster of this name answers, if the last call has learned of one.
+    #[doc(hidden)]
+    pub fn other_cluster_at(&self) -> Option<&str> {
+        self.connections.other_cluster_at.as_deref()
+    }
+
     /// Asks one node for its role and details. Returns `None` if it does not answer, or runs an earlier release.
     pub fn describe(&self, id: NodeId) -> Option<proto::Description> {
-        let index = self.connections.index_of(id)?;
-        let grpc_timeout = None;
-        let mut admin = AdminClient::new(self.connections.channel(index, grpc_timeout));
-        let answer = self
-            .runtime
-            .block_on(async { timeout(ATTEMPT_TIMEOUT, admin.describe(proto::StatusRequest {})).await });
-        Some(answer.ok()?.ok()?.into_inner())
+        self.runtime.block_on(self.connections.describe(id))
     }
 
     /// Lets this client's changes of members through even if they leave no live majority.

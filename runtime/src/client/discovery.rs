@@ -1,9 +1,9 @@
-//! Asks a Raft cluster for its members, because a config file may lack those that have joined or moved since it was written.
+//! Asks a cluster for its members, because a config file may lack those that have joined or moved since it was written.
 use synod_protocol::NodeId;
 use tokio::{task::JoinSet, time::timeout};
 use tonic::{Code, Response, Status};
 
-use super::{ATTEMPT_TIMEOUT, Connections, NO_ANSWER};
+use super::{ATTEMPT_TIMEOUT, Connections, NO_ANSWER, NOT_BEGUN};
 use crate::{
     Config, Error, certs,
     error::reason,
@@ -22,10 +22,13 @@ pub struct Discovery {
     pub config: Config,
     /// The latest list that a node gave.
     pub members: Option<MemberList>,
-    /// Whether a node that is up has no such list, because it runs an earlier release or another algorithm than Raft.
+    /// Whether a node that is up has no such list, because it runs an earlier release or an algorithm with fixed members.
     pub is_unsupported: bool,
     /// Why each other node gave no list.
     pub failures: Vec<(NodeId, String)>,
+    /// How many of those nodes are empty, and wait for the others to begin a new cluster.
+    #[doc(hidden)]
+    pub not_begun: usize,
 }
 
 impl Discovery {
@@ -46,8 +49,13 @@ impl Discovery {
     }
 
     fn run(config: &Config, tls: Option<Tls>) -> Result<Discovery, Error> {
-        let mut found =
-            Discovery { config: config.clone(), members: None, is_unsupported: false, failures: Vec::new() };
+        let mut found = Discovery {
+            config: config.clone(),
+            members: None,
+            is_unsupported: false,
+            failures: Vec::new(),
+            not_begun: 0,
+        };
         crate::block_on::BlockingRuntime::new()?.block_on(async {
             for _ in 0..ROUNDS {
                 let asked = found.config.clone();
@@ -67,6 +75,7 @@ impl Discovery {
     /// Keeps the list with the highest term, preferring a leader's. That list supplies the address of each unknown or failed node.
     fn merge_answers(&mut self, answers: Vec<(NodeId, Result<MemberList, Status>)>) {
         self.failures.clear();
+        self.not_begun = 0;
         for (id, answer) in answers {
             match answer {
                 Ok(list) => {
@@ -78,7 +87,10 @@ impl Discovery {
                         self.members.take().into_iter().chain([list]).max_by_key(|it| (it.term, it.leads))
                 }
                 Err(status) if status.code() == Code::Unimplemented => self.is_unsupported = true,
-                Err(status) => self.failures.push((id, reason(&status))),
+                Err(status) => {
+                    self.not_begun += usize::from(status.metadata().contains_key(NOT_BEGUN));
+                    self.failures.push((id, reason(&status)));
+                }
             }
         }
         self.failures.sort();

@@ -112,7 +112,8 @@ impl Backup for Service {
         self.read_barrier(read).await?;
         let id = info.id;
         let data = info.config.member(info.id).expect("a node is in its own config").data.clone();
-        let pieces = from_disk(move || Pieces::of(&data)).await?;
+        let lineage = info.greeting.peer_table.lineage();
+        let pieces = from_disk(move || Pieces::of(&data, lineage)).await?;
         let (sender, stream) = mpsc::channel(2);
         tokio::spawn(async move {
             match send(pieces, &sender).await {

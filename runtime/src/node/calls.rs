@@ -60,6 +60,8 @@ pub(super) struct Calls {
     pub(super) numbers: Range<u64>,
     /// The index of the client id for the next session, below `MAX_CALLS`.
     next_client_slot: u32,
+    /// Says which of the algorithm's coordinators this node reaches, if each client has a fixed one: its id modulo their number.
+    pub(super) is_coordinator_up: Vec<bool>,
     waiting: HashMap<Caller, WaitingCall>,
     /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
     latest_write: HashMap<ClientId, u64>,
@@ -121,6 +123,7 @@ impl Calls {
             disk,
             numbers,
             next_client_slot: 0,
+            is_coordinator_up: Vec::new(),
             waiting,
             latest_write,
             backlog,
@@ -132,12 +135,25 @@ impl Calls {
         }
     }
 
+    /// Returns a new session. It skips those whose calls would wait for a coordinator that is down.
+    pub(super) fn open(&mut self) -> Session {
+        let coordinators = self.is_coordinator_up.len();
+        // The ids wrap around at most once, so two rounds meet every coordinator.
+        for _ in 0..2 * coordinators {
+            let session = self.next_session();
+            if self.is_coordinator_up[session.client as usize % coordinators] {
+                return session;
+            }
+        }
+        self.next_session()
+    }
+
     /// Makes a session that no other call has or had. Its client is one of a fixed set, so that the replicated table of sessions stays
     /// small, and is above the ids that nodes use as clients ([`ClientId::of_node`]), so that it never expires.
     ///
     /// Each disk has a set of its own, so a replaced disk need not know the numbers of the lost one. The first release gave out clients
     /// without bit 29.
-    pub(super) fn open(&mut self) -> Session {
+    fn next_session(&mut self) -> Session {
         // From the top: 3 marker bits, 12 bits for the count of disk replacements, 7 for the node, and 10 for the slot.
         let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.next_client_slot;
         let session = Session { client, number: self.numbers.start };
@@ -147,9 +163,9 @@ impl Calls {
     }
 
     /// Returns whether more numbers must be reserved. One spare number is enough: it makes `MAX_CALLS` sessions, which is more than one
-    /// iteration of the event loop gives out.
+    /// iteration of the event loop gives out. Each coordinator may make the node skip as many again.
     pub(super) fn needs_session_numbers(&self) -> bool {
-        self.numbers.start + 1 >= self.numbers.end
+        self.numbers.start + 1 + self.is_coordinator_up.len() as u64 >= self.numbers.end
     }
 
     /// Admits a call, or refuses it.

@@ -6,7 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use synod_protocol::{Answer, Caller, Loss, NodeId, Time, deployment::Report};
+use synod_protocol::{
+    Answer, Caller, Loss, NodeId, Time,
+    deployment::{Need, Report},
+};
 use synod_runtime_driver::{Machine, Parcel, Wire};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -258,7 +261,10 @@ impl EventLoop {
 
     /// Takes the algorithm's report, and connects to the members that it names.
     fn update_report(&mut self) {
-        let report = self.report();
+        let mut report = self.report();
+        if self.meta.is_refilled {
+            report.needs.retain(|need| !matches!(need, Need::Refill { .. }));
+        }
         // The algorithm may replicate its members' addresses, which add to those of the config file.
         if report.addresses != self.last_report.addresses {
             self.info
@@ -309,6 +315,8 @@ impl EventLoop {
         let events = self.machine.status().events;
         let peers = self.outputs.peers.reachable();
         self.update_report();
+        let is_up = |node: &NodeId| *node == self.info.id || peers.iter().any(|(peer, _)| peer == node);
+        self.outputs.calls.is_coordinator_up = self.last_report.coordinators.iter().map(is_up).collect();
         for line in self.readiness.evaluate(
             &self.last_report,
             &events,
@@ -345,6 +353,7 @@ impl EventLoop {
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot_in_parts());
         }
+        self.meta.note_progress(&self.last_report)?;
         if self.outputs.calls.needs_session_numbers() {
             self.outputs.calls.numbers = self.meta.reserve_session_numbers()?;
         }

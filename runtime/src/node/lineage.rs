@@ -5,9 +5,15 @@
 //!
 //! Any two majorities of the first members share a node. So if two separate clusters have each had a majority, their lineages list
 //! different folders for that node, and agree on none.
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 use serde::{Deserialize, Serialize};
+
+use super::meta::read_json;
+use crate::Error;
+
+/// The file of a data folder that has its lineage.
+pub(super) const LINEAGE: &str = "lineage";
 
 /// Maps the id of a node to `(disk, folder)`: how often its disk had been replaced, and the random id of the data folder on that disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -15,8 +21,12 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Lineage(BTreeMap<u32, (u64, u64)>);
 
 impl Lineage {
+    pub(crate) fn read(data: &Path) -> Result<Lineage, Error> {
+        read_json(data, LINEAGE)
+    }
+
     /// Records a folder, unless one on the same or an earlier disk is known. All nodes of a cluster thus converge on the same entry.
-    pub(super) fn add(&mut self, node: u32, disk: u64, folder: u64) {
+    pub(crate) fn add(&mut self, node: u32, disk: u64, folder: u64) {
         if self.0.get(&node).is_none_or(|(known, _)| disk < *known) {
             self.0.insert(node, (disk, folder));
         }
@@ -41,7 +51,7 @@ impl Lineage {
 
     /// Returns whether the lineages belong to different clusters: they disagree on more folders than they agree on. A node that was once
     /// started with the wrong folder can leave one wrong entry, which must neither split a cluster nor unite two.
-    pub(super) fn is_foreign_to(&self, other: &Lineage) -> bool {
+    pub(crate) fn is_foreign_to(&self, other: &Lineage) -> bool {
         let compared =
             self.0.iter().filter_map(|(node, (disk, ours))| Some(other.folder(*node, *disk)? == *ours));
         compared.map(|is_shared| if is_shared { -1 } else { 1 }).sum::<i32>() > 0

@@ -3,7 +3,10 @@
 //!
 //! By default the first members are all nodes of the config. A config with more nodes therefore describes a different cluster, and its
 //! quorums may not intersect those of the original. Each data folder keeps the settings, and peers compare them.
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 use ring::digest::{SHA256, digest};
 use serde_json::Value as Json;
@@ -11,7 +14,9 @@ use synod_protocol::{NodeId, deployment::Settings};
 use tonic::{Status, metadata::MetadataMap};
 
 use super::{meta::Meta, peer_table::identity};
-use crate::{Config, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin};
+use crate::{
+    Config, backup::Source, config::MOST_NODES, error::printable, markers::MEMBERS_DIFFER, proto::Origin,
+};
 
 /// The key of the gRPC metadata in which a node sends its fixed settings to a peer.
 pub(super) const FIXED_SETTINGS: &str = "synod-fixed-bin";
@@ -31,7 +36,7 @@ pub(super) struct FirstMembers {
     pub(super) text: String,
     pub(super) ids: Vec<NodeId>,
     /// Advice on how to add nodes, for error messages.
-    growth_advice: String,
+    pub(super) growth_advice: String,
     /// Which settings the algorithm declares as fixed, and which as free to change.
     declared: Settings,
     /// All settings of this boot.
@@ -56,10 +61,24 @@ pub fn stored_first_members(config: &Config, id: NodeId) -> Option<Vec<u32>> {
     serde_json::from_str(first_members_text.strip_prefix("members = ")?).ok()
 }
 
+/// Returns whether no node has ever written a record to this data folder. Its first members may then be a mere guess.
+#[doc(hidden)]
+pub fn is_unused(data: &Path) -> bool {
+    identity(data).is_some_and(|identity| {
+        Meta::read(data, &identity).is_ok_and(|meta| meta.restored.is_none())
+            && Source::is_empty_folder(data, identity)
+    })
+}
+
 impl FirstMembers {
     /// Returns whether the algorithm replicates membership changes, with the nodes' addresses, in its own log.
     pub(super) fn changes_are_in_log(&self) -> bool {
         self.declared.replicates_members()
+    }
+
+    /// Returns whether the algorithm is Multi-Paxos, whose log picks the voters among the nodes of the config.
+    pub(super) fn reconfigures(&self) -> bool {
+        self.declared.reconfigures()
     }
 
     /// Extracts the unchangeable settings. `config` is the cluster's config file, and `node_config` has the algorithm's settings.
@@ -93,6 +112,8 @@ impl FirstMembers {
             _ if declared.replicates_members() => "To grow a cluster, leave `members` out of [settings], start each new node with an \
                 empty folder and --join, and add it with `synod admin members add`. A member that has lost its folder needs \
                 --replaced-disk".into(),
+            _ if declared.reconfigures() => "To grow a cluster, write its first `members` and `quorums` under [settings], list the new \
+                nodes there as `spares`, restart each node, and run `synod admin members add`".into(),
             Some(_) => "To grow a cluster, write its first `members` under [settings], list the new nodes there as `spares`, and add \
                 them with `synod call`".into(),
             None => {

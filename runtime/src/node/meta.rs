@@ -15,6 +15,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use synod_protocol::deployment::{Need, Report};
 use synod_runtime_log::Identity;
 
 use super::profile::Refusal;
@@ -45,6 +46,10 @@ pub(super) struct Meta {
     /// Whether the node has ever run chain replication with the setting `rejoins` off. If so, it refuses a peer's replaced disk while
     /// any node runs Synod's first release, whose master would mistake that disk for the server's original one.
     pub(super) ran_without_rejoins: bool,
+    /// Whether this replaced disk has once copied all its data from its peers. A later boot is then ready even if one of them is down.
+    pub(super) is_refilled: bool,
+    /// Whether Multi-Paxos may start with other `spares`. It must first execute the log of an earlier release with those of that time.
+    pub(super) may_change_spares: bool,
     /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
     pub(super) refused: Option<String>,
     /// The facts of that refusal, which an earlier release does not store.
@@ -94,6 +99,19 @@ impl Meta {
             next_session_numbers(self.sessions_below, clock, RandomState::new().hash_one(clock) as u16);
         self.sessions_below = numbers.end;
         self.write().map(|()| numbers)
+    }
+
+    /// Stores what a later boot must know of the algorithm's report. Each fact is written once.
+    pub(super) fn note_progress(&mut self, report: &Report) -> Result<(), Error> {
+        let before = (self.is_refilled, self.may_change_spares);
+        for need in &report.needs {
+            match need {
+                Need::Refill { from } => self.is_refilled |= from.is_empty(),
+                Need::Leader { .. } => self.may_change_spares |= report.leader.is_some(),
+                _ => {}
+            }
+        }
+        if (self.is_refilled, self.may_change_spares) == before { Ok(()) } else { self.write() }
     }
 
     /// Notes that a peer has refused the folder, and returns the error with which the node ends.

@@ -149,6 +149,10 @@ impl Link {
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
 
+    pub(super) fn peer_standing(&self) -> Option<Standing> {
+        self.state().peer_standing
+    }
+
     /// Ends the back-off: the peer has opened a stream of its own, so it is up.
     pub(super) fn wake(&self) {
         if !self.is_up.swap(true, Relaxed) {

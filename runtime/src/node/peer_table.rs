@@ -24,7 +24,7 @@ use synod_runtime_log::Identity;
 use tonic::Status;
 
 use super::{
-    lineage::Lineage,
+    lineage::{LINEAGE, Lineage},
     members::FirstMembers,
     meta::{read_json, write_json},
     profile::DiskProfile,
@@ -38,7 +38,6 @@ mod rules;
 pub(super) use rules::lost_folder_message;
 
 const PEERS: &str = "peers";
-const LINEAGE: &str = "lineage";
 pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
@@ -164,7 +163,7 @@ impl PeerTable {
             has_records: false,
             report: None,
             folders: read_folders(data)?,
-            stored_lineage: read_json(data, LINEAGE)?,
+            stored_lineage: Lineage::read(data)?,
             heard_lineage: Lineage::default(),
             newest: HashMap::new(),
         };

@@ -21,6 +21,8 @@ pub(crate) struct DiskProfile {
     pub(super) folder: u64,
     /// Whether the sender's log has any record. A Raft node with a new disk writes its first record when it is admitted.
     pub(super) has_records: bool,
+    /// Whether the sender's algorithm has yet to accept its disk, although that may have records.
+    pub(super) awaits_admission: bool,
     /// Whether the sender is a member according to its own log.
     pub(super) is_member: bool,
     /// The earliest known folder of each node, which distinguishes two clusters with the same name.

@@ -134,6 +134,10 @@ impl Readiness {
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
                 self.check_chain(masters, servers, *least, *last_index, peers, now)
             }
+            Need::Refill { from } if !from.is_empty() => {
+                let peers = Vec::from_iter(from.iter().map(NodeId::to_string)).join(", ");
+                Err(format!("its disk is new, and it has yet to copy the keys of {peers}"))
+            }
             Need::Unmet(why) => Err((*why).into()),
             _ => Ok(()),
         }

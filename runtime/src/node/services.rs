@@ -27,7 +27,7 @@ use super::{
     peer_table::PeerTable,
 };
 use crate::{
-    client::{LEADER, LEADER_ADDRESS, TYPED_CLIENT},
+    client::{LEADER, LEADER_ADDRESS, OTHER_CLUSTER_AT, TYPED_CLIENT},
     error_reason::Reason,
     kv_json::{self, Op},
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
@@ -36,11 +36,13 @@ use crate::{
 pub(super) mod codes;
 mod forward;
 mod members;
+mod reconfigure;
 mod snapshot;
 pub(super) use codes::CallStats;
 use codes::Deadline;
 use forward::Forwarder;
 use members::Edit;
+use reconfigure::Reconfiguration;
 
 type RpcResult<T> = Result<Response<T>, Status>;
 
@@ -211,8 +213,15 @@ impl Services {
             }
             next_form = request.by_number();
         }
-        let why =
-            format!("{} has no such request; `synod call` makes those that it has", self.info.algorithm);
+
+        let algorithm = &self.info.algorithm;
+        let why = match request {
+            kv_json::Request::ChangeMembers { .. } => return Err(self.has_fixed_members().into()),
+            kv_json::Request::TransferLeadership(_) => {
+                format!("{algorithm} has no such request: it cannot transfer a leadership")
+            }
+            _ => format!("{algorithm} has no such request; `synod call` makes those that it has"),
+        };
         Err(Status::unimplemented(why).into())
     }
 
@@ -366,7 +375,10 @@ impl Kv for Services {
 #[tonic::async_trait]
 impl Admin for Services {
     async fn status(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::StatusResponse> {
-        ask_event_loop(&self.control, Control::Status).await.map(Response::new).ok_or_else(shut_down_error)
+        let status = ask_event_loop(&self.control, Control::Status).await.ok_or_else(shut_down_error)?;
+        let mut response = Response::new(status);
+        self.shared.peer_table.affiliation().write(response.metadata_mut());
+        Ok(response)
     }
 
     async fn describe(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::Description> {
@@ -390,6 +402,11 @@ impl Admin for Services {
 
     async fn cancel_members(&self, request: Request<proto::CancelMembersRequest>) -> RpcResult<Done> {
         self.require_replicated_members()?;
+        if self.info.members.reconfigures() {
+            return Err(Status::aborted(
+                "denied: nothing to cancel. Multi-Paxos waits for a new voter only while the command runs",
+            ));
+        }
         self.call_translated(
             "/synod.v1.Admin/CancelMembers",
             request,
@@ -431,6 +448,9 @@ impl Calls for Services {
         let (session, leader) =
             ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
         let mut response = Response::new(session);
+        if let Some(peers) = self.shared.peer_table.other_cluster_at().and_then(|peers| peers.parse().ok()) {
+            response.metadata_mut().insert(OTHER_CLUSTER_AT, peers);
+        }
         if let Some(leader) = leader {
             response.metadata_mut().insert(LEADER, leader.into());
             if let Ok(address) = self.info.live_config.address(NodeId(leader as u32)).parse() {
@@ -451,6 +471,12 @@ impl Calls for Services {
             && let Some(edit) = Edit::of_call(json)?
         {
             let answer = Box::pin(self.change_members(method, &request, edit)).await;
+            return self.respond_or_forward(answer.map(response), path, request).await;
+        }
+        if self.info.members.reconfigures()
+            && let Some(change) = Reconfiguration::of_call(json)?
+        {
+            let answer = Box::pin(self.reconfigure(method, &request, change)).await;
             return self.respond_or_forward(answer.map(response), path, request).await;
         }
         // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may

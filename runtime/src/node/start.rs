@@ -7,6 +7,7 @@
 //! The disk number in the identity is 0 for a node's original folder, and rises when a lost folder is replaced.
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
+use serde_json::Value as Json;
 use synod_protocol::NodeId;
 use synod_runtime_log::{Folder, Identity, Log, Opened, Owner, Replay};
 use tonic::{Code, Status};
@@ -14,7 +15,7 @@ use tracing::{debug_span, field::Empty};
 
 use super::{
     NodeOptions,
-    members::{FirstMembers, setting},
+    members::{FirstMembers, is_unused, setting},
     meta::Meta,
     outbound::Greeting,
     peer_table::{PeerTable, identity},
@@ -103,7 +104,10 @@ impl Startup<'_> {
     /// is first moved aside.
     pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<OpenedFolder, Error> {
         let id = self.options.id;
-        let existing_folder = self.read_folder(self.data, id.0).transpose()?;
+        let mut existing_folder = self.read_folder(self.data, id.0).transpose()?;
+        if let Some((_, meta)) = &mut existing_folder {
+            self.drop_wrong_guess(meta)?;
+        }
         self.check_first_members(existing_folder.as_ref().map(|(_, meta)| meta))?;
         let Some((identity, mut meta)) = existing_folder else {
             // The number is `None` for an original disk. A node that has lost its folder, or joins later, may get a higher number.
@@ -114,6 +118,7 @@ impl Startup<'_> {
             let warnings =
                 self.members.check_stored(&format!("the data folder {}", self.data.display()), stored);
             warnings.map_err(Error::Setup)?.iter().for_each(|warning| warn(warning));
+            self.check_spares(stored, &meta)?;
         }
         if meta.restored.as_ref().is_some_and(|restored| !restored.is_finished) {
             return Err(Error::Setup(format!(
@@ -126,6 +131,30 @@ impl Startup<'_> {
         // A damaged or refused log is set aside if the operator has declared it lost. The number is `None` if the log stays in use.
         let new_disk_number = self.replace_if_unsound(&identity, meta)?;
         self.join(new_disk_number, replay)
+    }
+
+    /// Unbinds a Raft folder that has taken other first members from its config while no peer answered.
+    fn drop_wrong_guess(&self, meta: &mut Meta) -> Result<(), Error> {
+        let differs = meta.first_members.as_ref().is_some_and(|stored| *stored != self.members.text);
+        if differs && self.members.changes_are_in_log() && is_unused(self.data) {
+            meta.first_members = None;
+            meta.settings = None;
+            meta.write()?;
+        }
+        Ok(())
+    }
+
+    /// Refuses to execute an earlier release's log of Multi-Paxos with other `spares`, which could enact a change that was refused.
+    fn check_spares(&self, stored: &Json, meta: &Meta) -> Result<(), Error> {
+        let old = &stored["spares"];
+        if !self.members.reconfigures() || meta.may_change_spares || *old == self.members.settings["spares"] {
+            return Ok(());
+        }
+        Err(Error::Setup(format!(
+            "an earlier release wrote the data folder {} with `spares = {old}`, and its log depends on that. Upgrade all nodes with their \
+             earlier config, and change `spares` when they are ready",
+            self.data.display()
+        )))
     }
 
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
@@ -221,6 +250,7 @@ impl Startup<'_> {
             meta.ran_without_rejoins |=
                 setting(node_config, name).is_some_and(|it| it != true || was_off_by_default);
         }
+        meta.may_change_spares |= records == 0 || meta.stamps.is_empty();
         // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
         meta.stamp_boot(boots);
         let session_numbers = meta.reserve_session_numbers()?;

@@ -36,6 +36,7 @@ use super::{
 };
 use crate::{
     Error,
+    client::NOT_BEGUN,
     error::reason,
     markers::WAITS_FOR_MEMBERS,
     proto::{Hello, Origin},
@@ -139,6 +140,7 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     let cluster = &own.cluster;
     let mut status =
         Status::unavailable(format!("{id} of {cluster} waits for the first members of its cluster"));
+    status.metadata_mut().insert(NOT_BEGUN, MetadataValue::from_static("true"));
     let is_for_this_node =
         |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
     if let Some((hello, origin)) = hello.filter(is_for_this_node).zip(origin) {

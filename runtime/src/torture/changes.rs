@@ -8,9 +8,12 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::{RECOVERY_TIMEOUT, mistakes::POLL_INTERVAL};
+use super::{
+    RECOVERY_TIMEOUT,
+    mistakes::{POLL_INTERVAL, chain_view},
+};
 use crate::{
-    Config, Error, Launch, Operation,
+    Config, Error, Launch, Local, Operation,
     client::Connections,
     proto::{EditMembersRequest, Session, member_list::Roles},
 };
@@ -37,6 +40,38 @@ pub(super) fn write_settings(launch: &Launch, config: &Config, changed: &Setting
     fs::write(&temp_path, [nodes, SETTINGS_HEADER, settings].concat())
         .and_then(|()| fs::rename(temp_path, path))
         .map_err(Error::file(path))
+}
+
+/// Changes the members of a chain in the only way that it has: a server stops until the master has removed it, and then joins as a new
+/// tail. Returns whether the master did remove it.
+pub(super) async fn move_to_the_tail(
+    server: NodeId,
+    processes: &mut Local,
+    connections: &Connections,
+) -> Result<bool, Error> {
+    processes.kill(&[server]);
+    let deadline = Instant::now() + CHANGE_TIMEOUT;
+    let mut is_removed = false;
+    while !is_removed && Instant::now() < deadline {
+        sleep(POLL_INTERVAL).await;
+        is_removed = latest_chain(connections).await.is_some_and(|chain| !chain.contains(&server));
+    }
+    processes.restart(server)?;
+    Ok(is_removed)
+}
+
+/// Returns the servers of the latest chain that a node knows, or `None` for another algorithm.
+pub(super) async fn latest_chain(connections: &Connections) -> Option<Vec<NodeId>> {
+    let statuses = connections.statuses().await;
+    let latest = statuses
+        .iter()
+        .flatten()
+        .filter(|status| chain_view(status).is_some())
+        .max_by_key(|status| status.term)?;
+    let details = connections.describe(NodeId(latest.id)).await?.details;
+    let chain = details.into_iter().find(|detail| detail.name == "chain")?.value;
+    let all = (1..=statuses.len() as u32).map(NodeId);
+    Some(all.filter(|node| chain.split(' ').any(|name| name == node.to_string())).collect())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -68,6 +103,8 @@ pub(super) struct MemberChanges<'a> {
     expected_roles: BTreeMap<NodeId, Option<Role>>,
     /// The call that is under way. Its task returns whether it was acknowledged.
     open_call: Option<(NodeId, Role, JoinHandle<bool>)>,
+    /// How many changes the cluster has acknowledged.
+    pub(super) acknowledged: u64,
 }
 
 impl<'a> MemberChanges<'a> {
@@ -79,6 +116,7 @@ impl<'a> MemberChanges<'a> {
             session,
             expected_roles: BTreeMap::new(),
             open_call: None,
+            acknowledged: 0,
         }
     }
 
@@ -163,6 +201,8 @@ impl<'a> MemberChanges<'a> {
                 .await;
             return Ok(Some(format!("the change of {node} was refused, or got no answer")));
         }
+        self.acknowledged += 1;
+
         let began = Instant::now();
         // A deposed leader may list earlier members for a moment.
         loop {

@@ -41,8 +41,12 @@ impl FaultInjector<'_> {
             self.kill();
         }
         fs::write(&trigger_file, "").map_err(&file_error)?;
+        let mut has_happened = true;
         let description = match fault {
-            Fault::HungDisk => self.check_hung_disk().await,
+            Fault::HungDisk => {
+                has_happened = self.check_hung_disk().await;
+                "noticed that its disk hung, and was stopped"
+            }
             Fault::FullDisk => {
                 self.local.restart(id)?;
                 self.must_exit(EXIT_FAILED, "with a full disk").await;
@@ -92,17 +96,18 @@ impl FaultInjector<'_> {
             // Under another name the file triggers nothing, so the run still gets its verdict.
             fs::rename(&trigger_file, trigger_file.with_extension("discarded")).map_err(file_error)?;
         }
-        Ok(Some(format!("{id} {description}")))
+        Ok(has_happened.then(|| format!("{id} {description}")))
     }
 
     /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
-    async fn check_hung_disk(&mut self) -> &'static str {
+    /// Returns whether the node noticed.
+    async fn check_hung_disk(&mut self) -> bool {
         let began = Instant::now();
         while began.elapsed() < DETECTION_TIMEOUT {
             if self.status().await.is_some_and(|it| it.not_ready_because.contains(DISK_HANGS)) {
                 self.local.signal(self.id, Signal::SIGTERM);
                 self.must_exit(EXIT_FAILED, "after SIGTERM, with a hung disk").await;
-                return "noticed that its disk hung, and was stopped";
+                return true;
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -110,7 +115,7 @@ impl FaultInjector<'_> {
         if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
             self.report.missing.push(format!("{} does not report its hung disk", self.id));
         }
-        "had a hung disk, and did not report it"
+        false
     }
 
     /// The node must answer, and must still do so two seconds later.

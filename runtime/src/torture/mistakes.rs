@@ -42,10 +42,12 @@ pub(super) struct FaultInjector<'a> {
     pub(super) connections: &'a Connections,
     pub(super) report: &'a mut Report,
     pub(super) id: NodeId,
+    /// Prints a line of the progress.
+    pub(super) log: &'a mut dyn FnMut(&str),
 }
 
 impl FaultInjector<'_> {
-    /// Makes the mistake in a cluster without other faults, and says what it was. `None`: the cluster was not ready for it.
+    /// Makes the mistake in a cluster without other faults, and says what it was. `None`: it did not happen.
     pub(super) async fn make_mistake(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let config = self.config;
@@ -121,7 +123,7 @@ impl FaultInjector<'_> {
         }
         self.kill();
         let Some(disk) = self.start_replacement(data_folder, original).await? else {
-            return Ok(Some(self.kept_disk_message()));
+            return Ok(None);
         };
         discard_folder(original).map_err(Error::file(original))?;
         self.must_rejoin().await;
@@ -144,6 +146,7 @@ impl FaultInjector<'_> {
             match self.local.exit_status(self.id) {
                 Some(status) if status.code() == Some(EXIT_REFUSED) => {
                     let _ = discard_folder(data_folder);
+                    (self.log)(&format!("{} refused --replaced-disk, and got the disk back", self.id));
                     return fs::rename(aside, data_folder).map(|()| None).map_err(file_error);
                 }
                 Some(_) => break,
@@ -151,10 +154,6 @@ impl FaultInjector<'_> {
             }
         }
         Ok(Some(disk))
-    }
-
-    pub(super) fn kept_disk_message(&self) -> String {
-        format!("{} lost its disk, refused --replaced-disk, and got the disk back", self.id)
     }
 
     /// Fails the test unless the node catches up with its replaced disk.
@@ -283,13 +282,18 @@ impl FaultInjector<'_> {
 
 /// Says whether all servers are in one chain. The only node outside is the master of `chain` or `craq`. Other algorithms pass.
 fn is_chain_whole(statuses: &[StatusResponse]) -> bool {
-    let views = statuses.iter().map(|status| serde_json::from_str(&status.view).unwrap_or(Json::Null));
-    // Only the view of a chain's node has the field `handed_over`. An algorithm with several kinds of nodes wraps that view in `Link`.
-    let views: Vec<_> = views.map(|view| view.get("Link").cloned().unwrap_or(view)).collect();
-    let chain: Vec<_> = views.iter().filter(|view| view.get("handed_over").is_some()).collect();
+    let chain: Vec<_> = statuses.iter().filter_map(chain_view).collect();
     let masters = usize::from(chain.len() == statuses.len());
     chain.iter().all(|view| view["epoch"] == chain[0]["epoch"] && view["role"] != "joining")
         && chain.iter().filter(|view| view["role"] == "outside").count() <= masters
+}
+
+/// Returns the view of a chain's node, which alone has the field `handed_over`.
+pub(super) fn chain_view(status: &StatusResponse) -> Option<Json> {
+    let view: Json = serde_json::from_str(&status.view).ok()?;
+    // An algorithm with several kinds of nodes wraps that view in `Link`.
+    let view = view.get("Link").unwrap_or(&view);
+    view.get("handed_over").map(|_| view.clone())
 }
 
 /// Frees a folder's name for the next fault. A folder that cannot be deleted is moved aside, so that the run still gets its verdict.

@@ -2,7 +2,7 @@
 //!
 //! The nodes are child processes, and each link between two of them runs through a proxy whose `LinkState` can cut, delay or reset it.
 //! `report.missing` collects the failures of the test.
-use std::{collections::BTreeSet, ops::Range, sync::atomic::Ordering::Relaxed, time::Duration};
+use std::{collections::BTreeSet, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use rand::{
     RngExt, SeedableRng,
@@ -17,8 +17,8 @@ use synod_runtime_driver::record_fault_event;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    Plan, Report,
-    changes::{MemberChanges, Settings, write_settings},
+    Extras, Plan, Report,
+    changes::{MemberChanges, latest_chain, move_to_the_tail, write_settings},
     mistakes::FaultInjector,
     proxy::Links,
     wait_until,
@@ -63,7 +63,7 @@ pub enum Fault {
     FewFiles,
     /// A node is started with a clock that is a day ahead. An algorithm with a bound on clocks must keep it from serving.
     WrongClock,
-    /// A Raft node is removed, made a learner, or added again.
+    /// A voter or the server of a chain is removed and added again. Raft also makes voters learners.
     Members,
     /// Some nodes restart with other values of the settings that may change.
     Settings,
@@ -133,13 +133,10 @@ pub(super) struct Nemesis<'a> {
     links: Links,
     /// A client's connections to the nodes, for status queries and an operator's calls.
     connections: &'a Connections,
-    /// The ports for the extra processes that some mistakes start.
-    spare_ports: Option<Range<u16>>,
+    extras: &'a Extras,
     /// The state of `Fault::Members`. `begin` requests a change of one node's role, `finish` awaits and checks its outcome, and `restore`
     /// makes all nodes voters again.
     member_changes: MemberChanges<'a>,
-    /// The alternative settings through which `Fault::Settings` cycles.
-    settings: &'a [Settings],
     rng: Xoshiro256PlusPlus,
     /// The faults that remain in this round. Each is injected once before any repeats.
     remaining_faults: Vec<Fault>,
@@ -158,8 +155,7 @@ impl<'a> Nemesis<'a> {
         processes: Local,
         links: Links,
         connections: &'a Connections,
-        spare_ports: Option<Range<u16>>,
-        settings: &'a [Settings],
+        extras: &'a Extras,
     ) -> Self {
         let rng = Xoshiro256PlusPlus::seed_from_u64(plan.seed);
         Nemesis {
@@ -168,9 +164,8 @@ impl<'a> Nemesis<'a> {
             processes,
             links,
             connections,
-            spare_ports,
+            extras,
             member_changes: MemberChanges::new(&plan.config, connections),
-            settings,
             rng,
             remaining_faults: Vec::new(),
             torn_boots: BTreeSet::new(),
@@ -213,6 +208,9 @@ impl<'a> Nemesis<'a> {
                     break;
                 }
                 let victims = self.victims(fault, leader);
+                if !self.can_hit(fault, &victims) {
+                    continue;
+                }
                 *report.faults.entry(fault).or_default() += 1;
                 let (injected, text) = self.inject(fault, &victims, report);
                 self.announce(&FaultEvent::Began(injected), &text, log);
@@ -239,6 +237,9 @@ impl<'a> Nemesis<'a> {
         if report.missing.is_empty() {
             report.missing.extend(self.member_changes.restore().await.err());
         }
+        if self.member_changes.acknowledged > 0 {
+            report.faults.insert(Fault::Members, self.member_changes.acknowledged);
+        }
         // At the end all nodes are killed at once, so that only their disks can have kept anything.
         if plan.faults.contains(&Fault::Crash) {
             let (_, text) = self.inject(Fault::Crash, &self.all_nodes(), report);
@@ -258,9 +259,8 @@ impl<'a> Nemesis<'a> {
         let victims = self.victims(fault, leader);
         let count = report.faults.get(&fault).copied().unwrap_or(0);
         let description = if fault == Fault::Members {
-            let demotes_to_learner = self.rng.random_ratio(1, 3);
-            self.member_changes.begin(victims[0], demotes_to_learner).await
-        } else if let Some(settings) = self.settings.iter().cycle().nth(count as usize) {
+            self.change_members(victims[0], report, log).await?
+        } else if let Some(settings) = self.extras.settings.iter().cycle().nth(count as usize) {
             write_settings(&self.launch, &self.plan.config, settings)?;
             self.inject(Fault::Crash, &victims, report);
             victims.iter().try_for_each(|id| self.processes.restart(*id))?;
@@ -276,6 +276,29 @@ impl<'a> Nemesis<'a> {
         // The random pause lets the next fault hit any phase of the change.
         sleep(Duration::from_millis(self.rng.random_range(0..50))).await;
         Ok(())
+    }
+
+    /// Describes a change of members that has happened. One that is only requested counts when it is acknowledged.
+    async fn change_members(
+        &mut self,
+        victim: NodeId,
+        report: &mut Report,
+        log: &mut dyn FnMut(&str),
+    ) -> Result<Option<String>, Error> {
+        let Some(chain) = latest_chain(self.connections).await else {
+            let demotes = self.rng.random_ratio(1, 3) && !self.extras.declared.reconfigures();
+            if let Some(request) = self.member_changes.begin(victim, demotes).await {
+                log(&request);
+            }
+            return Ok(None);
+        };
+
+        self.report_unexpected_exits(report);
+        let running = chain.into_iter().filter(|server| self.processes.pid(*server).is_some());
+        let Some(server) = running.choose(&mut self.rng) else { return Ok(None) };
+        report.kills += 1;
+        let is_removed = move_to_the_tail(server, &mut self.processes, self.connections).await?;
+        Ok(is_removed.then(|| format!("{server} was removed from the chain, and joins again")))
     }
 
     /// Injects an operator's mistake or a machine fault, at the leader two times out of three, and starts the node again.
@@ -299,14 +322,15 @@ impl<'a> Nemesis<'a> {
             connections,
             report,
             id,
+            log,
         };
         let description = match fault {
-            Fault::AddedNodes => injector.add_nodes(self.spare_ports.clone()).await?,
+            Fault::AddedNodes => injector.add_nodes(self.extras.spare_ports.clone()).await?,
             Fault::OldDisk => {
                 // With `plan.record`, the nodes write their steps to a trace. A trace has one process for each node, so no message of the
                 // old process may arrive then.
                 let may_partition = self.plan.record.is_none();
-                injector.boot_old_disk(&self.links, self.spare_ports.clone(), may_partition).await?
+                injector.boot_old_disk(&self.links, self.extras.spare_ports.clone(), may_partition).await?
             }
             _ if Fault::MACHINE.contains(&fault) => injector.break_machine(fault).await?,
             _ => injector.make_mistake(fault).await?,
@@ -367,6 +391,13 @@ impl<'a> Nemesis<'a> {
         nodes.truncate(self.rng.random_range(1..=max.max(1)));
         nodes.sort();
         nodes
+    }
+
+    /// Returns whether the fault would change anything: a victim must run, and for a fault of the network, another node too.
+    fn can_hit(&self, fault: Fault, victims: &[NodeId]) -> bool {
+        let runs = |node: &NodeId| self.processes.pid(*node).is_some();
+        let has_other_side = self.all_nodes().iter().any(|node| runs(node) && !victims.contains(node));
+        victims.iter().any(runs) && (has_other_side || [Fault::Crash, Fault::Pause].contains(&fault))
     }
 
     /// Injects a fault, and returns it with its line for the progress output.

@@ -31,7 +31,7 @@ use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
 const PARTITION_DURATION: Duration = Duration::from_secs(3);
 
 impl FaultInjector<'_> {
-    /// Injects the fault and describes it, or returns `None` if the cluster was not ready. The old process listens on the first of
+    /// Injects the fault and describes it, or returns `None` if it did not happen. The old process listens on the first of
     /// `ports`, or else on any free port.
     pub(super) async fn boot_old_disk(
         &mut self,
@@ -62,7 +62,7 @@ impl FaultInjector<'_> {
         // The node's data folder moves to the old machine, and the node starts with an empty one.
         if self.start_replacement(&config.require(id)?.data, &old_machine_dir.join("data")).await?.is_none() {
             // The node cannot run with a replaced disk, like a chain's master, and has its folder back.
-            return Ok(Some(self.kept_disk_message()));
+            return Ok(None);
         }
         // `must_rejoin` waits until the replacement has caught up, and otherwise fails the test. One of those followers may have become
         // the leader, and then it has to meet the replacement.

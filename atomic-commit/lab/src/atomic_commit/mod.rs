@@ -171,9 +171,12 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     }
 
     fn deployment() -> Deployment<Self::Node> {
-        Deployment::<Self::Node>::new()
-            .fixed("members keys")
-            .free("patience doubt resend")
-            .report(|_, config| Report::new().voters(&config.members))
+        Deployment::<Self::Node>::new().fixed("members keys").free("patience doubt resend").report(
+            |_, config| {
+                let mut report = Report::new().voters(&config.members);
+                report.coordinators.clone_from(&config.members);
+                report
+            },
+        )
     }
 }

@@ -19,6 +19,8 @@ mod clocks;
 mod manual;
 mod members;
 mod replaced;
+mod scenarios;
+mod namesakes;
 
 /// A setting for chain replication that keeps the master from declaring a server dead only because the machine is busy.
 const SLOW_FAILURE_DETECTION: &str = "detection_interval = \"2s\"";
@@ -94,6 +96,45 @@ impl Nodes {
             self.spawn(*id, options);
         }
         ids.iter().for_each(|id| self.says(*id, "listens on"));
+    }
+
+    /// Starts nodes as on machines of their own, where they see no other node's folder. It does not wait for them.
+    fn spawn_apart(&mut self, ids: &[u16], options: &str) {
+        for id in ids {
+            let mut config = read_file(&self.folder, "cluster.toml");
+            for other in (1..=9).filter(|other| other != id) {
+                config = config.replace(
+                    &format!("id = {other}\n"),
+                    &format!("id = {other}\ndata = \"elsewhere-{other}\"\n"),
+                );
+            }
+            write_file(&self.folder, &format!("n{id}.toml"), config);
+            self.spawn(*id, &format!("--config n{id}.toml {options}"));
+        }
+    }
+
+    #[track_caller]
+    fn wait_until_ready(&self, ids: &[u16]) {
+        let client = self.client();
+        let are_ready = || {
+            synod_tests_child::pause_between_polls();
+            let statuses = client.statuses();
+            ids.iter().all(|id| statuses[usize::from(id - 1)].as_ref().is_ok_and(|status| status.ready))
+        };
+        until(|| format!("{:#?}", client.statuses()), are_ready);
+    }
+
+    /// Kills a node, and takes its folder away as if its volume were not mounted.
+    fn unmount(&mut self, id: u16) {
+        self.kill(&[id]);
+        fs::rename(self.path(&format!("n{id}")), self.path(&format!("volume-{id}"))).expect("it is there");
+    }
+
+    /// Kills a node, and gives it its folder back.
+    fn mount(&mut self, id: u16) {
+        self.kill(&[id]);
+        let _ = fs::remove_dir_all(self.path(&format!("n{id}")));
+        fs::rename(self.path(&format!("volume-{id}")), self.path(&format!("n{id}"))).expect("it is there");
     }
 
     /// Waits until the node has been admitted by all others that run.

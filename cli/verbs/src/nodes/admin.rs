@@ -42,7 +42,7 @@ pub(crate) struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Admin {
-    /// Show the status of each node; fail if a member is down or there is no leader
+    /// Show the status of each node; fail if a member is down, there is no leader, or nodes disagree about their cluster
     Status {
         /// Print the status as JSON
         #[arg(long)]
@@ -106,7 +106,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let Discovery { config, members, .. } = Discovery::by_client(config)?;
     let pending = members.as_ref().and_then(|list| list.pending.as_ref());
     let client = Client::new(&config)?;
-    let statuses = client.statuses();
+    let (statuses, conflicts) = client.statuses_and_conflicts();
     let has_namesake = std::cell::Cell::new(false);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
@@ -136,7 +136,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         let pending = pending.map(|it| json!({ "voters": it.voters, "learners": it.learners }));
         println!(
             "{:#}",
-            json!({ "cluster": config.name, "pending": pending, "nodes": nodes.collect::<Vec<_>>() })
+            json!({ "cluster": config.name, "pending": pending, "conflicts": conflicts, "nodes": nodes.collect::<Vec<_>>() })
         );
     } else {
         let width = config.nodes.iter().map(|node| node.address.len()).max().unwrap_or(0);
@@ -176,6 +176,13 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
             "two clusters named {} answer at these addresses. If no address is wrong, some nodes have started with empty folders; \
              keep all folders, and see docs/recovery.md",
             config.name
+        );
+        return Ok(Exit::Violated);
+    }
+    if !conflicts.is_empty() {
+        eprintln!(
+            "{}\nCheck the config's addresses. If they are right, keep all folders, and see docs/recovery.md",
+            conflicts.join("\n")
         );
         return Ok(Exit::Violated);
     }

@@ -147,6 +147,7 @@ fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> R
             break page.unnamed;
         }
     };
+    warn_of_second_cluster(&client);
     if unnamed > 0 {
         eprintln!(
             "keys without a stored name: {unnamed}. The first release kept only a hash of each key. `synod kv get KEY` finds such a key, \
@@ -208,6 +209,14 @@ pub(super) fn call(CallArgs { request, at, connection }: &CallArgs) -> Result<Ex
     call_and_print(at.client(&config)?, &Operation::Call(json), connection.timeout)
 }
 
+fn warn_of_second_cluster(client: &Client) {
+    if let Some(nodes) = client.other_cluster_at() {
+        eprintln!(
+            "warning: a second cluster of this name answers as {nodes}, so this call may have gone to the wrong one; see `synod admin status`"
+        );
+    }
+}
+
 fn failure(error: CallError) -> Failure {
     match error {
         CallError::Refused(_) => Failure::usage(error),
@@ -221,7 +230,9 @@ pub(super) fn call_and_print(
     operation: &Operation,
     timeout: Duration,
 ) -> Result<Exit, Failure> {
-    let text = match client.call(operation, timeout).map_err(failure)? {
+    let outcome = client.call(operation, timeout);
+    warn_of_second_cluster(&client);
+    let text = match outcome.map_err(failure)? {
         Outcome::Done | Outcome::Set(true) => "OK".to_owned(),
         Outcome::Json(text) if text.is_empty() => {
             let error = anyhow!(

@@ -13,8 +13,8 @@ use synod_simulator::Fault;
 use super::{join, node_id, recovery};
 use crate::failure::Failure;
 
-const RESTORE_ADVICE: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot recover: make a new one from a \
-                       surviving folder or from a backup, with `synod admin restore`";
+const RESTORE_ADVICE: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot recover: make a new one from the \
+                       surviving folders or from a backup, with `synod admin restore`";
 
 /// The value of `--replaced-disk`: `next`, `n2`, `1`, or `n2:1`.
 #[derive(Clone, Copy, Debug)]
@@ -64,8 +64,12 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
     let algorithm = entry.name();
     let setting = |name: &str| name.split('.').fold(node_config, |json, field| &json[field]);
     if !entry.subject.faults.contains(&Fault::Wipe) {
+        let replacement = match super::declared(entry).reconfigures() {
+            true => ", and put a node with a new id in its place by `synod admin members`",
+            false => "",
+        };
         return Some(format!(
-            "a node of {algorithm} cannot rejoin after the loss of its disk; continue without {id}"
+            "a node of {algorithm} cannot rejoin after the loss of its disk; continue without {id}{replacement}"
         ));
     }
     // The settings may name other masters than those that the simulator spares.

@@ -8,7 +8,7 @@ use anyhow::anyhow;
 use serde_json::{Value as Json, json};
 use synod_lab_core::{Entry, node_knobs, subject::Subject};
 use synod_protocol::NodeId;
-use synod_runtime::{Client, Config, Discovery, stored_first_members, warn};
+use synod_runtime::{Client, Config, Discovery, is_unused, stored_first_members, warn};
 
 use crate::failure::Failure;
 
@@ -16,8 +16,7 @@ const PAUSE: Duration = Duration::from_millis(300);
 
 /// Says whether nodes can join a running cluster of this algorithm.
 pub(super) fn is_possible(entry: &Entry) -> bool {
-    let settings = (entry.real.node)((entry.usual)().nodes);
-    (entry.real.unbooted)(&settings, None).settings().replicates_members()
+    super::declared(entry).replicates_members()
 }
 
 /// The facts that a node has about its cluster before it starts.
@@ -31,14 +30,17 @@ pub(super) struct Known {
     pub(super) reuses_id: bool,
 }
 
-/// Reads the first members from the node's folder, or else asks its peers once. A node that `joins` asks until one answers.
+/// Reads the first members from the node's folder, or else asks its peers once. A node that `joins` or has lost its disk
+/// asks until one answers, because its config may list other nodes than the cluster began with.
 pub(super) fn find_cluster(
     entry: &Entry,
     (config, id): (&Config, NodeId),
     joins: bool,
     has_replaced_disk: bool,
+    is_embedded: bool,
 ) -> Result<Known, Failure> {
-    let refused = |why: String| Err(Failure::usage(anyhow!("--join: {why}")));
+    let option = if joins { "--join" } else { "--replaced-disk" };
+    let refused = |why: String| Err(Failure::usage(anyhow!("{option}: {why}")));
     if !is_possible(entry) {
         return if joins {
             refused(format!("{} takes its nodes from the config file", entry.name()))
@@ -46,10 +48,13 @@ pub(super) fn find_cluster(
             Ok(Known::default())
         };
     }
-    let first_members = stored_first_members(config, id);
-    if first_members.is_some() {
-        return Ok(Known { first_members, ..Known::default() });
+
+    // A folder without records may have guessed its first members, so a running peer knows better.
+    let stored = stored_first_members(config, id);
+    if stored.is_some() && !config.member(id).is_some_and(|own| is_unused(&own.data)) {
+        return Ok(Known { first_members: stored, ..Known::default() });
     }
+
     let mut routed = config.clone();
     for peer in &mut routed.nodes {
         if let Some(route) = config.member(id).and_then(|own| own.routes.get(&peer.id)) {
@@ -57,7 +62,15 @@ pub(super) fn find_cluster(
         }
     }
     loop {
-        let Discovery { members, is_unsupported, mut failures, .. } = Discovery::by_node(&routed, id)?;
+        let Discovery { members, is_unsupported, mut failures, not_begun, .. } =
+            Discovery::by_node(&routed, id)?;
+        let keeps_stored = match &members {
+            Some(list) => list.term == 0 || stored.as_ref() == Some(&list.first_members),
+            None => !has_replaced_disk,
+        };
+        if stored.is_some() && keeps_stored {
+            return Ok(Known { first_members: stored, ..Known::default() });
+        }
         if let Some(list) = members {
             let present = list.present.map_or_else(Vec::new, |roles| [roles.voters, roles.learners].concat());
             let was_first = list.first_members.contains(&id.0) && !has_replaced_disk;
@@ -75,15 +88,25 @@ pub(super) fn find_cluster(
                 }),
             };
         }
-        if !joins {
+
+        failures.retain(|(peer, _)| *peer != id);
+        if !joins && !has_replaced_disk {
             return Ok(Known::default());
+        }
+        if !joins {
+            // No answer is needed if a peer's folder is on this machine. None will come from an earlier release, or from a new cluster.
+            // A program that embeds the node may start the peers only after it.
+            let mut peers = config.nodes.iter().filter(|peer| !is_unused(&peer.data));
+            let first_members = peers.find_map(|peer| stored_first_members(config, peer.id));
+            if first_members.is_some() || is_unsupported || not_begun == failures.len() || is_embedded {
+                return Ok(Known { first_members: first_members.or(stored), ..Known::default() });
+            }
         }
         if is_unsupported {
             return refused(
                 "the cluster runs an earlier release or another algorithm; upgrade all nodes first".into(),
             );
         }
-        failures.retain(|(peer, _)| *peer != id);
         if failures.is_empty() {
             return refused(
                 "the config must also have a [[node]] for a member of the running cluster".into(),

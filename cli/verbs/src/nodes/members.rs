@@ -22,7 +22,7 @@ Examples:
   synod admin members cancel                  give up a change that waits for its new voters
   synod admin members 1,2,4 --learners 5      exactly these nodes become the members
 
-`synod admin status` lists the members.";
+`synod admin status` lists the members. Multi-Paxos takes `add`, `remove` and a list, for nodes that are in every config.";
 
 #[derive(Debug, Args)]
 #[command(subcommand_negates_reqs = true, after_help = EXAMPLES)]
@@ -92,13 +92,12 @@ pub(super) fn change(args: MembersArgs, config: &Config, timeout: Duration) -> R
     if let Operation::EditMembers(edit) = &operation
         && found.is_unsupported
         && edit.addresses.is_empty()
+        && client.statuses().iter().flatten().any(has_log_and_voters)
     {
         operation = as_whole_list(&client, edit, timeout)?;
     }
-    if may_wait {
-        eprintln!(
-            "a new voter must be up, and catches up first; `synod admin members cancel` ends that wait"
-        );
+    if may_wait && found.members.is_some() {
+        eprintln!("a new voter must be up, and catches up first");
     }
     let outcome = call_and_print(if force { client.forced() } else { client }, &operation, timeout);
     // A leader that waits for a new voter gives no answer, which would look like the leader's fault.
@@ -111,6 +110,11 @@ pub(super) fn change(args: MembersArgs, config: &Config, timeout: Duration) -> R
         }
     }
     outcome
+}
+
+/// Returns whether the node may take a whole list of members. Any other refuses an edit with its own reason.
+fn has_log_and_voters(status: &StatusResponse) -> bool {
+    status.commit_index.is_some() && !status.voters.is_empty()
 }
 
 /// Reads `4 HOST:PORT 5`.

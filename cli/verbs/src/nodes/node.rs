@@ -92,7 +92,7 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<EmbeddedChannels>) -> Resu
     let default = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
     let own = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id));
     let join::Known { first_members, size, reuses_id } =
-        join::find_cluster(entry, (&config, id), args.join, own.is_some())?;
+        join::find_cluster(entry, (&config, id), args.join, own.is_some(), embedding.is_some())?;
     // The option may be left over for a node that has left the file.
     let has_existed = |node: NodeId| {
         first_members.iter().flatten().any(|it| *it == node.0) || synod_runtime::next_disk(&config, node) > 1

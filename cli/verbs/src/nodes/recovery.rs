@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use anstream::println;
+use anstream::{eprintln, println};
 use anyhow::anyhow;
 use bytesize::ByteSize;
 use clap::Subcommand;
@@ -19,7 +19,7 @@ use synod_protocol::NodeId;
 use synod_runtime::{
     Client, Config, Error,
     backup::{self, Source},
-    driver::SalvagedData,
+    driver::{Recency, SalvagedData},
 };
 
 use super::{ConfigArg, node_id, settings};
@@ -30,6 +30,7 @@ Examples:
   synod admin restore monday.backup --check                     verify the backup, and write nothing
   synod admin restore monday.backup --config new.toml           restore all nodes on this machine
   synod admin restore old/n3 --config new.toml --id 2           restore n2 from a surviving data folder
+  synod admin restore old/n1 old/n3 --config new.toml           restore from the newer of these folders
 
 The config needs a name that no cluster has had, and may have other nodes. Restore all nodes from the same source before you start any.";
 
@@ -37,14 +38,15 @@ The config needs a name that no cluster has had, and may have other nodes. Resto
 pub(super) enum Task {
     /// Back up all data of a running cluster to a file
     Backup {
-        /// The backup file; an earlier backup there is replaced when the new one is complete
+        /// The backup file; an earlier backup of this cluster is replaced when the new one is complete
         file: PathBuf,
     },
-    /// Create the data folders of a new cluster from a backup, or from one surviving data folder
+    /// Create the data folders of a new cluster from a backup, or from surviving data folders
     #[command(after_help = RESTORE_EXAMPLES)]
     Restore {
-        /// The backup, or the data folder of a stopped node; it is only read
-        source: PathBuf,
+        /// The backup, or the data folder of a stopped node; it is only read. Of several, the newest is restored
+        #[arg(required = true)]
+        source: Vec<PathBuf>,
         /// Restore only these nodes [default: all nodes of the config]
         #[arg(long, value_name = "N", value_parser = node_id, value_delimiter = ',')]
         id: Vec<u32>,
@@ -57,11 +59,14 @@ pub(super) enum Task {
 pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Result<Exit, Failure> {
     match task {
         Task::Backup { file } => take(&config.read()?, file, timeout)?,
-        Task::Restore { source: path, check: true, .. } => {
-            let source = Source::open(path)?;
-            salvage(&source, path, restorable(&source.identity.algorithm)?)?;
-        }
-        Task::Restore { source, id, .. } => restore(source, config, id)?,
+        Task::Restore { source: paths, check: true, .. } => match &paths[..] {
+            [path] => {
+                let source = Source::open(path)?;
+                salvage(&source, path, restorable(&source.identity.algorithm)?)?;
+            }
+            _ => _ = newest(paths)?,
+        },
+        Task::Restore { source: paths, id, .. } => restore(paths, config, id)?,
     }
     Ok(Exit::Holds)
 }
@@ -123,9 +128,14 @@ pub(super) fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<St
 }
 
 /// Reads the source, and prints what it holds.
-fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<SalvagedData, Error> {
+fn salvage(
+    source: &Source,
+    path: &Path,
+    algorithm: &Restorable,
+) -> Result<(SalvagedData, Option<Recency>), Error> {
     let mut log = (algorithm.salvage)();
     source.replay(&mut *log)?;
+    let recency = log.recency(NodeId(source.identity.node));
     let salvaged = log.finish().map_err(|why| Error::Setup(format!("{}: {why}", path.display())))?;
     let node = source.identity.node;
     let cluster = source.identity.cluster.escape_debug();
@@ -136,11 +146,56 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
     let has_keys = algorithms::own_listing(&source.identity.algorithm).is_none();
     let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
     println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
-    Ok(salvaged)
+    if let Some(warning) = recency.and_then(|recency| recency.warning) {
+        eprintln!("warning: {}: {warning}", path.display());
+    }
+    Ok((salvaged, recency))
 }
 
-fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
+/// Picks the source that has the latest writes. The choice does not depend on the order of the paths, so it is the same on each machine.
+fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
+    if let [only] = paths {
+        return Ok(only);
+    }
+
+    let mut sources: Vec<(&Path, Source)> = Vec::new();
+    for path in paths {
+        let source = Source::open(path)?;
+        if let Some((other, _)) = sources.iter().find(|(_, other)| other.is_foreign_to(&source)) {
+            return Err(Failure::usage(anyhow!(
+                "{} and {} belong to different clusters; look at each with --check, and name those of one cluster",
+                other.display(),
+                path.display()
+            )));
+        }
+        sources.push((path, source));
+    }
+
+    // Only one store is in memory at a time.
+    let mut candidates = Vec::new();
+    for (path, source) in &sources {
+        match salvage(source, path, restorable(&source.identity.algorithm)?) {
+            Ok((data, Some(recency))) => candidates.push((*path, recency, data.digest)),
+            Ok((_, None)) => {
+                return Err(Failure::usage(anyhow!("this algorithm cannot compare its folders; name one")));
+            }
+            Err(Error::Setup(why)) => eprintln!("warning: left out: {why}"),
+            Err(error) => return Err(error.into()),
+        }
+    }
+
+    let committed = candidates.iter().map(|(_, recency, _)| recency.committed).max();
+    candidates.retain(|(_, recency, _)| Some(recency.last) >= committed);
+    let newest = candidates.into_iter().max_by_key(|(_, recency, digest)| (recency.rank, *digest));
+    let (path, ..) =
+        newest.ok_or_else(|| Failure::usage(anyhow!("none of these sources can be restored")))?;
+    println!("{} is the newest", path.display());
+    Ok(path)
+}
+
+fn restore(paths: &[PathBuf], config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
     let config = config_arg.read()?;
+    let path = newest(paths)?;
     let source = Source::open(path)?;
     let name = &source.identity.algorithm;
     let algorithm = restorable(name)?;
@@ -153,12 +208,16 @@ fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failu
     };
     ids.sort();
     ids.dedup();
-    backup::restore(&source.identity, (&config, &node_config), &ids, || salvage(&source, path, algorithm))?;
+    backup::restore(&source.identity, (&config, &node_config), &ids, || {
+        Ok(salvage(&source, path, algorithm)?.0)
+    })?;
     for member in ids.iter().filter_map(|id| config.member(*id)) {
         println!("{} is the data folder of {} of {}", member.data.display(), member.id, config.name);
     }
-    if source.taken.is_none() {
-        println!("A single folder lacks the writes that were acknowledged without its node.");
+    if source.taken.is_none() && paths.len() == 1 {
+        println!(
+            "A single folder lacks the writes that were acknowledged without its node. Given several, this command takes the newest."
+        );
     }
     let start = format!("{} node {name} --id N --config {}", program(), shell_quote(&place));
     println!("When all nodes are restored from this source, start each: {start}");

@@ -4,6 +4,7 @@
 //! `witness` is the result of writing unique keys and reading them back. A twin is a second process with the identity of a node, which
 //! makes that node Byzantine.
 use std::{
+    collections::BTreeSet,
     fs::{self, File},
     io::{self, BufWriter, Write},
     ops::Range,
@@ -24,7 +25,7 @@ use synod_lab_core::{
 };
 use synod_runtime::{
     Config, Launch, free_ports,
-    torture::{self, Call, Fault, Plan, Proxies, Report},
+    torture::{self, Call, Convergence, Extras, Fault, Plan, Proxies, Report},
 };
 
 use super::{
@@ -63,7 +64,7 @@ The faults of a `machine` hit one node, which must notice them or go on (docs/to
   full-stderr, few-files   its log is not read; it gets more connections than it may open files
   wrong-clock              its clock is a day ahead
 The `changes` are an operator's daily work, and overlap with the first six faults:
-  members                  a Raft node is removed, made a learner, or added again
+  members                  a voter or the server of a chain is removed and added again; Raft also makes learners
   settings                 some nodes restart with other timeouts, except those that --set names
 Ctrl-C ends the faults early, and the history is still checked.";
 
@@ -183,8 +184,11 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let is_tolerated =
         |fault: &Fault| own.is_some() && entry.subject.faults.iter().any(|it| it.to_string() == fault.name());
     let settings = timeouts::scaled(entry, &config);
+    let declared = super::declared(entry);
+    let is_chain = declared.fixed().any(|name| ["least", "chain.least"].contains(&name));
+    let changes_members = declared.replicates_members() || declared.reconfigures() || is_chain;
     let obstacle = |fault: &Fault| match fault {
-        Fault::Members if !join::is_possible(entry) => Some("it takes its nodes from the config file"),
+        Fault::Members if !changes_members => Some("it takes its nodes from the config file"),
         Fault::Settings if settings.is_empty() => Some("it has no timeout that may change"),
         _ => None,
     };
@@ -216,7 +220,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let plan = Plan {
         config,
         own,
-        faults,
+        faults: faults.clone(),
         duration: lasts,
         clients,
         rate,
@@ -226,7 +230,8 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         ends_session,
         interrupted: interrupted.clone(),
     };
-    let mut report = torture::run_with(plan, ports, &settings, &mut |at, answered, what| {
+    let extras = Extras { spare_ports: ports, settings, declared };
+    let (mut report, convergence) = torture::run_with_extras(plan, &extras, &mut |at, answered, what| {
         if !json {
             println!("{:>8.1}s  {:>9} answered  {what}", at.as_secs_f64(), grouped(answered));
         }
@@ -253,9 +258,10 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     written.map_err(unwritable(&path))?;
     eprintln!("checking {} calls …", grouped(calls.len() as u64));
     let promise = history.judge(1_000_000 + STEPS_PER_CALL * calls.len() as u64);
-    let verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
+    let mut verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
+    verdicts.extend(convergence.map(|convergence| convergence_verdict(&convergence, nodes)));
     let answered = calls.iter().filter(|call| call.returned.is_some()).count() as u64;
-    print(&report, &verdicts, (answered, calls.len() as u64 - answered), &out, json);
+    print(&report, &faults, &verdicts, (answered, calls.len() as u64 - answered), &out, json);
     if !json {
         // Only the algorithm's own checker understands a history of its own.
         let reader = if matches!(history, History::Own(..)) { "" } else { ", for `synod lin`" };
@@ -363,13 +369,35 @@ fn verdicts(report: &Report, nodes: usize, promise: Verdict) -> Vec<Verdict> {
         .collect()
 }
 
-fn print(report: &Report, verdicts: &[Verdict], (answered, unknown): (u64, u64), out: &Path, as_json: bool) {
+fn convergence_verdict(convergence: &Convergence, nodes: usize) -> Verdict {
+    let judged = match convergence {
+        Convergence::Equal => {
+            Judged::Kept(format!("all {nodes} replicas have the same updates and the same value"))
+        }
+        Convergence::Diverged(groups) => {
+            Judged::Broken(format!("the replicas still differ after the faults: {}", groups.join(" | ")))
+        }
+        Convergence::Unread(node) => Judged::Undecided(format!("{node} could not be read")),
+    };
+    ("convergence", judged)
+}
+
+fn print(
+    report: &Report,
+    planned: &[Fault],
+    verdicts: &[Verdict],
+    (answered, unknown): (u64, u64),
+    out: &Path,
+    as_json: bool,
+) {
     let parts = |verdict: &Judged| match verdict.clone() {
         Judged::Kept(how) => (Some(true), how),
         Judged::Broken(how) => (Some(false), how),
         Judged::Undecided(how) => (None, how),
     };
     let Report { faults, kills, torn, highest_term, .. } = report;
+    let never: BTreeSet<_> =
+        planned.iter().filter(|fault| !faults.contains_key(fault)).map(|fault| fault.name()).collect();
     if as_json {
         let verdict = |(name, verdict): &Verdict| {
             (name.to_string(), json!({ "holds": parts(verdict).0, "how": parts(verdict).1 }))
@@ -379,7 +407,7 @@ fn print(report: &Report, verdicts: &[Verdict], (answered, unknown): (u64, u64),
             faults.iter().map(|(fault, count)| (fault.name().into(), json!(count))).collect();
         let document = json!({
             "answered": answered, "unknown": unknown, "faults": faults, "killed": kills, "torn": torn, "term": highest_term,
-            "verdicts": verdicts, "folder": out.display().to_string(),
+            "never_happened": never, "verdicts": verdicts, "folder": out.display().to_string(),
         });
         return println!("{document:#}");
     }
@@ -389,6 +417,9 @@ fn print(report: &Report, verdicts: &[Verdict], (answered, unknown): (u64, u64),
         let faults: Vec<_> =
             faults.iter().map(|(fault, count)| format!("{count} × {}", fault.name())).collect();
         println!("{}; {kills} processes were killed, and {torn} left a torn record", faults.join(", "));
+    }
+    if !never.is_empty() {
+        println!("never happened, and so not tested: {}", Vec::from_iter(never).join(", "));
     }
     for (name, verdict) in verdicts {
         let (holds, how) = parts(verdict);

@@ -171,6 +171,7 @@ impl Simulated for Crdt {
         Deployment::<Self::Node>::new()
             .fixed("members replication")
             .free("exchange_interval most_kept")
+            .converges_on(r#""Read""#)
             .report(|_, config| Report::new().voters(&config.members))
     }
 }

@@ -16,6 +16,7 @@ use crate::{
     error::{printable, reason},
     markers::WAS_REPLACED,
     node::{
+        affiliation::Affiliation,
         lineage::Lineage,
         profile::{DiskProfile, Refusal, disk_id},
     },
@@ -40,10 +41,13 @@ impl TableState {
         self.check_disk(&handshake.hello, handshake.has_records())?;
         self.check_folder(handshake, takes_replaced_disks)?;
         self.check_first_data(handshake)?;
-        // With replicated membership, as in Raft, a replacement disk is empty until the cluster admits it. The operator may have started
-        // it by mistake, and persisting its number would then lock out the node's real disk.
-        let awaits_admission =
-            self.first_members.changes_are_in_log() && disk > ORIGINAL_DISK && !handshake.has_records();
+        // The operator may have started a replacement by mistake, and persisting its number before the cluster admits it would lock out
+        // the node's real disk. Raft's replacement is empty until then, and that of a chain says that it waits.
+        let is_unconfirmed = match self.first_members.changes_are_in_log() {
+            true => !handshake.has_records(),
+            false => handshake.profile.as_ref().is_some_and(|profile| profile.awaits_admission),
+        };
+        let awaits_admission = disk > ORIGINAL_DISK && is_unconfirmed;
         // A probe only asks whether the peer would be admitted.
         if handshake.is_probe() || awaits_admission {
             return Ok(Changes::default());
@@ -208,6 +212,27 @@ fn disk_of(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
 }
 
 impl PeerTable {
+    pub(in crate::node) fn lineage(&self) -> Lineage {
+        self.lock().lineage()
+    }
+
+    pub(in crate::node) fn affiliation(&self) -> Affiliation {
+        let table = self.lock();
+        Affiliation {
+            id: NodeId(table.hello.from),
+            first_members: table.first_members.text.clone(),
+            lineage: table.lineage(),
+            voters: table.report.as_ref().and_then(|report| report.committed_voters.clone()),
+        }
+    }
+
+    /// Returns the peers at whose addresses another cluster of this name answers, as the status lists them.
+    pub(in crate::node) fn other_cluster_at(&self) -> Option<String> {
+        let table = self.lock();
+        let mut details = table.report.as_ref()?.details.iter();
+        details.find(|(name, _)| *name == crate::OTHER_CLUSTER_DETAIL).map(|(_, peers)| peers.clone())
+    }
+
     /// Returns what this node tells that peer.
     pub(in crate::node) fn profile_for(&self, peer: u32) -> DiskProfile {
         let table = self.lock();
@@ -216,6 +241,7 @@ impl PeerTable {
             disk,
             folder,
             has_records: table.has_records,
+            awaits_admission: table.report.as_ref().is_some_and(|report| report.awaits_admission),
             is_member: table.is_member(from) && (disk == ORIGINAL_DISK || table.has_records),
             lineage: table.lineage(),
             you_are_member: table.is_member(peer),

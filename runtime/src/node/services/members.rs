@@ -39,11 +39,11 @@ const MIN_PROBE_TIMEOUT: Duration = Duration::from_millis(700);
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Edit {
-    voters: Vec<NodeId>,
-    learners: Vec<NodeId>,
-    remove: Vec<NodeId>,
-    remove_others: bool,
-    addresses: Vec<(NodeId, String)>,
+    pub(super) voters: Vec<NodeId>,
+    pub(super) learners: Vec<NodeId>,
+    pub(super) remove: Vec<NodeId>,
+    pub(super) remove_others: bool,
+    pub(super) addresses: Vec<(NodeId, String)>,
     /// The addresses that this node knows for the members.
     #[serde(skip_deserializing)]
     default_addresses: Vec<(NodeId, String)>,
@@ -116,6 +116,11 @@ fn members(report: &Report) -> impl Iterator<Item = NodeId> {
     report.voters.iter().chain(&report.learners).copied()
 }
 
+/// Returns whether the operator wants the change even if it leaves no live majority.
+pub(super) fn is_forced<T>(rpc: &Request<T>) -> bool {
+    rpc.metadata().get(FORCE).is_some_and(|value| value == "true")
+}
+
 /// Builds the response with which Raft itself would deny a change. `why` is one of its reasons, such as `Stranger` for an unknown node.
 fn denial_json(why: Json) -> String {
     json!({ "denied_by_raft": why }).to_string()
@@ -127,15 +132,21 @@ impl Services {
         Ok(ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?.0)
     }
 
-    /// Fails unless the algorithm replicates changes of members in its own log, as Raft does.
+    /// Fails unless the algorithm replicates changes of members in its own log, as Raft and Multi-Paxos do.
     pub(super) fn require_replicated_members(&self) -> Result<(), Status> {
-        match self.info.members.changes_are_in_log() {
-            true => Ok(()),
-            false => Err(Status::unimplemented(format!(
-                "{} takes its nodes from the config file",
-                self.info.algorithm
-            ))),
+        let members = &self.info.members;
+        if members.changes_are_in_log() || members.reconfigures() {
+            Ok(())
+        } else {
+            Err(self.has_fixed_members())
         }
+    }
+
+    pub(super) fn has_fixed_members(&self) -> Status {
+        Status::unimplemented(format!(
+            "{} has no such request: it takes its nodes from the config file. docs/recovery.md lists what each algorithm supports",
+            self.info.algorithm
+        ))
     }
 
     pub(super) async fn member_list(&self) -> Result<MemberList, Status> {
@@ -169,6 +180,11 @@ impl Services {
         let path_without_slash = &path[1..];
         // The call's span needs the method's name, and a function that names the status code of an answer.
         let method: Method = (path_without_slash, codes::code_name_of_answer);
+        if self.info.members.reconfigures() {
+            let answer = self.edit_acceptors(method, &rpc, edit).await;
+            return self.respond_or_forward(answer, path, rpc).await;
+        }
+
         let answer = self.change_members(method, &rpc, edit).await;
         // A response of another kind than `Done` belongs to an earlier call with the same session and number.
         let expect_done = |json: String| {
@@ -184,20 +200,9 @@ impl Services {
         rpc: &Request<impl SessionRequest>,
         mut edit: Edit,
     ) -> Result<String, Unanswered> {
-        let (report, connected_peers) =
-            ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+        let (report, connected_peers) = self.report_of_leader(rpc).await?;
         let id = self.info.id;
-        // An operator can force a change that leaves no live majority.
-        let is_forced = rpc.metadata().get(FORCE).is_some_and(|it| it == "true");
-        // `needs` lists the conditions under which the node is ready to serve.
-        let is_leader_based = report.needs.iter().any(|it| matches!(it, Need::Leader { .. }));
-        if report.leader != Some(id) && is_leader_based {
-            // The call is redirected here. If the algorithm saw it, this node could become the leader first, and apply it unchecked.
-            // A redirect carries the call's session, so a call without one gets a new one.
-            let (new_session, _) =
-                ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
-            return Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader));
-        }
+        let is_forced = is_forced(rpc);
         let involved: BTreeSet<_> = members(&report).chain(edit.added()).collect();
         let config = self.config_after(&edit, &involved)?;
         let is_unknown =
@@ -206,17 +211,10 @@ impl Services {
             return Ok(denial_json(json!({ "Stranger": unknown })));
         }
 
-        // The connection to a frozen peer stays open for seconds, so only a fresh probe shows that a peer is live.
         let may_be_up =
             |node: &NodeId| connected_peers.contains(node) || edit.addresses.iter().any(|(it, _)| it == node);
         let peers: Vec<_> = involved.iter().copied().filter(may_be_up).collect();
-        let current = self.info.live_config.get();
-        let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
-        let limit = election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT);
-        // A probe sends this node's handshake (`greeting`) and no messages, which shows whether the peer would admit this node.
-        let probe_replies =
-            outbound::probe(&config, current.tls.as_ref(), &self.info.greeting, &peers, limit).await;
-        let probe_replies = probe_replies.map_err(|error| Status::internal(error.to_string()))?;
+        let probe_replies = self.probe(&config, &peers).await?;
         let is_up =
             |node: &NodeId| *node == id || probe_replies.iter().any(|(peer, it)| peer == node && it.is_ok());
         let (live, down): (Vec<_>, Vec<_>) = involved.iter().copied().partition(is_up);
@@ -245,13 +243,58 @@ impl Services {
             no_live_majority.clone()
         };
         if answer == no_live_majority {
-            let why = format!(
-                "the new voters would have no live majority: {id} does not reach {down} within {limit:?}. Start the missing \
-                 nodes first, or try again if they are only slow. --force stops the cluster until they are up"
-            );
-            return Err(Reason::NoLiveMajority.status(why, []).into());
+            return Err(self.no_live_majority(&down).into());
         }
         Ok(answer)
+    }
+
+    /// Returns the algorithm's report and the connected peers, or redirects the call if this node does not lead. If the algorithm
+    /// redirected it, this node could become the leader first, and apply the change unchecked.
+    pub(super) async fn report_of_leader(
+        &self,
+        rpc: &Request<impl SessionRequest>,
+    ) -> Result<(Report, Vec<NodeId>), Unanswered> {
+        let (report, connected_peers) =
+            ask_event_loop(&self.control, Control::Report).await.ok_or_else(shut_down_error)?;
+        let is_leader_based = report.needs.iter().any(|need| matches!(need, Need::Leader { .. }));
+        if report.leader == Some(self.info.id) || !is_leader_based {
+            return Ok((report, connected_peers));
+        }
+
+        // A redirect carries the call's session, so a call without one gets a new one.
+        let (new_session, _) =
+            ask_event_loop(&self.control, Control::OpenSession).await.ok_or_else(shut_down_error)?;
+        Err(Unanswered::Elsewhere(rpc.get_ref().session().unwrap_or(new_session), report.leader))
+    }
+
+    /// Asks these peers whether they would admit this node. The connection to a frozen peer stays open for seconds, so only a fresh
+    /// probe shows that a peer is live.
+    pub(super) async fn probe(
+        &self,
+        config: &Config,
+        peers: &[NodeId],
+    ) -> Result<Vec<GreetingReply>, Status> {
+        let current = self.info.live_config.get();
+        let replies =
+            outbound::probe(config, current.tls.as_ref(), &self.info.greeting, peers, self.probe_timeout())
+                .await;
+        replies.map_err(|error| Status::internal(error.to_string()))
+    }
+
+    fn probe_timeout(&self) -> Duration {
+        let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
+        election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT)
+    }
+
+    /// Returns the refusal of a change that needs the nodes named in `down`.
+    pub(super) fn no_live_majority(&self, down: &str) -> Status {
+        let why = format!(
+            "the new voters would have no live majority: {} does not reach {down} within {:?}. Start the missing nodes first, or try \
+             again if they are only slow. --force stops the cluster until they are up",
+            self.info.id,
+            self.probe_timeout()
+        );
+        Reason::NoLiveMajority.status(why, [])
     }
 
     /// Returns the config with the edit's addresses, if those are valid.

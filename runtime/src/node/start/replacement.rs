@@ -136,10 +136,12 @@ impl Startup<'_> {
         // `--replaced-disk N` declares a new loss only if N exceeds the number of earlier ones; otherwise the option is left over. The
         // first disk of a newcomer is numbered like a replacement, but does not count as a loss.
         let earlier_losses = identity.disk.saturating_sub(self.is_newcomer().into());
-        let is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
+        let mut is_declared = self.has_lost_disk || given_disk > Some(earlier_losses);
         // A refusal notes how many records this node had, and the number of the disk that has replaced this one, if any.
         let mut is_empty =
             meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
+        // An empty folder may have been refused only for a number that it took while no peer answered. Raft asks for a better one.
+        is_declared |= is_empty && given_disk.is_some() && self.members.changes_are_in_log();
         if meta.refused.is_none() {
             if !is_declared {
                 return Ok(None);

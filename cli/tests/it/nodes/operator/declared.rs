@@ -113,3 +113,26 @@ fn the_master_of_a_chain_keeps_to_the_store_limit() {
     let put = || crate::stderr(&synod(&nodes.folder, &format!("kv put a {} --node 3", "w".repeat(1_500))));
     until(put, || put().contains("could take it past 2048"));
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_chain_refuses_another_least() {
+    let mut nodes = Nodes::new("least", "chain", 3, "least = 1");
+    nodes.start(&[3], "");
+    nodes.kill(&[3]);
+    nodes.configure(3, "least = 2");
+    has(&nodes.is_refused(3, ""), "written with `least = 1`, and the config has `least = 2`");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_transaction_gets_no_coordinator_that_is_down() {
+    let mut nodes = Nodes::new("bystander", "2pc", 3, "");
+    nodes.start(&[1, 2], "");
+    nodes.says(1, "n3 at");
+    nodes.shows(1, "yes");
+    for value in 0..6 {
+        let append = synod_runtime::Operation::Call(format!(r#"[{{"append":{{"key":0,"value":{value}}}}}]"#));
+        nodes.client().call(&append, super::TIMEOUT / 3).expect("n1 is the only participant");
+    }
+}

@@ -137,3 +137,70 @@ fn a_node_whose_files_are_removed_ends_and_acknowledges_nothing() {
     fs::remove_file(nodes.path(&format!("n1/log-{:020}", 0))).expect("it is there");
     has(&nodes.ends(1, 10), "removed or replaced while the node ran");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_disk_that_the_master_has_not_accepted_does_not_shut_out_the_only_good_folder() {
+    let mut nodes = Nodes::new("only-good-folder", "chain", 3, "detection_interval = \"500ms\"");
+    nodes.start(&[1, 2, 3], "");
+    nodes.wait_until_ready(&[1, 2, 3]);
+    nodes.kill(&[2]);
+    nodes.put("stock", "new");
+
+    nodes.unmount(1);
+    nodes.start(&[2], "");
+    nodes.start(&[1], "--replaced-disk 1");
+    nodes.wait_until_admitted(1);
+    nodes.mount(1);
+    nodes.start(&[1], "");
+    nodes.holds("stock", "new");
+}
+
+/// The config lists three nodes, and the cluster began with one.
+#[test]
+#[ignore = "slow"]
+fn an_empty_node_that_boots_before_its_peers_is_not_bound_by_a_guess() {
+    let mut nodes = Nodes::new("no-guess", "raft", 1, "");
+    nodes.start(&[1], "");
+    nodes.configure(3, "");
+    nodes.start(&[2, 3], "--join");
+    nodes.change_members("add 2,3");
+
+    for has_guessed in [false, true] {
+        nodes.wait_until_ready(&[1, 2, 3]);
+        nodes.kill(&[1, 2]);
+        nodes.lose_folder(3);
+        if has_guessed {
+            nodes.spawn_apart(&[3], "");
+            nodes.says(3, "listens on");
+            nodes.kill(&[3]);
+        }
+        nodes.spawn_apart(&[3], "--replaced-disk n3:1");
+        nodes.says(3, "waits for a running member");
+        nodes.start(&[1, 2], "");
+        nodes.says(3, "n3 is ready");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_dynamo_node_is_ready_only_with_its_keys_and_needs_all_peers_only_once() {
+    let mut nodes = Nodes::new("dynamo-refill", "dynamo", 3, "");
+    nodes.start(&[1, 2, 3], "");
+    for key in 0..10 {
+        nodes.call(&synod_runtime::Operation::Call(format!(r#"{{"Put":{{"key":{key},"value":7}}}}"#)));
+    }
+    until(|| nodes.view(1).to_string(), || nodes.view(1)["keys"] == 10);
+
+    nodes.kill(&[1]);
+    nodes.lose_folder(3);
+    nodes.start(&[3], "--replaced-disk 1");
+    nodes.shows(3, "has yet to copy the keys of n1");
+    nodes.start(&[1], "");
+    nodes.wait_until_ready(&[3]);
+    assert_eq!(nodes.view(3)["keys"], 10);
+
+    nodes.kill(&[1, 3]);
+    nodes.start(&[3], "");
+    nodes.wait_until_ready(&[3]);
+}

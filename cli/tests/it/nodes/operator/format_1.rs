@@ -1,4 +1,4 @@
-//! Current nodes open the data folders of the first release, whose on-disk format is 1.
+//! Current nodes open the data folders of the first release, whose on-disk format is 1, and those of a later one.
 //!
 //! `Nodes::of_format_1(algorithm, count, settings)` copies such a cluster from `tests/data-folders`, and `keys` lists the keys and values
 //! that it must have. `holds(key, value)` asserts a read.
@@ -51,4 +51,26 @@ fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgra
     nodes.start(&[3], "--replaced-disk 1");
     until(|| "n3 does not join".to_owned(), || is_chain_complete(&nodes));
     nodes.holds("colour", "blue");
+}
+
+/// Release 80bb256 has refused one change in this log, because it names a stranger, and has enacted another.
+#[test]
+#[ignore = "slow"]
+fn a_change_that_multi_paxos_has_refused_stays_refused_when_the_stranger_becomes_a_spare() {
+    let settings =
+        |spares| format!("members = [1,2,3]\nspares = [{spares}]\nquorums.phase_1 = 2\nquorums.phase_2 = 2");
+    let mut nodes = Nodes::new("multipaxos-sample", "multipaxos", 9, &settings("4,5,6,7,8,9"));
+    crate::copy(&crate::own("tests/data-folders/multipaxos-80bb256"), &nodes.folder);
+    super::has(&nodes.is_refused(1, ""), "Upgrade all nodes with their earlier config");
+
+    for (count, spares, running) in [(4, "4", &[1, 2, 3, 4][..]), (9, "4,5,6,7,8,9", &[1, 2, 3, 4, 5])] {
+        nodes.configure(count, &settings(spares));
+        nodes.start(running, "");
+        nodes.wait_until_ready(running);
+        nodes.holds("key-15", "value 15 ü");
+        for status in nodes.client().statuses().into_iter().flatten() {
+            assert_eq!(status.voters, [1, 2, 4]);
+        }
+        nodes.kill(running);
+    }
 }

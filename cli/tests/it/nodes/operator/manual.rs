@@ -42,8 +42,8 @@ fn the_steps_of_the_manual_work_with_tls() {
     // Replacing a disk.
     nodes.wait_until_admitted(3);
     nodes.lose_folder(3);
-    has(&nodes.is_refused(3, "--join"), "--replaced-disk");
-    nodes.start(&[3], "--join --replaced-disk 1");
+    has(&nodes.is_refused(3, ""), "--replaced-disk");
+    nodes.start(&[3], "--replaced-disk 1");
     nodes.says(3, "n3 is ready");
 
     // Backups, and restoring.

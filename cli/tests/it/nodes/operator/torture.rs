@@ -30,13 +30,28 @@ fn torture_starts_nodes_with_wrong_folders() {
 fn torture_takes_a_disk_for_good_where_the_algorithm_survives_that() {
     check("raft", "lost-disk", "was started with --replaced-disk 1");
     check("raft", "old-disk", "its old disk booted again, cut off with");
-    check("multipaxos", "lost-disk", "refused --replaced-disk, and got the disk back");
+}
+
+#[test]
+#[ignore = "slow"]
+fn torture_does_not_count_a_fault_that_the_node_refuses() {
+    let line = "torture multipaxos --for 5s --nodes 3 --clients 2 --rate 20 --faults lost-disk,old-disk";
+    let text = prints(&folder("nodes-refused-faults"), line, 0);
+    assert!(text.contains("never happened, and so not tested: lost-disk, old-disk"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn torture_checks_that_replicas_converge() {
+    check("crdt", "partition", "all 3 replicas have the same updates and the same value");
 }
 
 #[test]
 #[ignore = "slow"]
 fn torture_changes_members_and_settings() {
     check("raft", "members", "the voters are [");
+    check("multipaxos", "members", "the voters are [");
+    check("chain", "members", "was removed from the chain");
     check("raft", "settings", "election_timeout=300ms..600ms");
 }
 

@@ -1,0 +1,191 @@
+//! The table of an operator's scenarios: each runs against Raft, Multi-Paxos, chain replication and CRAQ.
+//!
+//! n1, n2 and n3 hold the data, and n4 is the master of a chain. No node sees another one's folder.
+use std::fs;
+
+use super::{Nodes, has};
+use crate::{stderr, stdout, synod};
+
+macro_rules! table {
+    ($($scenario:ident),*) => {$(
+        mod $scenario {
+            table!($scenario: raft multipaxos chain craq);
+        }
+    )*};
+    ($scenario:ident: $($algorithm:ident)*) => {$(
+        #[test]
+        #[ignore = "slow"]
+        fn $algorithm() {
+            super::$scenario(super::running(stringify!($scenario), stringify!($algorithm)));
+        }
+    )*};
+}
+
+table!(boot_in_any_order, missing_volume, large_state, change_of_members, backup_and_restore);
+
+impl Nodes {
+    fn is_chain(&self) -> bool {
+        ["chain", "craq"].contains(&self.algorithm)
+    }
+
+    fn all(&self) -> Vec<u16> {
+        (1..=if self.is_chain() { 4 } else { 3 }).collect()
+    }
+
+    /// Writes the config as the manual has it.
+    fn configure_as_documented(&self) {
+        let settings = if self.is_chain() { "detection_interval = \"500ms\"" } else { "" };
+        self.configure(self.all().len() as u16, settings);
+        self.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
+    }
+
+    fn boot_all(&mut self) {
+        self.spawn_apart(&self.all(), "");
+        self.wait_until_ready(&self.all());
+    }
+
+    /// Kills all nodes, and boots one after the other. A chain's master has time to give up on the servers that come later.
+    fn reboot_in_order(&mut self, order: [u16; 4]) {
+        let all = self.all();
+        self.kill(&all);
+        for id in order.into_iter().filter(|id| all.contains(id)) {
+            self.spawn_apart(&[id], "");
+            self.says(id, "listens on");
+            if self.running.len() == 2 && self.running.contains_key(&4) && id != 4 {
+                // A busy machine may have had this server excluded just before the crash.
+                super::until(
+                    || self.view(id.into()).to_string(),
+                    || {
+                        ["alone", "joining", "outside"]
+                            .iter()
+                            .any(|role| self.view(id.into())["role"] == *role)
+                    },
+                );
+            }
+        }
+        self.wait_until_ready(&all);
+    }
+}
+
+/// Returns a cluster in which `stock` is `old`, and all nodes have met.
+fn running(scenario: &str, algorithm: &'static str) -> Nodes {
+    let mut nodes = Nodes::new(&format!("{}-{algorithm}", scenario.replace('_', "-")), algorithm, 3, "");
+    nodes.configure_as_documented();
+    nodes.boot_all();
+    nodes.put("stock", "old");
+    for id in nodes.all() {
+        nodes.wait_until_admitted(id);
+    }
+    nodes
+}
+
+fn boot_in_any_order(mut nodes: Nodes) {
+    for order in [[1, 2, 3, 4], [4, 3, 2, 1], [2, 4, 1, 3]] {
+        let value = format!("{order:?}");
+        nodes.put("stock", &value);
+        nodes.reboot_in_order(order);
+        nodes.holds("stock", &value);
+    }
+}
+
+/// After a power cut, most nodes boot first, and without their volumes.
+fn missing_volume(mut nodes: Nodes) {
+    nodes.kill(&nodes.all());
+    nodes.unmount(1);
+    nodes.unmount(2);
+    nodes.spawn_apart(&[1, 2], "");
+    nodes.says(1, "has an empty data folder, and waits for");
+    nodes.fails("kv put stock lost --timeout 300ms", 10);
+
+    nodes.spawn_apart(&nodes.all()[2..], "");
+    for id in [1, 2] {
+        has(&nodes.ends(id, 2), "Bring that folder back");
+    }
+    nodes.mount(1);
+    nodes.mount(2);
+    nodes.spawn_apart(&[1, 2], "");
+    nodes.wait_until_ready(&nodes.all());
+    nodes.holds("stock", "old");
+}
+
+/// n3 misses 10 MB, which is above each algorithm's threshold for a large state.
+fn large_state(mut nodes: Nodes) {
+    let value = "x".repeat(1_000_000);
+    nodes.kill(&[3]);
+    for key in 0..10 {
+        nodes.put(&format!("large-{key}"), &value);
+    }
+
+    nodes.reboot_in_order([4, 1, 2, 3]);
+    nodes.kill(&[1]);
+    nodes.put("stock", "new");
+    nodes.holds("large-9", &value);
+}
+
+/// n3 loses its disk, and another takes its place.
+fn change_of_members(mut nodes: Nodes) {
+    nodes.lose_folder(3);
+    nodes.put("stock", "new");
+
+    if nodes.is_chain() {
+        for change in ["add 5", "remove 3", "1,2"] {
+            has(&nodes.fails(&format!("admin members {change}"), 2), "takes its nodes from the config file");
+        }
+        nodes.spawn_apart(&[3], "--replaced-disk 1");
+        nodes.wait_until_ready(&[3]);
+    } else {
+        let slip = || stderr(&synod(&nodes.folder, "admin members 1,3"));
+        super::until(slip, || slip().contains("no live majority"));
+        start_a_fourth_node(&mut nodes);
+        nodes.change_members("1,2,4");
+    }
+
+    nodes.kill(&[1]);
+    nodes.holds("stock", "new");
+    nodes.put("stock", "newer");
+}
+
+fn start_a_fourth_node(nodes: &mut Nodes) {
+    if nodes.algorithm == "raft" {
+        nodes.configure(4, "");
+        nodes.spawn_apart(&[4], "--join");
+        return nodes.change_members(&format!("add 4 127.0.0.1:{}", nodes.port + 3));
+    }
+
+    has(&nodes.fails("admin members add 4", 2), "without n4 in its config");
+    nodes.configure(4, "members = [1,2,3]\nspares = [4]\nquorums.phase_1 = 2\nquorums.phase_2 = 2");
+    nodes.kill(&[1, 2]);
+    nodes.spawn_apart(&[1, 2], "");
+    let too_soon = || stderr(&synod(&nodes.folder, "admin members 1,2,4"));
+    super::until(too_soon, || too_soon().contains("n4 has to catch up before it votes"));
+    nodes.spawn_apart(&[4], "");
+}
+
+/// n3 misses a write, and is the last node to run. Then the cluster is given up.
+fn backup_and_restore(mut nodes: Nodes) {
+    let all = nodes.all();
+    nodes.prints("admin backup nightly --timeout 60s");
+    nodes.kill(&[3]);
+    nodes.put("stock", "new");
+    nodes.kill(&[1, 2]);
+    nodes.spawn_apart(&[3], "");
+    nodes.shows(3, if nodes.is_chain() { "has not joined the chain" } else { "knows no leader" });
+    nodes.kill(&all);
+
+    let mut sources = "nightly".to_owned();
+    for id in all.iter().rev() {
+        fs::rename(nodes.path(&format!("n{id}")), nodes.path(&format!("old-{id}"))).expect("it is there");
+        sources += &format!(" old-{id}");
+    }
+    nodes.name += "-2";
+    nodes.configure_as_documented();
+    has(&stdout(&synod(&nodes.folder, &format!("admin restore {sources}"))), "is the newest");
+    nodes.boot_all();
+    nodes.holds("stock", "new");
+
+    has(&nodes.fails("admin backup nightly --timeout 60s", 2), "is a backup of another cluster");
+    for _ in 0..2 {
+        nodes.prints("admin backup second --timeout 60s");
+    }
+    has(&nodes.fails("admin restore nightly second --check", 2), "belong to different clusters");
+}
