@@ -115,12 +115,24 @@ pub trait Resource {
 
     /// Lists all transactions that are prepared, and neither committed nor aborted. [`TxnId::to_name`] gives an id a form to store.
     ///
-    /// The list must be final, so first wait for any earlier call that a server is still executing. The list must leave out the transactions
-    /// of other coordinators, which would be aborted.
+    /// The list must be final, so first wait for any earlier call that a server is still executing. A `Coordinator` ignores the transactions
+    /// of other logs. For a [`Manager`], the list must leave out those of other clusters, which would be aborted.
     ///
     /// # Errors
     /// The resource has failed. The call is repeated later.
     fn in_doubt(&mut self) -> Result<Vec<TxnId>, Self::Error>;
+
+    /// Returns whether the data has the work of this transaction, or `None` if the resource cannot tell, which is the default.
+    ///
+    /// [`in_doubt`](Self::in_doubt) lists neither a finished commit nor a lost one. With this method, a `Coordinator` tells them apart, and
+    /// so notices a wrong address or a standby that was behind. To implement it, store the transaction's name as part of its work. Only
+    /// the latest commit of each log must be kept. A [`Manager`] does not call this method.
+    ///
+    /// # Errors
+    /// The resource has failed. The call is repeated later.
+    fn has_committed(&mut self, _txn: TxnId) -> Result<Option<bool>, Self::Error> {
+        Ok(None)
+    }
 }
 
 /// A resource's answer to [`prepare`](Resource::prepare).
@@ -175,5 +187,9 @@ impl<R: Resource + ?Sized> Resource for Box<R> {
 
     fn in_doubt(&mut self) -> Result<Vec<TxnId>, R::Error> {
         (**self).in_doubt()
+    }
+
+    fn has_committed(&mut self, txn: TxnId) -> Result<Option<bool>, R::Error> {
+        (**self).has_committed(txn)
     }
 }

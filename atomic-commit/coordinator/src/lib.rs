@@ -1,7 +1,7 @@
 //! Two-phase commit across your own databases or services, from one process.
 //!
 //! Implement [`Resource`] for each kind of store, and give them to a [`Coordinator`]. After a crash, opening the same folder commits or
-//! aborts whatever was left prepared.
+//! aborts whatever was left prepared. A transaction whose outcome the log cannot prove stays prepared, and is reported.
 //!
 //! ```
 //! use synod_atomic_commit::{Key, MicroOp, resource::Lists};
@@ -18,53 +18,51 @@
 //! ```
 #![warn(missing_docs)]
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
-    fmt, mem,
+    collections::BTreeMap,
+    fmt,
+    hash::{BuildHasher, RandomState},
+    mem,
     path::Path,
 };
 
-use synod_atomic_commit::{
-    Config,
-    resource::{Effect, Manager, MessageOf, OutcomeOf, Timer},
-    two_phase::{self, TwoPhase},
-};
+use synod_atomic_commit::{Decision, Run, resource::OutcomeOf};
 pub use synod_atomic_commit::{
     TxnId,
     resource::{Outcome, Resource, Vote},
 };
-use synod_protocol::{Answer, Caller, ClientId, Message as _, NodeId};
 
 mod error;
 pub use error::Error;
 
+mod ledger;
+mod recovery;
+
+mod member;
+use member::{Member, by_name, in_order_of_log};
+
 mod store;
 use store::{Change, Store};
 
-/// The coordinator is the only client of its managers. The first manager is this client's home, however many there are.
-const CLIENT: ClientId = ClientId(0);
-const HOME: NodeId = NodeId(0);
+mod compat;
 
 /// Runs one transaction at a time across named resources. A coordinator blocks in each call, and starts no thread.
+///
+/// In each [`TxnId`], the client identifies the log, the number is [`next_number`](Self::next_number), and the run identifies the call of
+/// [`open`](Self::open).
 pub struct Coordinator<R: Resource> {
-    /// Each resource has a name and a manager, whose id is its index.
-    names: Vec<String>,
-    managers: Vec<Manager<TwoPhase, R>>,
+    members: Vec<Member<R>>,
     store: Store<R::Output, R::Refusal>,
-    /// The messages between the managers, each after its sender and its receiver.
-    messages: VecDeque<(NodeId, NodeId, MessageOf<TwoPhase, R>)>,
-    /// Only crashes lose messages here, so timers fire only in recovery.
-    timers: BTreeSet<(NodeId, Timer<two_phase::Timer>)>,
-    /// The first error of a resource in the current call.
-    failure: Option<Error<R::Error>>,
-    /// This flag stays set after a panic or a failed write, when the managers are ahead of the log.
-    is_stepping: bool,
+    /// The incarnation number is random, because two copies of a folder would count alike.
+    run: Run,
+    /// This flag stays set after a panic or a failed write, when the state of the resources or of the log is unknown.
+    is_busy: bool,
 }
 
 impl<R: Resource> Coordinator<R> {
     /// Opens or creates the log in `folder`, locks it, and finishes the transactions that a crash has left prepared.
     ///
-    /// The log knows resources by name. Later calls may add resources, and must keep all earlier ones. A known resource that is down does
-    /// not prevent opening: see [`recover`](Self::recover).
+    /// The log knows resources by name. Later calls may add resources, and must keep all earlier ones. A known resource that is down, or
+    /// that disagrees with the log, does not prevent opening: [`recover`](Self::recover) reports it.
     ///
     /// # Errors
     /// The log cannot be opened, or a name is missing or repeated. Or a resource that is new to the log is down, or has a prepared
@@ -74,29 +72,14 @@ impl<R: Resource> Coordinator<R> {
         resources: impl IntoIterator<Item = (impl AsRef<str>, R)>,
     ) -> Result<Self, Error<R::Error>> {
         let mut store = Store::open(folder.as_ref())?;
-        let (names, resources): (Vec<String>, Vec<R>) =
-            in_order_of_log(folder.as_ref(), &store.state.names, by_name(resources)?)?.into_iter().unzip();
-        store.unsynced.push(Change::Names(names.clone()));
-        let config = Config::new((0..).map(NodeId).take(names.len()));
-        let mut coordinator = Coordinator {
-            names,
-            managers: Vec::new(),
-            store,
-            messages: VecDeque::new(),
-            timers: BTreeSet::new(),
-            failure: None,
-            is_stepping: false,
-        };
-        for (&id, resource) in config.members.iter().zip(resources) {
-            let durable = coordinator.store.state.managers.get(&id).cloned().unwrap_or_default();
-            let mut effects = Vec::new();
-            coordinator.managers.push(Manager::boot(id, &config, durable, resource, &mut effects));
-            coordinator.perform(id, effects);
-        }
-        match coordinator.recover() {
-            Ok(()) | Err(Error::Resource { .. }) => Ok(coordinator),
-            Err(error) => Err(error),
-        }
+        let members = in_order_of_log(folder.as_ref(), &store.state.names, by_name(resources)?)?;
+        store.start(members.iter().map(|member| member.name.clone()).collect())?;
+
+        let run = Run::in_life(RandomState::new().hash_one(0) as u32 % Run::LAST_LIFE);
+        let mut coordinator = Coordinator { members, store, run, is_busy: false };
+        // A resource that fails here stays unsettled, so the next call that needs it gets the error.
+        _ = coordinator.recover();
+        Ok(coordinator)
     }
 
     /// Runs a transaction, which takes effect at all the named resources or at none. Returns their outputs, or the first refusal.
@@ -105,47 +88,51 @@ impl<R: Resource> Coordinator<R> {
     /// [`recover`](Self::recover) or its next transaction.
     ///
     /// # Errors
-    /// A name is unknown or repeated, or the transaction has aborted because a resource failed. Only after [`Error::Log`] may the
-    /// transaction have committed.
+    /// A name is unknown or repeated, or the transaction has aborted because a resource failed or cannot be recovered. Only after
+    /// [`Error::Log`] may the transaction have committed.
     pub fn execute(
         &mut self,
         work: impl IntoIterator<Item = (impl AsRef<str>, R::Work)>,
     ) -> Result<OutcomeOf<R, String>, Error<R::Error>> {
-        let mut by_id = BTreeMap::new();
+        let mut parts = BTreeMap::new();
         for (name, work) in by_name(work)? {
-            let unknown =
-                || Error::Names(format!("no resource is named {name:?}; use one of {:?}", self.names));
-            by_id.insert(NodeId(self.index(&name).ok_or_else(unknown)? as u32), work);
+            parts.insert(self.index(&name)?, work);
         }
-        self.begin_steps()?;
-        let caller = Caller { client: CLIENT, number: self.next_number(), via: HOME };
-        self.step(HOME, |manager, out| manager.on_request(caller, &by_id, out));
-        self.deliver_all()?;
-        let decided = self.store.state.latest.clone().filter(|(number, _)| *number == caller.number);
-        let (_, outcome) = decided.expect("every participant votes, so the transaction is decided");
-        match (outcome, self.failure.take()) {
-            (Outcome::Aborted(refusals), Some(failure)) if refusals.is_empty() => Err(failure),
-            (outcome, _) => Ok(outcome),
-        }
+        self.guarded(|coordinator| coordinator.run_both_phases(&parts))
     }
 
-    /// Tries each failed resource again, and commits or aborts what it has prepared. After `Ok`, no transaction is prepared anywhere.
-    /// The call does no I/O if nothing has failed.
+    /// Tries each failed resource again, and commits or aborts what it has prepared. After `Ok`, no transaction of this log is prepared at
+    /// any resource. The call does no I/O if nothing has failed.
     ///
     /// # Errors
-    /// A resource is still down, so call this again later. Or the log cannot be written.
+    /// A resource is still down, so call this again later. Or it needs an operator: see [`Error::InDoubt`] and [`Error::LostCommit`].
     pub fn recover(&mut self) -> Result<(), Error<R::Error>> {
-        self.begin_steps()?;
-        for (id, timer) in mem::take(&mut self.timers) {
-            self.step(id, |manager, out| manager.on_timer(timer, out));
-        }
-        self.deliver_all()?;
-        self.failure.take().map_or(Ok(()), Err)
+        self.guarded(|coordinator| {
+            let mut errors = Vec::new();
+            for index in 0..coordinator.members.len() {
+                errors.extend(coordinator.settle(index).err());
+            }
+            // A resource that is merely down must not hide one that needs an operator.
+            errors.into_iter().min_by_key(|error| matches!(error, Error::Resource { .. })).map_or(Ok(()), Err)
+        })
+    }
+
+    /// Lets a resource take part again after [`Error::LostCommit`]. Repair its data first, because the log does not have the lost work.
+    /// If the resource has lost nothing, the call only recovers it.
+    ///
+    /// # Errors
+    /// The name is unknown, the resource cannot be recovered for another reason, or the log cannot be written.
+    pub fn accept_loss(&mut self, name: &str) -> Result<(), Error<R::Error>> {
+        let index = self.index(name)?;
+        self.guarded(|coordinator| match coordinator.settle(index) {
+            Err(Error::LostCommit { name, .. }) => coordinator.store.write(vec![Change::LossAccepted(name)]),
+            other => other,
+        })
     }
 
     /// Returns the number that the next transaction gets. The first one is 1.
     pub fn next_number(&self) -> u64 {
-        self.latest().map_or(1, |(number, _)| number + 1)
+        self.store.state.next_number()
     }
 
     /// Returns the number and the outcome of the latest decided transaction, also from before a crash.
@@ -159,126 +146,81 @@ impl<R: Resource> Coordinator<R> {
 
     /// Returns a resource, for work outside of transactions. Only the coordinator may prepare, commit and abort.
     pub fn resource_mut(&mut self, name: &str) -> Option<&mut R> {
-        self.index(name).map(|index| self.managers[index].resource_mut())
+        self.index(name).ok().map(|index| &mut self.members[index].resource)
     }
 
-    fn index(&self, name: &str) -> Option<usize> {
-        self.names.iter().position(|known| known == name)
-    }
-
-    fn begin_steps(&mut self) -> Result<(), Error<R::Error>> {
-        self.failure = None;
-        if mem::replace(&mut self.is_stepping, true) { Err(Error::Stopped) } else { Ok(()) }
-    }
-
-    /// Delivers messages until none is left.
-    ///
-    /// The managers crash together, so their messages need not wait for fsync. Only a `Commit` does, because a resource cannot undo it.
-    /// Recovery presumes an abort for any transaction that has no record.
-    fn deliver_all(&mut self) -> Result<(), Error<R::Error>> {
-        while let Some((from, to, message)) = self.messages.pop_front() {
-            let is_decision = |change: &Change<_, _>| matches!(change, Change::Decided(..));
-            if message.kind() == "Commit" && self.store.unsynced.iter().any(is_decision) {
-                self.store.sync()?;
-            }
-            self.step(to, |manager, out| manager.on_message(from, &message, out));
-        }
-        self.store.sync()?;
-        self.is_stepping = false;
-        Ok(())
-    }
-
-    fn step(
+    /// `parts` has the work of each participant, by its index.
+    fn run_both_phases(
         &mut self,
-        id: NodeId,
-        handle: impl FnOnce(&mut Manager<TwoPhase, R>, &mut Vec<Effect<TwoPhase, R>>),
-    ) {
-        let mut effects = Vec::new();
-        handle(&mut self.managers[id.0 as usize], &mut effects);
-        self.perform(id, effects);
-    }
-
-    fn perform(&mut self, id: NodeId, effects: Vec<Effect<TwoPhase, R>>) {
-        for effect in effects {
-            match effect {
-                Effect::Persist(record) => self.store.unsynced.push(Change::Manager(id, record)),
-                Effect::Send(to, message) => self.messages.push_back((id, to, message)),
-                Effect::Reply(caller, Answer::Done(outcome)) => {
-                    let outcome = match outcome {
-                        Outcome::Committed(outputs) => Outcome::Committed(self.named(outputs)),
-                        Outcome::Aborted(refusals) => Outcome::Aborted(self.named(refusals)),
-                        _ => unreachable!("`execute` has checked the participants"),
-                    };
-                    self.store.unsynced.push(Change::Decided(caller.number, outcome));
-                }
-                Effect::SetTimer(timer, _) => _ = self.timers.insert((id, timer)),
-                Effect::CancelTimer(timer) => _ = self.timers.remove(&(id, timer)),
-                Effect::ResourceFailed(error) => {
-                    self.failure
-                        .get_or_insert(Error::Resource { name: self.names[id.0 as usize].clone(), error });
-                }
-                _ => {}
-            }
+        parts: &BTreeMap<usize, R::Work>,
+    ) -> Result<OutcomeOf<R, String>, Error<R::Error>> {
+        let txn = TxnId { client: self.store.client, number: self.next_number(), run: self.run };
+        if let Err(error) = parts.keys().try_for_each(|&index| self.settle(index)) {
+            self.store.write(vec![Change::Latest(txn.number, Outcome::Aborted(BTreeMap::new()))])?;
+            return Err(error);
         }
+
+        let participants = parts.keys().map(|&index| self.members[index].name.clone()).collect();
+        self.store.write(vec![Change::Began(txn, participants)])?;
+        let mut prepared = Vec::new();
+        let result = self.collect_votes(txn, parts, &mut prepared);
+
+        let outcome = result.as_ref().map_or(Outcome::Aborted(BTreeMap::new()), Clone::clone);
+        let decision = if prepared.len() == parts.len() { Decision::Commit } else { Decision::Abort };
+        self.store.write(vec![Change::Decision(txn, decision), Change::Latest(txn.number, outcome)])?;
+
+        // A failure cannot change the outcome any more. It unsettles the resource, whose recovery repeats the decision.
+        for index in prepared {
+            _ = self.members[index].finish(txn, decision);
+        }
+        result
     }
 
-    fn named<T>(&self, by_id: BTreeMap<NodeId, T>) -> BTreeMap<String, T> {
-        by_id.into_iter().map(|(id, value)| (self.names[id.0 as usize].clone(), value)).collect()
+    /// Asks the participants until one refuses or fails, and adds those that vote yes to `prepared`.
+    fn collect_votes(
+        &mut self,
+        txn: TxnId,
+        parts: &BTreeMap<usize, R::Work>,
+        prepared: &mut Vec<usize>,
+    ) -> Result<OutcomeOf<R, String>, Error<R::Error>> {
+        let mut outputs = BTreeMap::new();
+        for (&index, work) in parts {
+            let member = &mut self.members[index];
+            match member.call(|resource| resource.prepare(txn, work))? {
+                Vote::Yes(output) => outputs.insert(member.name.clone(), output),
+                Vote::No(refusal) => return Ok(Outcome::Aborted([(member.name.clone(), refusal)].into())),
+                _ => unreachable!("a vote is a yes or a no"),
+            };
+            prepared.push(index);
+        }
+        Ok(Outcome::Committed(outputs))
+    }
+
+    /// Runs `call`, unless an earlier one has panicked or has failed to write the log.
+    fn guarded<T>(
+        &mut self,
+        call: impl FnOnce(&mut Self) -> Result<T, Error<R::Error>>,
+    ) -> Result<T, Error<R::Error>> {
+        if mem::replace(&mut self.is_busy, true) {
+            return Err(Error::Stopped);
+        }
+        let result = call(self);
+        self.is_busy = matches!(result, Err(Error::Log { .. }));
+        result
+    }
+
+    fn index(&self, name: &str) -> Result<usize, Error<R::Error>> {
+        let names = &self.store.state.names;
+        let unknown = || Error::Names(format!("no resource is named {name:?}; use one of {names:?}"));
+        names.iter().position(|known| known == name).ok_or_else(unknown)
     }
 }
 
 impl<R: Resource> fmt::Debug for Coordinator<R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Coordinator")
-            .field("names", &self.names)
+            .field("names", &self.store.state.names)
             .field("latest", &self.latest())
             .finish_non_exhaustive()
     }
-}
-
-fn by_name<T, E>(
-    pairs: impl IntoIterator<Item = (impl AsRef<str>, T)>,
-) -> Result<BTreeMap<String, T>, Error<E>> {
-    let mut map = BTreeMap::new();
-    for (name, value) in pairs {
-        let name = name.as_ref();
-        if map.insert(name.to_owned(), value).is_some() {
-            return Err(Error::Names(format!(
-                "the resource {name:?} is named twice; give each resource one entry"
-            )));
-        }
-    }
-    Ok(map)
-}
-
-/// Puts the resources that the log knows first, so that each keeps its manager.
-fn in_order_of_log<R: Resource<Error = E>, E>(
-    folder: &Path,
-    known: &[String],
-    mut resources: BTreeMap<String, R>,
-) -> Result<Vec<(String, R)>, Error<E>> {
-    if resources.is_empty() {
-        return Err(Error::Names("a coordinator needs at least one resource".into()));
-    }
-    let mut ordered = Vec::new();
-    for name in known {
-        ordered.push(resources.remove_entry(name).ok_or_else(|| {
-            Error::Names(format!(
-                "the log in {} needs the resource {name:?}; to remove or rename one, let `recover` succeed, and then use a new folder",
-                folder.display()
-            ))
-        })?);
-    }
-    for (name, mut resource) in resources {
-        let prepared = resource.in_doubt().map_err(|error| Error::Resource { name: name.clone(), error })?;
-        if let Some(txn) = prepared.first() {
-            let why = format!(
-                "the resource {name:?} is new to this log, but has prepared {}; open the log that began that transaction",
-                txn.to_name()
-            );
-            return Err(Error::Log { path: folder.into(), why });
-        }
-        ordered.push((name, resource));
-    }
-    Ok(ordered)
 }

@@ -1,22 +1,20 @@
-//! The log that all managers of a coordinator share.
-//!
-//! Each fsync writes one entry, with all records since the last one. A crash therefore takes all managers back to the same moment.
+//! A coordinator's log on disk. Each fsync writes one entry, whose changes take effect together.
 use std::{
     collections::BTreeMap,
-    io,
+    io, mem,
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use serde::{Deserialize, Serialize};
-use synod_atomic_commit::{
-    resource::{Outcome, Persistent, Record, Vote},
-    two_phase,
-};
-use synod_protocol::{Data, Durable, NodeId};
+use synod_atomic_commit::{Decision, TxnId, resource::Outcome};
+use synod_protocol::{ClientId, Data, NodeId};
 use synod_runtime_log::{Log, LogError, OsFolder, Owner, Replay, codec, frame};
 
-use crate::Error;
+use crate::{
+    Error, compat,
+    ledger::{Entry, Ledger},
+};
 
 /// A checkpoint replaces the log when it has this size.
 const CHECKPOINT_BYTES: usize = 256 << 10;
@@ -24,26 +22,71 @@ const CHECKPOINT_BYTES: usize = 256 << 10;
 /// The durable state, for resources with the outputs `O` and the refusals `F`.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct State<O, F> {
-    /// The names of the resources, in the order of their managers' ids.
+    /// The names of the resources, in the order in which they are called.
     pub(crate) names: Vec<String>,
-    pub(crate) managers: BTreeMap<NodeId, Persistent<two_phase::Persistent, Vote<O, F>>>,
     pub(crate) latest: Option<(u64, Outcome<O, F, String>)>,
+    #[serde(default)]
+    pub(crate) ledgers: BTreeMap<String, Ledger>,
+    /// Whether the log has also given out the names that `compat` describes.
+    #[serde(default)]
+    is_upgraded: bool,
+    /// Only an old log has managers. An old program needs this key, and so refuses a checkpoint that it would misread.
+    #[serde(default = "compat::Managers::default", skip_serializing)]
+    managers: compat::Managers<O, F>,
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Change<O, F> {
+    /// The log was opened with these resources.
     Names(Vec<String>),
-    Manager(NodeId, Record<two_phase::Record, Vote<O, F>>),
-    Decided(u64, Outcome<O, F, String>),
+    /// Only an old log has such records.
+    Manager(NodeId, compat::Record<O, F>),
+    /// The caller gets this outcome for the transaction with this number.
+    #[serde(rename = "decided")]
+    Latest(u64, Outcome<O, F, String>),
+    /// These ledgers replace the managers of an old log.
+    Upgraded(BTreeMap<String, Ledger>),
+    /// These resources may prepare the transaction from now on.
+    Began(TxnId, Vec<String>),
+    Decision(TxnId, Decision),
+    /// This resource need no longer have its last commit.
+    LossAccepted(String),
 }
 
 impl<O: Data, F: Data> State<O, F> {
+    pub(crate) fn next_number(&self) -> u64 {
+        self.latest.as_ref().map_or(1, |(number, _)| number + 1)
+    }
+
+    pub(crate) fn entry(&self, resource: &str, txn: TxnId) -> Option<Entry> {
+        self.ledgers.get(resource)?.find(txn)
+    }
+
     fn apply(&mut self, change: Change<O, F>) {
         match change {
-            Change::Names(names) => self.names = names,
-            Change::Manager(id, record) => self.managers.entry(id).or_default().apply(&record),
-            Change::Decided(number, outcome) => self.latest = Some((number, outcome)),
+            Change::Names(names) => {
+                self.managers.note_stop(self.next_number());
+                self.names = names;
+            }
+            Change::Manager(id, record) => self.managers.apply(id, &record),
+            Change::Latest(number, outcome) => self.latest = Some((number, outcome)),
+            Change::Upgraded(ledgers) => {
+                self.managers = compat::Managers::default();
+                self.ledgers = ledgers;
+                self.is_upgraded = true;
+            }
+            Change::Began(txn, participants) => {
+                for name in participants {
+                    self.ledgers.entry(name).or_default().begin(txn);
+                }
+            }
+            Change::Decision(txn, decision) => {
+                for ledger in self.ledgers.values_mut() {
+                    ledger.decide(txn, decision);
+                }
+            }
+            Change::LossAccepted(name) => self.ledgers.entry(name).or_default().last_commit = None,
         }
     }
 }
@@ -65,8 +108,8 @@ pub(crate) struct Store<O, F> {
     path: PathBuf,
     log: Log,
     pub(crate) state: State<O, F>,
-    /// The changes that wait for the next fsync.
-    pub(crate) unsynced: Vec<Change<O, F>>,
+    /// The log's id in the names of its transactions. It comes from the folder's random id, so every copy has the same.
+    pub(crate) client: ClientId,
 }
 
 impl<O: Data, F: Data> Store<O, F> {
@@ -79,23 +122,45 @@ impl<O: Data, F: Data> Store<O, F> {
             node: 1,
             replaced_disk: None,
         };
-        let mut state = State { names: Vec::new(), managers: BTreeMap::new(), latest: None };
+        let mut state = State {
+            names: Vec::new(),
+            latest: None,
+            ledgers: BTreeMap::new(),
+            is_upgraded: false,
+            managers: compat::Managers::default(),
+        };
         let opened = Log::open(Arc::new(folder), &owner, CHECKPOINT_BYTES, &mut state);
-        let log = opened.map_err(|error| explain(path, error))?.log;
-        Ok(Store { path: path.into(), log, state, unsynced: Vec::new() })
+        let opened = opened.map_err(|error| explain(path, error))?;
+        let client = ClientId((opened.identity.folder as u32).max(compat::CLIENT.0 + 1));
+        Ok(Store { path: path.into(), log: opened.log, state, client })
     }
 
-    /// Makes the waiting changes durable, and applies them to the state.
-    pub(crate) fn sync<E>(&mut self) -> Result<(), Error<E>> {
-        if self.unsynced.is_empty() {
-            return Ok(());
+    /// Records a start with these resources, and upgrades an old log.
+    pub(crate) fn start<E>(&mut self, names: Vec<String>) -> Result<(), Error<E>> {
+        let mut changes = Vec::new();
+        let managers = mem::take(&mut self.state.managers);
+        if !managers.is_empty() {
+            changes
+                .push(Change::Upgraded(managers.into_ledgers(&self.state.names, self.state.next_number())));
         }
-        let entry = self.encode(&self.unsynced)?;
+        changes.push(Change::Names(names));
+        self.write(changes)
+    }
+
+    /// Returns whether this log, or a copy of it, may have given out the name.
+    pub(crate) fn may_have_named(&self, txn: TxnId) -> bool {
+        txn.client == self.client || self.state.is_upgraded && txn.client == compat::CLIENT
+    }
+
+    /// Makes the changes durable, and applies them to the state.
+    pub(crate) fn write<E>(&mut self, changes: Vec<Change<O, F>>) -> Result<(), Error<E>> {
+        let entry = self.encode(&changes)?;
         let number = self.log.records();
         let mut framed = Vec::new();
         frame::append(&mut framed, number, |bytes| bytes.extend(entry));
         self.log.commit(&framed, number + 1).map_err(|error| explain(&self.path, error))?;
-        self.unsynced.drain(..).for_each(|change| self.state.apply(change));
+        changes.into_iter().for_each(|change| self.state.apply(change));
+
         if self.log.bytes_since_snapshot() >= CHECKPOINT_BYTES as u64 {
             let state = self.encode(&self.state)?;
             let written = self.log.begin_snapshot().and_then(|snapshot| snapshot.write(&state));

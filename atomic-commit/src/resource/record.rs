@@ -45,6 +45,18 @@ pub(super) enum Change<E, V> {
     Recovered,
 }
 
+/// The coordinator's crate reads its old logs with these functions.
+#[doc(hidden)]
+impl<D, V> Persistent<D, V> {
+    pub fn protocol(&self) -> &D {
+        &self.protocol
+    }
+
+    pub fn deferred_commits(&self) -> &BTreeSet<TxnId> {
+        &self.deferred_commits
+    }
+}
+
 impl<D: Default, V> Default for Persistent<D, V> {
     fn default() -> Self {
         Persistent { protocol: D::default(), votes: Votes::default(), deferred_commits: BTreeSet::new() }

@@ -11,7 +11,7 @@ use tempfile::tempdir;
 
 use crate::database::{Database, Fault};
 
-fn open(
+pub(crate) fn open(
     folder: &Path,
     names: &[&str],
     databases: &[Database],
@@ -19,14 +19,14 @@ fn open(
     Coordinator::open(folder, names.iter().zip(databases.iter().cloned()))
 }
 
-const NAMES: &[&str] = &["east", "west"];
+pub(crate) const NAMES: &[&str] = &["east", "west"];
 
 /// Steps 0 and 1 are before and after `prepare`, and 2 and 3 are before and after the decision is applied.
-fn fail_at(database: &Database, step: usize, fault: Fault) {
+pub(crate) fn fail_at(database: &Database, step: usize, fault: Fault) {
     database.0.borrow_mut().faults = (0..=step).map(|at| (at == step).then_some(fault)).collect();
 }
 
-fn assert_ended(databases: &[Database], value: i64, has_committed: bool) {
+pub(crate) fn assert_ended(databases: &[Database], value: i64, has_committed: bool) {
     for database in databases {
         assert_eq!(database.0.borrow().committed.contains(&value), has_committed, "transaction {value}");
         assert!(database.0.borrow().prepared.is_empty(), "transaction {value}");
@@ -113,10 +113,10 @@ fn checkpoints_keep_the_log_short_and_the_latest_outcome() {
     let mut coordinator = open();
     let appends = vec![MicroOp::Append { key: Key(0), value: i64::MAX }; 2000];
     let mut outcome = coordinator.execute([("lists", appends)]).unwrap();
-    for _ in 0..10 {
+    for _ in 0..20 {
         outcome = coordinator.execute([("lists", vec![MicroOp::Read { key: Key(0) }])]).unwrap();
     }
     drop(coordinator);
     assert!(!fs::exists(folder.path().join(format!("log-{:020}", 0))).unwrap());
-    assert_eq!(open().latest(), Some((11, &outcome)));
+    assert_eq!(open().latest(), Some((21, &outcome)));
 }

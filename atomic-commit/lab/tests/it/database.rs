@@ -23,16 +23,27 @@ pub(crate) enum Fault {
 #[derive(Clone, Default)]
 pub(crate) struct Database(pub(crate) Rc<RefCell<State>>);
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct State {
     pub(crate) committed: Vec<i64>,
     pub(crate) prepared: BTreeMap<TxnId, i64>,
     /// Each call takes one entry before its effect, and one after it.
     pub(crate) faults: VecDeque<Option<Fault>>,
+    /// The ids of the commits, if the database keeps them for `has_committed`.
+    pub(crate) journal: Option<Vec<TxnId>>,
     is_connected: bool,
 }
 
 impl Database {
+    pub(crate) fn with_journal() -> Database {
+        Database(Rc::new(RefCell::new(State { journal: Some(Vec::new()), ..State::default() })))
+    }
+
+    /// Returns a copy that gets no later changes.
+    pub(crate) fn standby(&self) -> Database {
+        Database(Rc::new(RefCell::clone(&self.0)))
+    }
+
     fn call<T>(&self, run: impl FnOnce(&mut State) -> T) -> Result<T, String> {
         let state = &mut *self.0.borrow_mut();
         assert!(state.is_connected, "`in_doubt` must be the first call, also after an error");
@@ -75,6 +86,9 @@ impl Resource for Database {
             let value = state.prepared.remove(&txn).expect("only a prepared transaction commits");
             assert!(!state.committed.contains(&value), "{value} commits twice");
             state.committed.push(value);
+            if let Some(journal) = &mut state.journal {
+                journal.push(txn);
+            }
         })
     }
 
@@ -87,5 +101,9 @@ impl Resource for Database {
     fn in_doubt(&mut self) -> Result<Vec<TxnId>, String> {
         self.0.borrow_mut().is_connected = true;
         self.call(|state| state.prepared.keys().copied().collect())
+    }
+
+    fn has_committed(&mut self, txn: TxnId) -> Result<Option<bool>, String> {
+        self.call(|state| state.journal.as_ref().map(|journal| journal.contains(&txn)))
     }
 }

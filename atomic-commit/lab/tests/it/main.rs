@@ -8,6 +8,8 @@ use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
 
 mod coordinator;
+mod coordinator_mishaps;
+mod coordinator_upgrade;
 mod database;
 mod managers;
 mod one_is_down;

@@ -1,0 +1,69 @@
+//! Brings a resource in line with its ledger, after a start and after each error.
+//!
+//! | the resource has prepared a transaction | recovery |
+//! |---|---|
+//! | of another log | ignores it |
+//! | with a decision in the ledger | repeats the decision |
+//! | that the ledger has without a decision | aborts it, unless another resource has committed it |
+//! | that the ledger does not have | leaves it prepared, and reports it |
+use std::collections::BTreeSet;
+
+use synod_atomic_commit::Decision;
+
+use crate::{Coordinator, Error, Resource, TxnId};
+
+impl<R: Resource> Coordinator<R> {
+    /// Finishes what a resource has prepared, and checks that it has lost no commit. A settled resource is not called.
+    pub(crate) fn settle(&mut self, index: usize) -> Result<(), Error<R::Error>> {
+        if self.members[index].is_settled {
+            return Ok(());
+        }
+        let name = self.members[index].name.clone();
+
+        let mut prepared = BTreeSet::from_iter(self.members[index].call(R::in_doubt)?);
+        prepared.retain(|txn| self.store.may_have_named(*txn));
+        let mut unknown = Vec::new();
+        for txn in prepared {
+            match self.proven_decision(index, txn) {
+                Some(decision) => self.members[index].finish(txn, decision)?,
+                None => unknown.push(txn),
+            }
+        }
+        if !unknown.is_empty() {
+            return Err(Error::InDoubt { name, txns: unknown });
+        }
+
+        if let Some(txn) = self.store.state.ledgers.get(&name).and_then(|ledger| ledger.last_commit)
+            && self.members[index].call(|resource| resource.has_committed(txn))? == Some(false)
+        {
+            return Err(Error::LostCommit { name, txn });
+        }
+        self.members[index].is_settled = true;
+        Ok(())
+    }
+
+    fn proven_decision(&mut self, index: usize, txn: TxnId) -> Option<Decision> {
+        let entry = self.store.state.entry(&self.members[index].name, txn)?;
+        if entry.decision.is_none() && !self.is_committed_elsewhere(index, txn) {
+            return Some(Decision::Abort);
+        }
+        entry.decision
+    }
+
+    /// Detects a log that was copied between the beginning of `txn` and its decision, which looks just like a log after a crash.
+    ///
+    /// A participant that is down is passed over, because the others would otherwise keep their locks after every such crash.
+    fn is_committed_elsewhere(&mut self, index: usize, txn: TxnId) -> bool {
+        for (other, member) in self.members.iter_mut().enumerate() {
+            if other == index || self.store.state.entry(&member.name, txn).is_none() {
+                continue;
+            }
+            let answer =
+                member.call(|resource| resource.in_doubt().and_then(|_| resource.has_committed(txn)));
+            if matches!(answer, Ok(Some(true))) {
+                return true;
+            }
+        }
+        false
+    }
+}
