@@ -6,8 +6,11 @@
 //! |---|---|---|---|
 //! | yes | prepared | The node is in doubt. | The protocol finds the decision. |
 //! | yes | a deferred commit | The resource failed when the commit came. | The manager commits. |
+//! | yes | its client's latest transaction, committed | Another database stood in when the commit came. | The manager commits. |
 //! | yes | anything else | The yes never left, or the decision was abort. | The manager aborts. |
 //! | no | prepared | The resource has applied the decision. | The protocol finds the decision, and the resource is not called. |
+//!
+//! The abort is a presumption, which holds only if the resource is always the same database and loses nothing.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -19,7 +22,7 @@ use super::{
     Effect, Message, MessageOf, Outcome, OutcomeOf, Persistent, PersistentOf, Record, Resource,
     ResourceProtocol, Timer, Vote, effect::Payload, record::Change, votes::Votes,
 };
-use crate::{CommitEvent, Config, Decision, Fact, Response, TxnId, Why};
+use crate::{Close, CommitEvent, Config, Decision, Fact, Past, Response, TxnId, Why};
 
 /// A node of the protocol `P` that takes part with the resource `R`. X/Open XA calls this a transaction manager.
 ///
@@ -286,7 +289,8 @@ impl<P: ResourceProtocol, R: Resource> Manager<P, R> {
     fn end_decided(&mut self) -> Result<BTreeSet<TxnId>, R::Error> {
         let mut undecided = BTreeSet::new();
         for txn in BTreeSet::from_iter(self.resource.in_doubt()?) {
-            if self.deferred_commits.contains(&txn) {
+            let is_latest_commit = self.node.branches().past(txn) == Past::Closed(Close::Committed);
+            if is_latest_commit || self.deferred_commits.contains(&txn) {
                 self.resource.commit(txn)?;
             } else if self.node.branches().branch(txn).is_some() {
                 undecided.insert(txn);

@@ -181,6 +181,19 @@ fn a_later_ballot_gets_the_outputs_from_a_promise() {
 }
 
 #[test]
+fn a_standby_gets_the_latest_commit_again() {
+    let mut cluster = Cluster::<TwoPhase>::new(ClientId(0));
+    cluster.call(0);
+    cluster.settle(|kind, _| kind != "Commit");
+    let standby = cluster.hosts[1].manager.resource().standby();
+    cluster.fire_timers(0);
+    cluster.settle(|_, _| true);
+
+    Host::<TwoPhase>::boot(1, cluster.hosts[1].durable.clone(), standby.clone());
+    assert_eq!(standby.0.borrow().committed, [1]);
+}
+
+#[test]
 fn an_unknown_participant_is_named() {
     let Host { mut manager, .. } = Host::<TwoPhase>::boot(0, Default::default(), Database::default());
     let (caller, mut out) = (Caller { client: ClientId(0), number: 1, via: NodeId(0) }, Vec::new());
