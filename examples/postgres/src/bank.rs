@@ -2,9 +2,11 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use postgres::{Client, Config, NoTls, error::SqlState};
 use serde::{Deserialize, Serialize};
 use synod_atomic_commit_coordinator::{Resource, TxnId, Vote};
+use tokio_postgres::{Config, Error, error::SqlState};
+
+use crate::session::Session;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Change {
@@ -21,25 +23,64 @@ pub enum Refusal {
 
 pub struct Bank {
     config: Config,
-    /// A server has one namespace for prepared transactions, so each resource of each coordinator needs its own prefix.
+    timeout: Duration,
+    /// A server has one namespace for prepared transactions, so each resource needs its own prefix. Coordinators may share it.
     prefix: String,
-    client: Option<Client>,
+    session: Option<Session>,
 }
 
 impl Bank {
-    pub fn new(name: &'static str, mut config: Config) -> Bank {
-        config.connect_timeout(Duration::from_secs(5));
-        Bank { config, prefix: format!("bank-{name}-"), client: None }
+    pub fn new(name: &str, config: Config, timeout: Duration) -> Bank {
+        Bank { config, timeout, prefix: format!("bank-{name}-"), session: None }
     }
 
-    fn client(&mut self) -> &mut Client {
-        self.client.as_mut().expect("`in_doubt` is the first call, and connects")
+    fn name_of(&self, txn: TxnId) -> String {
+        format!("{}{}", self.prefix, txn.to_name())
+    }
+
+    /// Closes the session after an error, so that the server releases the session's locks.
+    fn with_session<T>(&mut self, call: impl FnOnce(&Bank, &Session) -> Result<T>) -> Result<T> {
+        let session = self.session.take().expect("`in_doubt` connects, at first and after each error");
+        let result = call(self, &session)?;
+        self.session = Some(session);
+        Ok(result)
     }
 
     /// Runs a command that names a prepared transaction. Such commands take no parameters, and the name needs no escapes.
+    ///
+    /// The server may still execute the command after a timeout or a kill. The lock makes `in_doubt` wait for that.
     fn run(&mut self, command: &str, txn: TxnId) -> Result<()> {
-        let sql = format!("{command} '{}{}'", self.prefix, txn.to_name());
-        self.client().batch_execute(&sql).context(sql)
+        self.with_session(|bank, session| {
+            session.execute(&bank.advisory("lock_shared"))?;
+            session.execute(&format!("{command} '{}'", bank.name_of(txn)))?;
+            session.execute(&bank.advisory("unlock_shared"))
+        })
+    }
+
+    fn advisory(&self, action: &str) -> String {
+        format!("SELECT pg_advisory_{action}(hashtext('{}'))", self.prefix)
+    }
+
+    /// Does the work in a transaction, which stays open after a yes.
+    fn work(&self, session: &Session, txn: TxnId, change: &Change) -> Result<Vote<i64, Refusal>> {
+        session.execute("BEGIN")?;
+        let insert = "INSERT INTO transfers VALUES ($1, $2, $3)";
+        session
+            .query(insert, &[&self.name_of(txn), &change.account, &change.amount])
+            .context("writing to the table `transfers` of schema.sql")?;
+
+        let update = "UPDATE accounts SET balance = balance + $1 WHERE name = $2 RETURNING balance";
+        let refusal = match session.query(update, &[&change.amount, &change.account]) {
+            Ok(rows) if rows.is_empty() => Refusal::NoSuchAccount,
+            Ok(rows) => return Ok(Vote::Yes(rows[0].try_get(0)?)),
+            Err(error) => match error.downcast_ref().and_then(Error::code) {
+                Some(&SqlState::CHECK_VIOLATION) => Refusal::Overdraft,
+                Some(&SqlState::LOCK_NOT_AVAILABLE) => Refusal::Locked,
+                _ => return Err(error),
+            },
+        };
+        session.execute("ROLLBACK")?;
+        Ok(Vote::No(refusal))
     }
 }
 
@@ -51,20 +92,11 @@ impl Resource for Bank {
     type Error = anyhow::Error;
 
     fn prepare(&mut self, txn: TxnId, change: &Change) -> Result<Vote<i64, Refusal>> {
-        self.client().batch_execute("BEGIN")?;
-        let update = "UPDATE accounts SET balance = balance + $1 WHERE name = $2 RETURNING balance";
-        let refusal = match self.client().query_opt(update, &[&change.amount, &change.account]) {
-            Ok(Some(row)) => {
-                self.run("PREPARE TRANSACTION", txn)?;
-                return Ok(Vote::Yes(row.try_get(0)?));
-            }
-            Ok(None) => Refusal::NoSuchAccount,
-            Err(error) if error.code() == Some(&SqlState::CHECK_VIOLATION) => Refusal::Overdraft,
-            Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => Refusal::Locked,
-            Err(error) => return Err(error.into()),
-        };
-        self.client().batch_execute("ROLLBACK")?;
-        Ok(Vote::No(refusal))
+        let vote = self.with_session(|bank, session| bank.work(session, txn, change))?;
+        if matches!(vote, Vote::Yes(_)) {
+            self.run("PREPARE TRANSACTION", txn)?;
+        }
+        Ok(vote)
     }
 
     fn commit(&mut self, txn: TxnId) -> Result<()> {
@@ -76,16 +108,21 @@ impl Resource for Bank {
     }
 
     fn in_doubt(&mut self) -> Result<Vec<TxnId>> {
-        self.client = None;
-        let client = self.client.insert(self.config.connect(NoTls)?);
-        client.batch_execute("SET lock_timeout = '5s'")?;
-        // The session of a killed coordinator may still be executing `PREPARE TRANSACTION`. That session holds this lock until it ends.
-        client
-            .execute("SELECT pg_advisory_lock(hashtext($1))", &[&self.prefix])
-            .context("waiting for the session of an earlier coordinator to end")?;
+        let session = Session::connect(&self.config, self.timeout)?;
+        session
+            .execute(&self.advisory("xact_lock"))
+            .context("waiting for the command of an earlier session to end")?;
         let rows =
-            client.query("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()", &[])?;
+            session.query("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()", &[])?;
+        self.session = Some(session);
+
         let own = rows.iter().filter_map(|row| row.get::<_, &str>(0).strip_prefix(&self.prefix));
         Ok(own.filter_map(TxnId::from_name).collect())
+    }
+
+    fn has_committed(&mut self, txn: TxnId) -> Result<Option<bool>> {
+        let select = "SELECT 1 FROM transfers WHERE name = $1";
+        let rows = self.with_session(|bank, session| session.query(select, &[&bank.name_of(txn)]))?;
+        Ok(Some(!rows.is_empty()))
     }
 }

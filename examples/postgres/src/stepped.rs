@@ -48,4 +48,8 @@ impl<R: Resource<Error = anyhow::Error>> Resource for Stepped<R> {
     fn in_doubt(&mut self) -> Result<Vec<TxnId>> {
         self.call("in_doubt", R::in_doubt)
     }
+
+    fn has_committed(&mut self, txn: TxnId) -> Result<Option<bool>> {
+        self.call("has_committed", |resource| resource.has_committed(txn))
+    }
 }
