@@ -85,7 +85,16 @@ pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> R
     let backup = Source::open(&temp.path).map_err(verification_error)?;
     backup.replay(&mut DiscardRecords).map_err(verification_error)?;
 
-    if let Some(earlier) = Source::open(path).ok().filter(|earlier| earlier.is_foreign_to(&backup)) {
+    let earlier = Source::open(path);
+    if let Err(why) = &earlier
+        && begins_like_a_backup(path)
+    {
+        return Err(Error::Setup(format!(
+            "{} may be a backup of another cluster, and cannot be read: {why}. It is unchanged; move it away, or name another file",
+            path.display()
+        )));
+    }
+    if let Some(earlier) = earlier.ok().filter(|earlier| earlier.is_foreign_to(&backup)) {
         let other = match earlier.identity.cluster == config.name {
             true => "another cluster of the same name. If nodes have started with empty folders, it may be the only copy of the data".to_owned(),
             false => format!("another cluster, {}", earlier.identity.cluster.escape_debug()),
@@ -97,6 +106,14 @@ pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> R
     }
     temp.replace(path).map_err(Error::file(path))?;
     Ok((id, bytes))
+}
+
+/// Recognises a backup that is damaged, or that a later release has written.
+fn begins_like_a_backup(path: &Path) -> bool {
+    const NAME: &[u8] = b"synod-backup";
+    let mut start = [0; NAME.len()];
+    std::fs::File::open(path).and_then(|mut file| std::io::Read::read_exact(&mut file, &mut start)).is_ok()
+        && start == NAME
 }
 
 /// Asks the nodes in turn, until one begins to send.

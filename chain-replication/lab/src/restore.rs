@@ -111,7 +111,9 @@ pub fn recency<S: StateMachine>(durable: &Persistent<S>, server: NodeId) -> Opti
         ),
     };
     let (committed, last) = (durable.acked.0, durable.last().0);
-    Some(Recency { committed, last, rank: [committed, epoch.0, last], warning })
+    let rank = [committed, epoch.0, last];
+    let epoch_as_member = warning.is_none().then_some(epoch.0);
+    Some(Recency { committed, last, rank, epoch: epoch_as_member, warning, ..Recency::default() })
 }
 
 /// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced disk for a first one, and

@@ -1,6 +1,9 @@
 //! Backup and restore for Multi-Paxos. A backup is the store after an acceptor's votes. A restore writes a log of chosen puts,
 //! or for a user's state machine, a snapshot.
-use std::sync::Arc;
+use std::{
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+    sync::Arc,
+};
 
 use serde_json::Value as Json;
 use synod_kv::Store;
@@ -75,7 +78,10 @@ fn recency<S: StateMachine>(acceptor: &Acceptor<S>, _: NodeId) -> Option<Recency
         .rfind(|(slot, _)| **slot == last)
         .map_or(acceptor.promised, |(_, vote)| vote.ballot);
     let rank = if last == Slot::ZERO { [0; 3] } else { [ballot.round, ballot.proposer.0.into(), last.0] };
-    Some(Recency { committed: acceptor.chosen.0, last: last.0, rank, warning: None })
+
+    let hasher = BuildHasherDefault::<DefaultHasher>::default();
+    let entries = acceptor.votes.iter().map(|(slot, vote)| (slot.0, hasher.hash_one(&vote.value))).collect();
+    Some(Recency { committed: acceptor.chosen.0, last: last.0, rank, entries, ..Recency::default() })
 }
 
 /// Returns the last slot that the backup includes.

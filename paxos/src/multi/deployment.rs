@@ -65,9 +65,11 @@ impl<S: StateMachine> MultiPaxos<S> {
         report.has_flexible_quorums = latest.quorums() != QuorumSizes::majorities(voters.len());
 
         let lacks_a_voter = voters.iter().any(|voter| !self.servers.contains(voter));
-        report.follows(view.leader, self.executed.0, view.last_voted.0).unready_if(
-            lacks_a_voter,
-            "its config lacks a voter; restart it with all nodes in its config, the new ones as `spares`",
-        )
+        report
+            .unready_if(
+                lacks_a_voter,
+                "its config lacks a voter; restart it with all nodes in its config, the new ones as `spares`",
+            )
+            .follows(view.leader, self.executed.0, view.last_voted.0)
     }
 }

@@ -41,7 +41,7 @@ impl<V> Default for Watch<V> {
             open: BTreeMap::new(),
             postponed: BTreeMap::new(),
             write_quorum: 0,
-            reads_are_fresh: false,
+            reads_are_fresh: true,
             disks_lost: 0,
             stale_gets: 0,
         }
@@ -108,7 +108,8 @@ impl<V: Data> Watch<V> {
     /// An old disk that boots again has a place of its own, and so counts as one more disk.
     fn on_boot(&mut self, place: NodeId, server: &Dynamo<V>) -> Result<(), Violation> {
         self.write_quorum = server.config.write_quorum;
-        self.reads_are_fresh = server.config.reads_are_fresh();
+        // One server with sloppy quorums is enough for a stale read.
+        self.reads_are_fresh &= server.config.reads_are_fresh();
         self.stored.values_mut().for_each(|servers| drop(servers.remove(&place)));
         self.postponed.retain(|(id, _), _| *id != place);
         for (key, entry) in &server.disk.entries {

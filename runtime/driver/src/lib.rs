@@ -23,8 +23,10 @@ mod setup;
 pub use setup::Setup;
 
 // This module turns one surviving log into the first records of a new cluster, for `synod admin restore`.
+mod recency;
+pub use recency::Recency;
 mod salvage;
-pub use salvage::{FirstRecords, Recency, Salvage, SalvagedData, Seed, salvage, salvage_ranked};
+pub use salvage::{FirstRecords, Salvage, SalvagedData, Seed, salvage, salvage_ranked};
 
 // These modules record each node's steps from a boot to its end, and merge those recordings into one trace.
 mod recorder;

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};
 
-use crate::{Setup, encoding::Named, setup::Replaying};
+use crate::{Recency, Setup, encoding::Named, setup::Replaying};
 
 /// A log that is being read for the data in it. No node boots from this log.
 pub trait Salvage: Replay {
@@ -19,20 +19,6 @@ pub trait Salvage: Replay {
     fn recency(&self, _node: NodeId) -> Option<Recency> {
         None
     }
-}
-
-/// How new a log is, compared with those of other nodes of its cluster.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Recency {
-    /// The node knew that the entries up to here are committed.
-    pub committed: u64,
-    /// The log ends here, so it lacks writes if another node knew of a later commit.
-    pub last: u64,
-    /// Among the logs that lack no known commit, the one with the highest rank is the newest.
-    pub rank: [u64; 3],
-    /// Why the log may be older than its position suggests.
-    pub warning: Option<&'static str>,
 }
 
 /// The data of a cluster, without its members, votes and sessions.

@@ -19,6 +19,10 @@ pub(crate) struct Affiliation {
     pub(super) lineage: Lineage,
     /// Some committed positions of the log, and the voters after each of them.
     pub(super) voters: Option<(RangeInclusive<u64>, Vec<NodeId>)>,
+    /// The number of those voters' epoch, if the algorithm counts its changes.
+    pub(super) voters_epoch: Option<u64>,
+    /// The nodes of the config with which the node has started.
+    pub(super) configured: Vec<NodeId>,
 }
 
 impl Affiliation {
@@ -49,8 +53,16 @@ impl Affiliation {
         let (our_positions, ours) = self.voters.as_ref()?;
         let (their_positions, theirs) = other.voters.as_ref()?;
         let position = our_positions.end().min(their_positions.end());
-        if ours == theirs || !our_positions.contains(position) || !their_positions.contains(position) {
+        if !our_positions.contains(position) || !their_positions.contains(position) {
             return None;
+        }
+        if ours == theirs {
+            // A change names the epoch that it replaces, so only one of these two would enact the next one.
+            let (ours, theirs) =
+                self.voters_epoch.zip(other.voters_epoch).filter(|(ours, theirs)| ours != theirs)?;
+            return Some(format!(
+                "{both} disagree about the epoch of the voters at position {position} of the log: {ours} against {theirs}"
+            ));
         }
         let [ours, theirs] = [ours, theirs]
             .map(|voters| Vec::from_iter(voters.iter().map(|voter| voter.0.to_string())).join(","));
@@ -69,6 +81,8 @@ mod tests {
             id: NodeId(id),
             first_members: "members = [1,2]".into(),
             lineage: Lineage::default(),
+            voters_epoch: Some(1),
+            configured: Vec::new(),
             voters: Some((positions, (1..=voters).map(NodeId).collect())),
         }
     }
@@ -79,6 +93,7 @@ mod tests {
         assert_eq!(grown.conflict_with(&node(2, 0..=6, 2)), None);
         assert_eq!(node(2, 0..=6, 2).conflict_with(&grown), None);
         assert_eq!(grown.conflict_with(&node(2, 7..=9, 3)), None);
+        assert!(grown.conflict_with(&Affiliation { voters_epoch: Some(2), ..node(2, 7..=9, 3) }).is_some());
         assert_eq!(
             grown.conflict_with(&node(2, 0..=7, 2)).as_deref(),
             Some("n1 and n2 disagree about the voters at position 7 of the log: 1,2,3 against 1,2")

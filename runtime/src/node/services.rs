@@ -377,7 +377,10 @@ impl Admin for Services {
     async fn status(&self, _: Request<proto::StatusRequest>) -> RpcResult<proto::StatusResponse> {
         let status = ask_event_loop(&self.control, Control::Status).await.ok_or_else(shut_down_error)?;
         let mut response = Response::new(status);
-        self.shared.peer_table.affiliation().write(response.metadata_mut());
+        self.shared
+            .peer_table
+            .affiliation(self.info.config.nodes.iter().map(|node| node.id).collect())
+            .write(response.metadata_mut());
         Ok(response)
     }
 

@@ -146,7 +146,7 @@ fn salvage(
     let has_keys = algorithms::own_listing(&source.identity.algorithm).is_none();
     let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
     println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
-    if let Some(warning) = recency.and_then(|recency| recency.warning) {
+    if let Some(warning) = recency.as_ref().and_then(|recency| recency.warning) {
         eprintln!("warning: {}: {warning}", path.display());
     }
     Ok((salvaged, recency))
@@ -184,9 +184,8 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
         }
     }
 
-    let committed = candidates.iter().map(|(_, recency, _)| recency.committed).max();
-    candidates.retain(|(_, recency, _)| Some(recency.last) >= committed);
-    let newest = candidates.into_iter().max_by_key(|(_, recency, digest)| (recency.rank, *digest));
+    let all = Vec::from_iter(candidates.iter().map(|(_, recency, _)| recency));
+    let newest = candidates.iter().max_by_key(|(_, recency, digest)| (recency.order_among(&all), *digest));
     let (path, ..) =
         newest.ok_or_else(|| Failure::usage(anyhow!("none of these sources can be restored")))?;
     println!("{} is the newest", path.display());

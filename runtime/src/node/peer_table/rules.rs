@@ -216,13 +216,15 @@ impl PeerTable {
         self.lock().lineage()
     }
 
-    pub(in crate::node) fn affiliation(&self) -> Affiliation {
+    pub(in crate::node) fn affiliation(&self, configured: Vec<NodeId>) -> Affiliation {
         let table = self.lock();
         Affiliation {
             id: NodeId(table.hello.from),
             first_members: table.first_members.text.clone(),
             lineage: table.lineage(),
             voters: table.report.as_ref().and_then(|report| report.committed_voters.clone()),
+            voters_epoch: table.report.as_ref().and_then(|report| report.voters_epoch),
+            configured,
         }
     }
 

@@ -281,7 +281,7 @@ impl Services {
         replies.map_err(|error| Status::internal(error.to_string()))
     }
 
-    fn probe_timeout(&self) -> Duration {
+    pub(super) fn probe_timeout(&self) -> Duration {
         let election_timeout = Duration::deserialize(&self.info.node_config["election_timeout"]["start"]);
         election_timeout.unwrap_or_default().clamp(MIN_PROBE_TIMEOUT, MAX_PROBE_TIMEOUT)
     }

@@ -8,14 +8,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use synod_protocol::{NodeId, deployment::Report, majority};
 use synod_runtime_driver::Method;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::{Request, Status};
 
 use super::{
     Reason, Services, SessionRequest, Unanswered,
     members::{Edit, is_forced},
 };
-use crate::{error::printable, kv_json::reused_session_error, proto::Done};
+use crate::{
+    error::printable,
+    kv_json::reused_session_error,
+    node::affiliation::Affiliation,
+    proto::{Done, StatusRequest, admin_client::AdminClient},
+};
 
 /// One try of a call waits this long for nodes to execute a slot. The client then hears who lags, and tries again.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -198,8 +203,39 @@ impl Services {
             );
             return Err(Reason::NoLiveMajority.status(why, []));
         }
+
+        // A node cannot talk to one that its config lacks, so only the others can form a quorum.
+        let mut outdated = Vec::new();
+        for &node in &live {
+            if self
+                .nodes_in_config_of(node)
+                .await
+                .is_some_and(|known| change.members.iter().any(|voter| !known.contains(voter)))
+            {
+                outdated.push(node);
+            }
+        }
+        if !outdated.is_empty()
+            && live.len() - outdated.len() < change.quorums.phase_1.max(change.quorums.phase_2)
+        {
+            let why = format!(
+                "the new voters would have no quorum that can talk; first restart {} with all of them in the config",
+                names(&outdated)
+            );
+            return Err(Reason::NoLiveMajority.status(why, []));
+        }
+
         let advice = "a new voter catches up first, which may need a longer --timeout";
         self.wait_until_executed(report.commit_index.unwrap_or(0), added.len(), &added, advice).await
+    }
+
+    /// Asks a peer which nodes its config has. Returns `None` for this node, and for a peer that does not say.
+    async fn nodes_in_config_of(&self, peer: NodeId) -> Option<Vec<NodeId>> {
+        let current = self.info.live_config.get();
+        let (_, endpoint) = self.info.greeting.for_peer(peer, &current.config, current.tls.as_ref())?.ok()?;
+        let mut admin = AdminClient::new(endpoint.connect_lazy());
+        let status = timeout(self.probe_timeout(), admin.status(StatusRequest {})).await.ok()?.ok()?;
+        Some(Affiliation::read(status.metadata())?.configured)
     }
 
     /// Waits until `count` of these nodes have executed the slot.

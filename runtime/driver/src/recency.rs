@@ -1,0 +1,74 @@
+//! Decides which of several nodes' logs has the latest writes, for `synod admin restore`.
+use std::collections::BTreeMap;
+
+/// How new a log is, compared with those of other nodes of its cluster.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct Recency {
+    /// The node knew that the entries up to here are committed.
+    pub committed: u64,
+    /// The log ends here, so it lacks writes if another node knew of a later commit.
+    pub last: u64,
+    /// Of two logs that lack no known commit and may conflict, the one with the higher rank is newer.
+    pub rank: [u64; 3],
+    /// Of two logs with the same epoch, one is a prefix of the other.
+    pub epoch: Option<u64>,
+    /// The digests of the entries that the log still has, by position.
+    pub entries: BTreeMap<u64, u64>,
+    /// Why the log may be older than its position suggests.
+    pub warning: Option<&'static str>,
+}
+
+impl Recency {
+    /// Returns a key that is greatest for the newest of `all` logs, which include this one. It is `None` if the log lacks another's writes.
+    pub fn order_among(&self, all: &[&Recency]) -> Option<[[u64; 3]; 2]> {
+        if all.iter().any(|other| other.committed > self.last || other.extends(self)) {
+            return None;
+        }
+
+        // A log is at least as new as each of its prefixes, whose node may have seen a later ballot or commit.
+        let prefixes = all.iter().filter(|other| self.extends(other));
+        Some([prefixes.map(|prefix| prefix.rank).fold(self.rank, Ord::max), self.rank])
+    }
+
+    /// Returns whether this log certainly has all entries of the other, and more.
+    fn extends(&self, other: &Recency) -> bool {
+        let has_same_epoch = self.epoch.is_some() && self.epoch == other.epoch;
+        let is_same_at =
+            |at| self.entries.contains_key(&at) && self.entries.get(&at) == other.entries.get(&at);
+        let mut uncertain = self.committed.min(other.committed) + 1..=other.last;
+        self.last > other.last && (has_same_epoch || uncertain.all(is_same_at))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a log with these values after its committed ones.
+    fn log(committed: u64, values: &[u64], ballot: u64) -> Recency {
+        let last = committed + values.len() as u64;
+        let entries = (committed + 1..).zip(values.iter().copied()).collect();
+        Recency { committed, last, rank: [ballot, 0, last], entries, ..Recency::default() }
+    }
+
+    fn newest(logs: &[Recency]) -> Option<usize> {
+        let all = Vec::from_iter(logs);
+        (0..logs.len()).max_by_key(|index| logs[*index].order_among(&all))
+    }
+
+    #[test]
+    fn a_prefix_never_wins_whatever_its_ballot() {
+        assert_eq!(newest(&[log(5, &[7], 1), log(5, &[], 9)]), Some(0));
+        assert_eq!(newest(&[log(5, &[7, 8], 1), log(5, &[7], 3), log(5, &[6], 2)]), Some(0));
+
+        let in_epoch = |log| Recency { epoch: Some(1), ..log };
+        assert_eq!(newest(&[in_epoch(log(1, &[7, 8], 1)), in_epoch(log(2, &[], 2))]), Some(0));
+    }
+
+    #[test]
+    fn the_long_log_of_a_deposed_leader_loses() {
+        assert_eq!(newest(&[log(5, &[7], 2), log(5, &[1, 2, 3], 1)]), Some(0));
+        assert_eq!(newest(&[log(6, &[], 2), log(5, &[1, 2, 3], 1)]), Some(0));
+    }
+}
