@@ -102,12 +102,9 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     // A node may lose its disk only if the algorithm lists that among the faults that it survives.
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     // The number of nodes `needed` for progress may depend on their settings, as with a large write quorum.
-    if has_valid_size
-        && config.tolerance.needed.is_none()
-        && let Ok(node_config) = overrides.node(subject, &config)
-    {
-        config.tolerance.needed = subject
-            .nodes_needed_to_serve(&node_config.unwrap_or_else(|| subject.random_node_settings(&config)));
+    if has_valid_size && let Ok(node_config) = overrides.node(subject, &config) {
+        let node_config = node_config.unwrap_or_else(|| subject.random_node_settings(&config));
+        config.tolerance.needed = config.tolerance.needed.max(subject.nodes_needed_to_serve(&node_config));
     }
     if has_valid_size {
         // This call chooses the Byzantine nodes and their behaviour. The seed may add some of its own accord only if the user has not

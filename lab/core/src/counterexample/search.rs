@@ -274,8 +274,10 @@ fn shrink_deviations(
             Err(_) => (None, 0),
         }
     };
-    let smaller =
-        |config: &Config| may_remove_node(subject, config).then(|| without_last_node(subject, config));
+    let settings = |size| subject.resized_node_settings(node_config, nodes, size);
+    let smaller = |config: &Config| {
+        may_remove_node(subject, config).then(|| without_last_node(subject, config, &settings))
+    };
     let deviations::Minimised { config, before, tries, is_cut_short } =
         deviations::minimise(config_with_deviations, TIMED_STEP_BUDGET, smaller, |config| {
             let (same_violation, steps) = run_candidate(config);
@@ -296,9 +298,11 @@ fn may_remove_node(subject: &Subject, config: &Config) -> bool {
 }
 
 /// Returns the configuration with one node less, and with the deviations that still apply.
-fn without_last_node(subject: &Subject, config: &Config) -> Config {
+/// `settings` returns the nodes' settings for a size.
+fn without_last_node(subject: &Subject, config: &Config, settings: &dyn Fn(u32) -> Json) -> Config {
     let nodes = config.nodes - 1;
-    let tolerance = subject.fault_tolerance(&config.workload(), nodes);
+    let mut tolerance = subject.fault_tolerance(&config.workload(), nodes);
+    tolerance.needed = tolerance.needed.max(subject.nodes_needed_to_serve(&settings(nodes)));
     let deviations = config.deviations.as_ref();
     let deviations = deviations.map(|all| all.iter().filter_map(|one| one.within(nodes)).collect());
     let mut smaller = Config { nodes, tolerance, deviations, ..config.clone() };
@@ -311,8 +315,10 @@ fn without_last_node(subject: &Subject, config: &Config) -> Config {
 /// does not change the others.
 fn shrink_config(subject: &Subject, config: &Config, node_config: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
-    let (config, violation, tries) =
-        simplify_greedily(subject, config, node_config, violation, &|it| simpler_configs(subject, it));
+    let settings = |size| subject.resized_node_settings(node_config, nodes, size);
+    let (config, violation, tries) = simplify_greedily(subject, config, node_config, violation, &|it| {
+        simpler_configs(subject, it, &settings)
+    });
     let node_config = subject.resized_node_settings(node_config, nodes, config.nodes);
     let counterexample = Counterexample::timed(config, node_config, violation);
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
@@ -352,7 +358,7 @@ fn simplify_greedily(
     (config, violation, tries)
 }
 
-fn simpler_configs(subject: &Subject, config: &Config) -> Vec<Config> {
+fn simpler_configs(subject: &Subject, config: &Config, settings: &dyn Fn(u32) -> Json) -> Vec<Config> {
     let without = |fault| config.clone().without_faults(&[fault]);
     let mut simpler_configs: Vec<Config> = config.faults().into_iter().map(without).collect();
     let mut add_candidate = |edit: &dyn Fn(&mut Config)| {
@@ -368,7 +374,7 @@ fn simpler_configs(subject: &Subject, config: &Config) -> Vec<Config> {
     add_candidate(&|config| config.safety /= 2);
     add_candidate(&|config| {
         if config.nodes > 3 && may_remove_node(subject, config) {
-            *config = without_last_node(subject, config);
+            *config = without_last_node(subject, config, settings);
         }
     });
     simpler_configs.retain(|candidate| !candidate.safety.is_zero());
