@@ -1,5 +1,8 @@
 //! A replica's state as rows of cells for the timeline: a log, the votes of a transaction, a register, the elements of a set.
-use std::{fmt::Display, ops::RangeInclusive};
+use std::{
+    fmt::{self, Display},
+    ops::RangeInclusive,
+};
 
 /// A row keeps its last cells only, so that a step of a node with a long log costs no more than one with a short log.
 pub const MOST_CELLS: usize = 24;
@@ -83,6 +86,32 @@ impl Row {
     #[must_use]
     pub fn out_of(self, all: usize) -> Row {
         Row { more: all.saturating_sub(self.cells.len()) as u64, ..self }
+    }
+}
+
+/// Formats the row as one line: `log: [1: x=1, term 2, committed] [2: x=2, term 2, pending]`.
+impl Display for Row {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:", self.name)?;
+        if self.more > 0 {
+            write!(f, " ({} more)", self.more)?;
+        } else if self.cells.is_empty() {
+            f.write_str(" empty")?;
+        }
+
+        for cell in &self.cells {
+            let place = cell.name.clone().or(cell.number.map(|number| number.to_string()));
+            let place = place.map(|place| place + ": ").unwrap_or_default();
+            let term = cell.of.as_ref().map(|term| format!(", {term}")).unwrap_or_default();
+            let status = match cell.status {
+                Status::Held => "",
+                Status::Pending => ", pending",
+                Status::Committed => ", committed",
+                Status::Aborted => ", aborted",
+            };
+            write!(f, " [{place}{}{term}{status}]", cell.text)?;
+        }
+        Ok(())
     }
 }
 

@@ -60,6 +60,9 @@ pub(crate) struct Visited<'a> {
     progress: &'a Progress<'a>,
 }
 
+/// Runs between two levels, on the calling thread, and returns whether the search should continue.
+pub(crate) type AfterLevel<'a> = dyn FnMut(Counts) -> bool + 'a;
+
 /// The states of a level, and their successors.
 trait Level: Sync {
     /// Expands states until none is left or the search stops. Each thread calls this.
@@ -74,12 +77,13 @@ pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     threads: usize,
     visited: &Visited<'_>,
+    after_level: &mut AfterLevel<'_>,
 ) -> SearchResult {
     let frontier = Frontier { cluster, visited, current: Mutex::default(), next: Mutex::default() };
     let mut first = Vec::new();
     frontier.add_if_new(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);
     *lock(&frontier.next) = first;
-    visited.explore(threads, &frontier)
+    visited.explore(threads, &frontier, after_level)
 }
 
 struct Frontier<'a, N: Node, W> {
@@ -163,7 +167,12 @@ impl<'a> Visited<'a> {
         }
     }
 
-    fn explore(&self, threads: usize, frontier: &dyn Level) -> SearchResult {
+    fn explore(
+        &self,
+        threads: usize,
+        frontier: &dyn Level,
+        after_level: &mut AfterLevel<'_>,
+    ) -> SearchResult {
         let mut level = 0_u16;
         let (violating_path, is_exhausted) = loop {
             let waiting = frontier.advance();
@@ -177,6 +186,9 @@ impl<'a> Visited<'a> {
                 break (None, waiting == 0);
             }
             level += 1;
+            if !after_level(self.counts(level.into())) {
+                break (None, false);
+            }
             on_threads(threads, &|| frontier.expand(level));
         };
         let goal_paths = mem::take(&mut *lock(&self.goal_paths)).into_iter();

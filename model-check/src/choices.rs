@@ -83,7 +83,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 }
             }
         }
-        for (chosen, booted) in boot_outcomes {
+        for (chosen, mut booted) in boot_outcomes {
+            self.check_invariants(&mut booted);
             self.start = booted;
             // The opening runs on `self.start`, and records its actions in `self.opening`.
             self.run_opening();
@@ -114,7 +115,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         for action in actions.split_off(from) {
             let has_step = !matches!(action, Action::Drop { .. } | Action::Crash { .. });
-            let after = if has_step { self.successor(state, action.clone()) } else { None };
+            let after = if has_step { self.apply(state, action.clone()) } else { None };
             match after.and_then(|after| after.choosing).as_deref() {
                 Some(Choosing::Open(node, alternatives))
                     if actions.len() + alternatives.len() <= MAX_ACTIONS =>

@@ -13,12 +13,12 @@ use std::{
 use synod_protocol::{Answer, Caller, ClientId, Digest, Input, Node, NodeId, Place, Shared, Violation};
 
 use crate::{
-    Action, FaultModel, Opening, Promise, Scope, State, Symmetry, Watch,
+    Action, Coverage, FaultModel, Promise, Scope, State, Symmetry, Views, WalkPlan, Watch,
     assertion::install_hook as silence_node_panics,
     choices::Choosing,
-    history::{Client, History},
+    conditions::Conditions,
     memo::Memo,
-    network::{Content, InFlight, Network, Packet},
+    network::{Content, InFlight, Packet},
     properties::Properties,
     server::Server,
     step::{StepResult, WatchResult},
@@ -70,6 +70,12 @@ pub struct Cluster<N: Node, W> {
     /// Whether the search has called [`Watch::settled`].
     has_settled: Arc<AtomicBool>,
     pub(crate) properties: Properties,
+    /// The properties that are evaluated on each state.
+    pub(crate) conditions: Conditions<N>,
+    /// The random walks that accompany a breadth-first search.
+    pub(crate) walk_plan: Option<WalkPlan>,
+    pub(crate) coverage: Arc<Coverage>,
+    pub(crate) views: Views<N>,
     /// The coverage goals reached so far, as bits.
     pub(crate) reached_goals: AtomicU64,
     /// A placeholder for every disk from which no node will boot again.
@@ -91,20 +97,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         scope.nodes = scope.liars.nodes_and_twins(scope.nodes);
         silence_node_panics();
         let placeholder_disk = Shared::new(N::Durable::default());
-        let disks_lost = 0;
-        let server = || Shared::new(Server::down(placeholder_disk.clone(), disks_lost));
-        let clients = vec![Client { id: None, calls_made: 0, is_open: false }; scope.scripts.len()];
-        let start = State {
-            servers: (0..scope.nodes).map(|_| server()).collect(),
-            network: Network::default(),
-            clients,
-            history: Shared::new(History::default()),
-            budget_left: scope.budget,
-            watch: Shared::new(W::default()),
-            violation: None,
-            reached_goals: 0,
-            choosing: None,
-        };
+        let start = State::unbooted(&scope, &placeholder_disk);
         let has_clients = !scope.scripts.is_empty();
         // The properties are the consistency guarantee, if there are clients, the invariants, and the coverage goals (`W::SOMETIMES`).
         let guarantee = promise.filter(|_| has_clients).map(|promise| promise.name);
@@ -113,6 +106,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let properties =
             Properties::new(scope.budget, has_clients, guarantee, &invariant_names, W::SOMETIMES, has_clocks);
         let mut cluster = Cluster {
+            coverage: Arc::new(Coverage::new(scope.scripts.len())),
+            conditions: Conditions::default(),
+            walk_plan: None,
+            views: Views::default(),
             scope,
             promise,
             faults: FaultModel::default(),
@@ -147,103 +144,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Returns the request of this call in a client's script, its list of requests. The index `script` also identifies the client.
     pub fn request(&self, script: u8, call: u8) -> Option<&N::Request> {
         self.scope.scripts.get(usize::from(script))?.get(usize::from(call))
-    }
-
-    /// Says why this step cannot follow the scope's opening, if it cannot.
-    #[doc(hidden)]
-    pub fn why_impossible(&self, step: &Opening<N>) -> Option<&'static str> {
-        let node = step.node()?;
-        let state = &self.start;
-        let Some(server) = state.servers.get((node.0 as usize).wrapping_sub(1)) else {
-            return Some("the cluster has no such node");
-        };
-        match step {
-            Opening::Call(client, _) if usize::from(*client) >= self.scope.scripts.len() => {
-                Some("there is no such client; the index 0 names the first one")
-            }
-            // The search reports a violation within the opening. If boots make random choices, each has its own opening.
-            _ if state.violation.is_some() || self.is_unbooted(state) => None,
-            Opening::Fire(_, timer) => (!server.timers.contains(timer)).then_some("the timer is not armed"),
-            Opening::Deliver(kind, _) => {
-                let mut packets = state.network.iter().map(|flight| &flight.packet);
-                let exists = packets.any(|packet| packet.kind() == *kind && packet.to == Place::Node(node));
-                (!exists).then_some("no such message is in flight to that node")
-            }
-            Opening::Call(script, _) => {
-                let client = &state.clients[usize::from(*script)];
-                let is_stuck = client.is_open || self.request(*script, client.calls_made).is_none();
-                is_stuck.then_some("the client has no request left, or still waits for a response")
-            }
-            Opening::Lose(_) | Opening::Settle => None,
-        }
-    }
-
-    /// Applies the scope's opening to the initial state.
-    pub(crate) fn run_opening(&mut self) {
-        for part in self.scope.opening.clone() {
-            match part {
-                Opening::Fire(node, timer) => self.take_opening_action(Action::Fire { node, timer }),
-                Opening::Call(script, via) => self.take_opening_action(Action::Call { script, via }),
-                Opening::Deliver(kind, to) => {
-                    self.deliver_round(&|packet| packet.kind() == kind && packet.to == Place::Node(to));
-                }
-                Opening::Lose(to) => {
-                    let flights =
-                        self.start.network.iter().filter(|flight| flight.packet.to == Place::Node(to));
-                    let copies = flights.flat_map(|flight| (0..flight.copies).map(|_| flight.packet.clone()));
-                    for packet in copies.collect::<Vec<_>>() {
-                        self.take_opening_action(Action::Drop { packet });
-                    }
-                }
-                Opening::Settle => {
-                    while !self.start.network.is_empty() && self.start.violation.is_none() {
-                        self.deliver_round(&|_| true);
-                    }
-                }
-            }
-        }
-        self.start.reached_goals = 0;
-    }
-
-    /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by their digests, so
-    /// that the order stays when the code changes.
-    fn deliver_round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
-        let mut packets = Vec::new();
-        let mut addresses = Vec::new();
-        for flight in self.start.network.iter().filter(|flight| is_selected(&flight.packet)) {
-            let packet = flight.packet.clone();
-            addresses.push((packet.from, packet.to, packet.kind()));
-            packets.push(packet);
-        }
-        for index in sorted_indices(&addresses) {
-            self.take_opening_action(Action::Deliver { packet: packets[index].clone(), again: false });
-        }
-    }
-
-    /// Takes an action of the opening, unless a property is already violated.
-    fn take_opening_action(&mut self, action: Action<N>) {
-        if self.start.violation.is_some() {
-            return;
-        }
-        let mut before = self.start.clone();
-        let budget = before.budget_left;
-        // The opening uses none of the budget.
-        before.budget_left.timers = budget.timers.saturating_add(1);
-        before.budget_left.requests = 1;
-        // Only a drop gets an extra allowance, because `check_quiescent` takes any difference from the scope's budget of drops for a
-        // lost message.
-        if let Action::Drop { .. } = action {
-            before.budget_left.drops = budget.drops.saturating_add(1);
-        }
-        if let Some(mut after) = self.successor(&before, action.clone()) {
-            // The step needs random choices. An opening must always be the same, so it takes the first combination.
-            if let Some(Choosing::Open(node, combinations)) = after.choosing.as_deref() {
-                return self.take_opening_action(action.choosing(*node, &combinations[0]));
-            }
-            after.budget_left = budget;
-            self.start = after;
-            self.opening.push(action);
-        }
     }
 }
 
@@ -335,6 +235,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Returns the state after this action, or `None` if the action changes nothing.
     #[inline(never)]
     pub(crate) fn successor(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
+        let trail = before.trail.as_ref().map(|trail| trail.followed_by(action.clone()));
+        let mut state = self.apply(before, action)?;
+        state.trail = trail;
+        self.evaluate(&mut state);
+        Some(state)
+    }
+
+    /// Takes an action as [`successor`](Self::successor) does, but does not evaluate the [`Conditions`].
+    #[inline(never)]
+    pub(crate) fn apply(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
         let mut state = before.clone();
         state.reached_goals = 0;
         let has_effect = match action {
@@ -342,7 +252,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Choosing { action, values, .. } => {
                 // The inner action runs with these results for its node's random choices.
                 state.choosing = Some(Arc::new(Choosing::Dictated(values)));
-                return self.successor(&state, *action);
+                return self.apply(&state, *action);
             }
             Action::Deliver { packet, again } => self.deliver(&mut state, &packet, again),
             Action::Drop { packet } => {
@@ -372,9 +282,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return None;
         }
         self.check_quiescent(&mut state);
-        if state.reached_goals & !self.reached_goals.load(Ordering::Relaxed) != 0 {
-            self.reached_goals.fetch_or(state.reached_goals, Ordering::Relaxed);
-        }
         Some(state)
     }
 
@@ -448,6 +355,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         client.id.get_or_insert(ClientId(assigned_ids as u32 + 1));
         client.calls_made += 1;
         client.is_open = true;
+        self.coverage.note_call(script, client.calls_made);
         state.budget_left.requests -= 1;
         state.history = Shared::new(state.history.called(script));
         self.send_current_request(state, script, via)
@@ -523,13 +431,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
         }
     }
-}
-
-/// Returns the indices of these addresses in sorted order.
-fn sorted_indices(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
-    let mut indices: Vec<usize> = (0..addresses.len()).collect();
-    indices.sort_by_key(|index| addresses[*index]);
-    indices
 }
 
 pub(crate) fn violated(property: &'static str, message: String) -> Option<Arc<Violation>> {

@@ -16,7 +16,8 @@ use crate::{
     choices::TOO_MANY_CHOICES,
     cluster::{DOES_NOT_REPEAT, READS_THE_CLOCK},
     erased::AnyState,
-    paths::{self, PathChecker},
+    interleaved,
+    paths::{self, PathChecker, ViolatingPath},
     walks,
 };
 
@@ -166,7 +167,7 @@ pub(crate) struct GoalPath {
 }
 
 /// Returns the violation for a counterexample that does not fail again when it is replayed.
-fn does_not_repeat() -> Violation {
+pub(crate) fn does_not_repeat() -> Violation {
     Violation::new(
         DOES_NOT_REPEAT,
         "a path violated a property during the search, but not when it was replayed",
@@ -180,20 +181,49 @@ fn search<N: Node, W: Watch<N>>(
     threads: usize,
     limits: &Limits,
     progress: &Progress<'_>,
-) -> Result<SearchResult, CheckError> {
+    path_checker: Option<&mut PathChecker<'_, N>>,
+) -> Result<(SearchResult, Option<ViolatingPath<N>>), CheckError> {
     // The engines other than BFS take a type-erased initial state.
     let start = || AnyState::new(cluster, cluster.start.clone());
-    Ok(match engine {
-        Engine::Bfs => bfs::explore(cluster, threads, &bfs::Visited::new(limits, progress)),
-        Engine::Simulation { seed } => walks::search(&start(), seed, threads, limits, progress),
+    match (engine, path_checker) {
+        (Engine::Bfs, path_checker) => {
+            Ok(interleaved::search(cluster, threads, limits, progress, path_checker))
+        }
+        (Engine::Simulation { seed }, None) => {
+            Ok((walks::search(&start(), seed, threads, limits, progress), None))
+        }
+        (Engine::Simulation { seed }, Some(path_checker)) => {
+            let mut failed_walk = None;
+            let searched =
+                walks::search_checking_paths(&start(), seed, limits, progress, &mut |action_indices| {
+                    failed_walk = paths::check_walk(cluster, action_indices, path_checker);
+                    failed_walk.is_none()
+                });
+            Ok((searched, failed_walk))
+        }
         #[cfg(feature = "stateright")]
-        Engine::Dfs { symmetry } => {
+        (Engine::Dfs { symmetry }, path_checker) => {
             let properties = cluster.properties.clone();
-            crate::with_stateright::depth_first(start(), properties, symmetry, threads, limits, progress)?
+            let mut searched = crate::with_stateright::depth_first(
+                start(),
+                properties,
+                symmetry,
+                threads,
+                limits,
+                progress,
+            )?;
+            if path_checker.is_none() || searched.path.is_some() {
+                return Ok((searched, None));
+            }
+
+            // stateright keeps no paths, so a second search finds them.
+            let (second, failed_path) = interleaved::search(cluster, threads, limits, progress, path_checker);
+            searched.is_exhausted &= second.is_exhausted;
+            Ok((searched, failed_path))
         }
         #[cfg(not(feature = "stateright"))]
-        Engine::Dfs { .. } => return Err(CheckError::WithoutStateright),
-    })
+        (Engine::Dfs { .. }, _) => Err(CheckError::WithoutStateright),
+    }
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
@@ -282,22 +312,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends the first attempt, and the
         // second one branches.
         cluster.branches_on_choices.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
-        let mut attempt = || {
-            Ok::<_, CheckError>(match (engine, path_checker.as_deref_mut()) {
-                (Engine::Bfs | Engine::Simulation { .. }, Some(path_checker)) => {
-                    paths::search(&cluster, engine, threads, limits, &should_continue, path_checker)
-                }
-                (_, path_checker) => {
-                    let found = search(&cluster, engine, threads, limits, &should_continue)?;
-                    // stateright keeps no paths, so a second search finds them.
-                    let path_checker = path_checker.filter(|_| found.path.is_none());
-                    let path_violation = path_checker.map(|path_checker| {
-                        paths::search(&cluster, Engine::Bfs, threads, limits, &should_continue, path_checker)
-                    });
-                    (found, path_violation.and_then(|(_, path_violation)| path_violation))
-                }
-            })
-        };
+        let mut attempt =
+            || search(&cluster, engine, threads, limits, &should_continue, path_checker.as_deref_mut());
         let (mut found, mut path_violation) = attempt()?;
         if cluster.has_met_choice.load(Ordering::Relaxed)
             && !cluster.branches_on_choices.swap(true, Ordering::Relaxed)
@@ -315,6 +331,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let has_violation = found.path.is_some();
         let (path, last_state) = cluster.replay(&found.path.unwrap_or_default());
         let violation = last_state.violation().cloned().or_else(|| has_violation.then(does_not_repeat));
+        let failure = violation.map(|violation| (violation, path)).or(path_violation);
+        let violation = failure.as_ref().map(|(violation, _)| violation);
         // The model stops the search with one of these two violations if it cannot check the node. Neither is a bug of the algorithm.
         if let Some(violation) = violation.iter().find(|violation| violation.property == READS_THE_CLOCK) {
             return Err(CheckError::ReadsTheClock(violation.message().to_owned()));
@@ -323,7 +341,6 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return Err(CheckError::TooManyChoices(violation.message().to_owned()));
         }
         let reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
-        let failure = violation.map(|violation| (violation, path)).or(path_violation);
         let checked = Checked {
             counts: found.counts,
             is_exhausted: found.is_exhausted && failure.is_none(),
@@ -339,6 +356,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let crash_model = self.scope.cursors;
         match (&self.symmetry, crash_model) {
             (None, _) => Err(CheckError::NoSymmetry),
+            // A closure may name a node, and a renamed state has no path to replay.
+            _ if !self.conditions.is_empty() => Err(CheckError::NoSymmetry),
             (Some(_), CrashModel::Records) => Ok(()),
             (Some(_), _) => Err(CheckError::OutputsInOrder),
         }
@@ -352,7 +371,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub fn explore(self, address: impl std::net::ToSocketAddrs) {
         let addresses: Vec<_> = address.to_socket_addrs().expect("the address should resolve").collect();
         let cluster = Arc::new(self);
-        let start = AnyState::new(&cluster, cluster.start.clone());
+        let mut start = cluster.start.clone();
+        // As in the result of a check, the goals that the opening has reached count.
+        start.reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
+        let start = AnyState::new(&cluster, start);
         crate::with_stateright::serve(start, cluster.properties.clone(), &addresses);
     }
 }

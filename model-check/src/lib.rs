@@ -87,6 +87,7 @@ pub use watch::{Moment, Search, Seen, Watch};
 
 mod cluster;
 pub use cluster::{ASSERTION, Cluster, DOES_NOT_REPEAT, READS_THE_CLOCK};
+mod opening;
 mod step;
 mod clock;
 mod crash;
@@ -113,6 +114,20 @@ pub use symmetry::Symmetry;
 
 mod properties;
 mod assertion;
+mod cluster_view;
+pub use cluster_view::ClusterView;
+mod conditions;
+#[doc(hidden)]
+pub use conditions::{Replay, StateProperty};
+mod coverage;
+#[doc(hidden)]
+pub use coverage::Coverage;
+
+mod views;
+#[doc(hidden)]
+pub use views::Views;
+#[cfg(feature = "stateright")]
+mod explorer;
 
 mod engine;
 #[doc(hidden)]
@@ -124,6 +139,9 @@ pub use engine::{
 mod bfs;
 mod erased;
 mod walks;
+mod interleaved;
+#[doc(hidden)]
+pub use interleaved::WalkPlan;
 mod paths;
 pub use paths::PathChecker;
 #[cfg(feature = "stateright")]

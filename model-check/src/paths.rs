@@ -5,16 +5,11 @@
 //! end in the same state, so the checker misses a violation that only another path to that state would show.
 //!
 //! The parameter `W: Watch` stands for the ordinary invariants, whose memory is part of the state.
-use std::{ops::Range, sync::Arc};
+use std::ops::Range;
 
 use synod_protocol::{Node, Violation};
 
-use crate::{
-    Action, Cluster, Engine, Limits, State, Watch, bfs,
-    engine::{Progress, SearchResult},
-    erased::AnyState,
-    walks,
-};
+use crate::{Action, Cluster, State, Watch};
 
 /// Checks a path from the initial state. It receives the length of the prefix shared with the previous path, and all actions. It returns a
 /// violation, with the number of actions that lead to it.
@@ -50,34 +45,16 @@ impl Tree {
     }
 }
 
-/// Searches like [`Cluster::check`]. If that finds no violation, it passes each path to `judge`.
-pub(crate) fn search<N: Node, W: Watch<N>>(
-    cluster: &Arc<Cluster<N, W>>,
-    engine: Engine,
-    threads: usize,
-    limits: &Limits,
-    progress: &Progress<'_>,
+/// Replays a random walk, and passes it to `judge`.
+pub(crate) fn check_walk<N: Node, W: Watch<N>>(
+    cluster: &Cluster<N, W>,
+    action_indices: &[usize],
     judge: &mut PathChecker<'_, N>,
-) -> (SearchResult, Option<ViolatingPath<N>>) {
-    if let Engine::Simulation { seed } = engine {
-        let mut violating_path = None;
-        // This engine makes random walks over type-erased states. The closure checks each walk, and returns whether to go on.
-        let start = AnyState::new(cluster, cluster.start.clone());
-        let searched = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
-            let (mut actions, _) = cluster.replay(action_indices);
-            let Some((length, violation)) = judge(0, &actions) else { return true };
-            actions.truncate(length);
-            violating_path = Some((violation, actions));
-            false
-        });
-        return (searched, violating_path);
-    }
-    let visited = bfs::Visited::new(limits, progress);
-    let searched = bfs::explore(cluster, threads, &visited);
-    let found_no_violation = searched.path.is_none();
-    let violating_path =
-        if found_no_violation { check_each_path(cluster, &visited.into_tree(), judge) } else { None };
-    (searched, violating_path)
+) -> Option<ViolatingPath<N>> {
+    let (mut actions, _) = cluster.replay(action_indices);
+    let (length, violation) = judge(0, &actions)?;
+    actions.truncate(length);
+    Some((violation, actions))
 }
 
 /// A state on the current path, with its unvisited edges.
@@ -88,7 +65,7 @@ struct Frame<N: Node, W> {
 }
 
 /// Traverses the tree depth first, and passes the path to each leaf to `judge`.
-fn check_each_path<N: Node, W: Watch<N>>(
+pub(crate) fn check_each_path<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     tree: &Tree,
     judge: &mut PathChecker<'_, N>,

@@ -16,7 +16,14 @@ pub(crate) struct Properties {
     pub(crate) always: Vec<&'static str>,
     /// The coverage goals, each with its bit in a state's `reached_goals`.
     pub(crate) sometimes: Vec<(&'static str, u64)>,
+    /// For some goals, the bit and the fingerprint of a state into which a step reaches the goal. stateright sees only the first step
+    /// into each state, which may be another.
+    #[cfg_attr(not(feature = "stateright"), expect(dead_code))]
+    pub(crate) witnesses: Vec<(u64, u64)>,
 }
+
+/// The maximum number of invariants, and of coverage goals.
+pub(crate) const MAX_PROPERTIES: usize = 64;
 
 impl Properties {
     /// Collects the checker's own properties, the consistency guarantee, and the algorithm's properties. A built-in goal is
@@ -53,7 +60,28 @@ impl Properties {
             built_in.filter(|((_, reachable), _)| *reachable).map(|((name, _), bit)| (*name, 1 << bit));
         let of_algorithm =
             algorithm_goals.iter().zip(goal::NAMES.len()..).map(|(name, bit)| (*name, 1 << bit));
-        Properties { always, sometimes: built_in.chain(of_algorithm).collect() }
+        Properties { always, sometimes: built_in.chain(of_algorithm).collect(), witnesses: Vec::new() }
+    }
+
+    /// Adds an invariant, or a goal with the bit at this index. Returns the goal's bit, or 0.
+    pub(crate) fn add(&mut self, name: &'static str, goal_index: Option<usize>) -> Result<u64, String> {
+        if self.always.contains(&name) || self.sometimes.iter().any(|(other, _)| *other == name) {
+            return Err(format!("two properties are named {name:?}: rename one"));
+        }
+        match goal_index {
+            None if self.always.len() < MAX_PROPERTIES => {
+                self.always.push(name);
+                Ok(0)
+            }
+            // The last bit stands for a lost disk.
+            Some(index) if index < MAX_PROPERTIES - 1 => {
+                self.sometimes.push((name, 1 << index));
+                Ok(1 << index)
+            }
+            _ => Err(format!(
+                "no room for {name:?}: a model has at most {MAX_PROPERTIES} properties of each kind, including its own; combine some"
+            )),
+        }
     }
 
     /// Returns the result for each coverage goal. `goal_paths` has the first path to each, if the engine records paths.

@@ -7,8 +7,9 @@ use std::{
 use synod_protocol::{Digest, Node, NodeId, Shared, Violation};
 
 use crate::{
-    Budget, Watch,
+    Budget, Scope, Watch,
     choices::Choosing,
+    conditions::Trail,
     history::{Client, History},
     network::Network,
     server::Server,
@@ -20,7 +21,7 @@ use crate::{
 ///    node, and its fingerprint costs one word per part.
 /// 2. Equivalent states are equal: the network and the timers are sorted, the history keeps only which calls came after which returns, and
 ///    disks are forgotten after the last crash.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct State<N: Node, W> {
     /// Each node with its disk and its armed timers, in the order of the ids. `Shared` is a shared pointer with a cached digest.
     pub(crate) servers: Vec<Shared<Server<N>>>,
@@ -43,6 +44,8 @@ pub struct State<N: Node, W> {
     /// the node must get. A step that chooses without given results leaves all possible combinations here, and the checker makes an
     /// action of each. The field is not compared or hashed.
     pub(crate) choosing: Option<Arc<Choosing>>,
+    /// The path to this state, if a property must replay it. The field is not compared or hashed.
+    pub(crate) trail: Option<Trail<N>>,
 }
 
 impl<N: Node, W: Watch<N>> Hash for State<N, W> {
@@ -74,6 +77,24 @@ impl<N: Node, W: Watch<N>> PartialEq for State<N, W> {
 }
 
 impl<N: Node, W: Watch<N>> State<N, W> {
+    /// Returns the state before the first boots.
+    pub(crate) fn unbooted(scope: &Scope<N>, empty_disk: &Shared<N::Durable>) -> Self {
+        let disks_lost = 0;
+        let server = || Shared::new(Server::down(empty_disk.clone(), disks_lost));
+        State {
+            servers: (0..scope.nodes).map(|_| server()).collect(),
+            network: Network::default(),
+            clients: vec![Client { id: None, calls_made: 0, is_open: false }; scope.scripts.len()],
+            history: Shared::new(History::default()),
+            budget_left: scope.budget,
+            watch: Shared::new(W::default()),
+            violation: None,
+            reached_goals: 0,
+            choosing: None,
+            trail: None,
+        }
+    }
+
     /// Returns a node, or `None` if it is down. Ids start at 1.
     pub fn node(&self, id: NodeId) -> Option<&N> {
         self.servers.get((id.0 as usize).checked_sub(1)?)?.node()

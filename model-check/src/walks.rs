@@ -62,6 +62,15 @@ pub(crate) fn search_checking_paths(
     walks.into_result()
 }
 
+/// Takes the walk with this number. Returns its action indices, and whether it ends in a violation.
+pub(crate) fn single(start: &AnyState, number: u64, max_depth: u64) -> (Vec<usize>, bool) {
+    let seed = 0;
+    let limits = Limits { depth: Some(max_depth), ..Limits::default() };
+    let walks = Walks::new(start, seed, &limits, &|_| true);
+    let path = walks.walk(number);
+    (path, walks.into_result().path.is_some())
+}
+
 impl<'a> Walks<'a> {
     fn new(start: &'a AnyState, seed: u64, limits: &'a Limits, progress: &'a Progress<'a>) -> Self {
         Walks {

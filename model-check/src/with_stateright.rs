@@ -11,20 +11,21 @@ use std::{
     panic,
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     thread,
     time::Duration,
 };
 
-use stateright::{Checker, HasDiscoveries, Model, Property};
+use stateright::{Checker, HasDiscoveries, Model, Path, Property};
 use synod_protocol::{Names, Node, Violation};
 
 use crate::{
-    Action, CheckError, Cluster, Limits, State, Watch,
+    Action, CheckError, Cluster, Limits, State, Watch, bfs,
     engine::{Counts, Progress, SearchResult},
     erased::{AnyState, ClusterState},
-    properties::Properties,
+    explorer::{Event, sequence_diagram},
+    properties::{MAX_PROPERTIES, Properties},
     symmetry_core,
 };
 
@@ -35,9 +36,10 @@ pub(crate) trait Details {
     fn nodes(&self) -> u32;
     fn fingerprint(&self) -> u64;
     fn hash(&self, hasher: &mut dyn Hasher);
-    fn state(&self) -> &dyn fmt::Debug;
-    fn action(&self, index: usize) -> &dyn fmt::Debug;
-    /// Describes an action.
+    fn describe(&self) -> String;
+    /// Describes the state after an action, or returns `None` if the action changes nothing.
+    fn describe_step(&self, index: usize) -> Option<String>;
+    fn event(&self, index: usize) -> Event;
     fn describe_action(&self, index: usize) -> String;
     /// Applies the permutation `names` to the node ids, or returns `None` if the algorithm has no symmetry.
     fn renamed(&self, names: &Names) -> Option<AnyState>;
@@ -60,16 +62,20 @@ impl<N: Node, W: Watch<N>> Details for ClusterState<N, W> {
         Hash::hash(&self.state, &mut hasher);
     }
 
-    fn state(&self) -> &dyn fmt::Debug {
-        &self.state
+    fn describe(&self) -> String {
+        self.cluster.describe_step(&self.state, &self.state)
     }
 
-    fn action(&self, index: usize) -> &dyn fmt::Debug {
-        &self.enabled()[index]
+    fn describe_step(&self, index: usize) -> Option<String> {
+        self.cluster.format_step(&self.state, self.enabled()[index].clone())
+    }
+
+    fn event(&self, index: usize) -> Event {
+        self.cluster.event(&self.state, &self.enabled()[index])
     }
 
     fn describe_action(&self, index: usize) -> String {
-        self.enabled()[index].to_string()
+        self.cluster.describe_action(&self.enabled()[index])
     }
 
     fn renamed(&self, names: &Names) -> Option<AnyState> {
@@ -84,6 +90,8 @@ pub(crate) struct AnyCluster {
     properties: Properties,
     /// The depth limit. stateright's own limit would not check the states at that depth.
     depth_limit: Option<u64>,
+    /// Whether stateright itself reports the coverage goals, as it does in the Explorer.
+    reports_goals: bool,
     stop: Arc<StopCondition>,
 }
 
@@ -94,6 +102,8 @@ struct StopCondition {
     is_requested: AtomicBool,
     /// Whether `is_requested` or the depth limit has left a state unexpanded.
     is_truncated: AtomicBool,
+    /// How many more states may be expanded. stateright's own limit counts steps instead.
+    states_left: AtomicU64,
 }
 
 /// A state that the search has reached.
@@ -103,6 +113,9 @@ pub(crate) struct StateAtDepth {
     /// How many actions led here from the initial state, if there is a limit to them, and otherwise 0. States of different depths count as
     /// different: if a state was first found at the limit, it is still expanded when a shorter path leads to it.
     depth: u64,
+    /// The goals that the last step reached, if stateright reports them, and otherwise 0. It would miss a goal whose step leads to a
+    /// state that it knows.
+    goals: u64,
 }
 
 /// One of the actions of a state.
@@ -132,7 +145,7 @@ impl PartialEq for AnyState {
 
 impl fmt::Debug for AnyState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.details().state().fmt(f)
+        f.write_str(&self.0.details().describe())
     }
 }
 
@@ -144,13 +157,28 @@ impl PartialEq for AnyAction {
 
 impl fmt::Debug for AnyAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.state.0.details().action(self.action_index).fmt(f)
+        f.write_str(&self.state.0.details().describe_action(self.action_index))
     }
 }
 
 impl AnyCluster {
-    fn new(start: AnyState, properties: Properties, depth_limit: Option<u64>) -> AnyCluster {
-        AnyCluster { start, properties, depth_limit, stop: Arc::default() }
+    fn new(start: AnyState, properties: Properties, limits: &Limits) -> AnyCluster {
+        let stop = StopCondition {
+            states_left: limits.states.unwrap_or(u64::MAX).into(),
+            ..StopCondition::default()
+        };
+        AnyCluster {
+            start,
+            properties,
+            depth_limit: limits.depth,
+            reports_goals: false,
+            stop: Arc::new(stop),
+        }
+    }
+
+    fn reached(&self, state: AnyState, depth: u64) -> StateAtDepth {
+        let goals = if self.reports_goals { state.0.details().reached_goals() } else { 0 };
+        StateAtDepth { state, depth, goals }
     }
 }
 
@@ -159,10 +187,13 @@ impl Model for AnyCluster {
     type Action = AnyAction;
 
     fn init_states(&self) -> Vec<StateAtDepth> {
-        vec![StateAtDepth { state: self.start.clone(), depth: 0 }]
+        vec![self.reached(self.start.clone(), 0)]
     }
 
-    fn actions(&self, StateAtDepth { state, depth }: &StateAtDepth, actions: &mut Vec<AnyAction>) {
+    fn actions(&self, StateAtDepth { state, depth, .. }: &StateAtDepth, actions: &mut Vec<AnyAction>) {
+        if self.stop.states_left.fetch_sub(1, Ordering::Relaxed) == 0 {
+            self.stop.is_requested.store(true, Ordering::Relaxed);
+        }
         let action_count = state.0.action_count();
         if self.depth_limit == Some(*depth) || self.stop.is_requested.load(Ordering::Relaxed) {
             if action_count > 0 {
@@ -176,7 +207,7 @@ impl Model for AnyCluster {
 
     fn next_state(&self, reached: &StateAtDepth, action: AnyAction) -> Option<StateAtDepth> {
         let depth = reached.depth + u64::from(self.depth_limit.is_some());
-        Some(StateAtDepth { state: reached.state.0.successor(action.action_index)?, depth })
+        Some(self.reached(reached.state.0.successor(action.action_index)?, depth))
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -185,6 +216,16 @@ impl Model for AnyCluster {
 
     fn format_action(&self, action: &AnyAction) -> String {
         action.state.0.details().describe_action(action.action_index)
+    }
+
+    fn format_step(&self, _: &StateAtDepth, action: AnyAction) -> Option<String> {
+        action.state.0.details().describe_step(action.action_index)
+    }
+
+    fn as_svg(&self, path: Path<StateAtDepth, AnyAction>) -> Option<String> {
+        let event = |action: &AnyAction| action.state.0.details().event(action.action_index);
+        let events: Vec<Event> = path.into_actions().iter().map(event).collect();
+        Some(sequence_diagram(self.start.0.details().nodes(), &events))
     }
 }
 
@@ -200,7 +241,14 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     }
 
     fn actions(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>) {
-        self.enabled(state, actions);
+        let mut enabled = Vec::new();
+        self.enabled(state, &mut enabled);
+        // stateright's random walks record even an action without a successor, and then cannot follow their own path.
+        for action in enabled {
+            if matches!(action, Action::Deliver { .. }) || self.apply(state, action.clone()).is_some() {
+                actions.push(action);
+            }
+        }
     }
 
     fn next_state(&self, state: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
@@ -212,7 +260,44 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
     }
 
     fn format_action(&self, action: &Action<N>) -> String {
-        action.to_string()
+        self.describe_action(action)
+    }
+
+    fn format_step(&self, before: &State<N, W>, action: Action<N>) -> Option<String> {
+        Some(self.describe_step(before, &self.successor(before, action)?))
+    }
+
+    fn as_svg(&self, path: Path<State<N, W>, Action<N>>) -> Option<String> {
+        let event = |(before, action): (_, Option<_>)| Some(self.event(&before, &action?));
+        let events: Vec<Event> = path.into_vec().into_iter().filter_map(event).collect();
+        Some(sequence_diagram(self.scope.nodes, &events))
+    }
+}
+
+/// The size of the search that finds out which goals are reachable.
+const PROBED_STATES: u64 = 2_000;
+
+impl<N: Node, W: Watch<N>> Cluster<N, W> {
+    /// Keeps only the `required` goals, and those that a short search reaches. stateright fails a model with an unreached goal, but
+    /// correct code need not reach them all: a node without records never loses one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_reachable_goals(mut self, required: &[&str]) -> Self {
+        let of_opening = (self.reached_goals.load(Ordering::Relaxed), self.start.fingerprint());
+        let mut witnesses = vec![of_opening];
+
+        let limits = Limits { states: Some(PROBED_STATES), ..Limits::default() };
+        let threads = 1;
+        let probe = bfs::explore(&self, threads, &bfs::Visited::new(&limits, &|_| true), &mut |_| true);
+        for path in probe.goal_paths {
+            let (_, state) = self.replay(&path.action_indices);
+            witnesses.push((path.bit, state.fingerprint()));
+        }
+
+        let reachable = self.reached_goals.load(Ordering::Relaxed);
+        self.properties.sometimes.retain(|(name, bit)| reachable & bit != 0 || required.contains(name));
+        self.properties.witnesses = witnesses;
+        self
     }
 }
 
@@ -220,7 +305,7 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
 trait HasProperties: Model {
     fn property_names(&self) -> &Properties;
     fn violation(state: &Self::State) -> Option<&Violation>;
-    fn reached_goals(state: &Self::State) -> u64;
+    fn reaches(&self, state: &Self::State, goal_bit: u64) -> bool;
 }
 
 impl HasProperties for AnyCluster {
@@ -230,8 +315,8 @@ impl HasProperties for AnyCluster {
     fn violation(reached: &StateAtDepth) -> Option<&Violation> {
         reached.state.0.violation()
     }
-    fn reached_goals(reached: &StateAtDepth) -> u64 {
-        reached.state.0.details().reached_goals()
+    fn reaches(&self, reached: &StateAtDepth, goal_bit: u64) -> bool {
+        reached.goals & goal_bit != 0
     }
 }
 
@@ -242,45 +327,45 @@ impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
     fn violation(state: &State<N, W>) -> Option<&Violation> {
         state.violation()
     }
-    fn reached_goals(state: &State<N, W>) -> u64 {
-        state.reached_goals
+    fn reaches(&self, state: &State<N, W>, goal_bit: u64) -> bool {
+        let is_witness =
+            |(bits, witness): &(u64, u64)| bits & goal_bit != 0 && *witness == state.fingerprint();
+        state.reached_goals & goal_bit != 0 || self.properties.witnesses.iter().any(is_witness)
     }
 }
 
-/// The number of invariants that stateright knows by their own names.
-const INVARIANT_FUNCTIONS: usize = 16;
-
-/// Returns whether the invariant with index `I` holds in the state.
-fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
+/// Returns whether the invariant with this index holds in the state.
+#[inline(never)]
+fn holds<M: HasProperties>(model: &M, state: &M::State, index: usize) -> bool {
     let Some(violation) = M::violation(state) else { return true };
-    // A violation whose name is not in the list, or lies beyond the table of functions, counts as one of the first property.
-    model
-        .property_names()
-        .always
-        .iter()
-        .take(INVARIANT_FUNCTIONS)
-        .position(|name| *name == violation.property)
-        .unwrap_or(0)
-        != I
+    // A violation whose name is not in the list counts as one of the first property.
+    let mut names = model.property_names().always.iter().take(MAX_PROPERTIES);
+    names.position(|name| *name == violation.property).unwrap_or(0) != index
 }
 
-/// Returns whether the step into this state reached the coverage goal with index `I`.
-fn reaches_goal<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
-    let reached_goals = M::reached_goals(state);
-    reached_goals != 0
-        && model.property_names().sometimes.get(I).is_some_and(|(_, bit)| reached_goals & bit != 0)
+/// Returns whether the step into this state reached the coverage goal with this index.
+#[inline(never)]
+fn reaches_goal<M: HasProperties>(model: &M, state: &M::State, index: usize) -> bool {
+    model.reaches(state, model.property_names().sometimes[index].1)
 }
+
+/// A function for each index of a property, because stateright takes no closure that captures one.
+type Table<M> = [fn(&M, &<M as Model>::State) -> bool; MAX_PROPERTIES];
 
 macro_rules! table {
-    ($function:ident, $model:ty, $($i:literal)*) => { [$($function::<$model, $i> as fn(&_, &_) -> bool),*] };
+    ($function:ident) => {
+        table!($function:
+            0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
+            32 33 34 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63)
+    };
+    ($function:ident: $($index:literal)*) => { [$(|model, state| $function(model, state, $index)),*] };
 }
 
-/// Converts the properties to stateright's form: one function without captures for each name.
+/// Converts the properties to stateright's form.
 fn stateright_properties<M: HasProperties>(model: &M) -> Vec<Property<M>> {
-    // The index of a property is a const parameter, so the tables cover 16 invariants and 32 coverage goals.
-    let holds: [_; INVARIANT_FUNCTIONS] = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
-    let reaches_goal = table!(reaches_goal, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
-    let Properties { always, sometimes } = model.property_names();
+    let holds: Table<M> = table!(holds);
+    let reaches_goal: Table<M> = table!(reaches_goal);
+    let Properties { always, sometimes, .. } = model.property_names();
     let always = always.iter().zip(holds).map(|(name, holds)| Property::always(name, holds));
     let sometimes = sometimes.iter().zip(reaches_goal);
     always.chain(sometimes.map(|((name, _), is_reached)| Property::sometimes(name, is_reached))).collect()
@@ -305,18 +390,14 @@ pub(crate) fn depth_first(
         symmetry_core::check_symmetry(&start)?;
     }
     let always = properties.always.clone();
-    let model = AnyCluster::new(start, properties, limits.depth);
+    let model = AnyCluster::new(start, properties, limits);
     let stop = model.stop.clone();
     let mut builder = model.checker().threads(threads).finish_when(HasDiscoveries::AnyFailures);
     if symmetry {
-        builder = builder.symmetry_fn(|StateAtDepth { state, depth }| StateAtDepth {
-            state: symmetry_core::representative(state),
-            depth: *depth,
+        builder = builder.symmetry_fn(|reached| StateAtDepth {
+            state: symmetry_core::representative(&reached.state),
+            ..*reached
         });
-    }
-    if let Some(states) = limits.states {
-        // stateright treats 0 as no limit.
-        builder = builder.target_state_count(usize::try_from(states).unwrap_or(usize::MAX).max(1));
     }
     let mut checker = builder.spawn_dfs();
     let workers = checker.handles();
@@ -344,20 +425,21 @@ pub(crate) fn depth_first(
     });
     // stateright rebuilds a path by replaying its actions, so they must be enabled.
     stop.is_requested.store(false, Ordering::Relaxed);
+    stop.states_left.store(u64::MAX, Ordering::Relaxed);
     let is_truncated = stop.is_truncated.load(Ordering::Relaxed);
     let found = checker.discoveries().into_iter().filter(|(name, _)| always.contains(name));
-    let indices = |(_, path): (_, stateright::Path<_, AnyAction>)| -> Vec<usize> {
+    let indices = |(_, path): (_, Path<_, AnyAction>)| -> Vec<usize> {
         path.into_actions().into_iter().map(|action| action.action_index).collect()
     };
     // Break ties between equally long paths deterministically.
     let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
-    let is_at_state_limit = limits.states.is_some_and(|max| counts.generated >= max);
-    let is_exhausted = path.is_none() && !is_truncated && !is_at_state_limit;
+    let is_exhausted = path.is_none() && !is_truncated;
     Ok(SearchResult { counts, path, is_exhausted, goal_paths: Vec::new() })
 }
 
 /// Serves the Explorer until the process ends.
 pub(crate) fn serve(start: AnyState, properties: Properties, addresses: &[SocketAddr]) {
-    AnyCluster::new(start, properties, None).checker().serve(addresses);
+    let model = AnyCluster { reports_goals: true, ..AnyCluster::new(start, properties, &Limits::default()) };
+    model.checker().serve(addresses);
 }

@@ -144,6 +144,8 @@ pub use step::StepKind as What;
 pub use step::{Loss, PacketId, Place, Step, StepKind};
 
 mod observer;
+#[doc(hidden)]
+pub use observer::StatelessCheck;
 pub use observer::{Nodes, Observer};
 
 pub mod fault;

@@ -54,7 +54,19 @@ pub trait Observer<N: Node> {
     fn handles_old_disks(&self) -> bool {
         false
     }
+
+    /// Passes each invariant that needs only the nodes' current state to `add`, and returns whether the observer checks nothing else.
+    /// The model checker evaluates these on its states, and must replay paths for all others.
+    #[doc(hidden)]
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        let _ = add;
+        false
+    }
 }
+
+/// An invariant of the nodes that are up. Its error says what is wrong.
+#[doc(hidden)]
+pub type StatelessCheck<N> = fn(Nodes<'_, N>) -> Result<(), String>;
 
 /// Observes nothing.
 impl<N: Node> Observer<N> for () {
@@ -63,6 +75,10 @@ impl<N: Node> Observer<N> for () {
     }
 
     fn handles_old_disks(&self) -> bool {
+        true
+    }
+
+    fn list_stateless(&self, _: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
         true
     }
 }
@@ -121,6 +137,10 @@ impl<N: Node, O: Observer<N>> Observer<N> for Option<O> {
     fn handles_old_disks(&self) -> bool {
         self.as_ref().is_none_or(O::handles_old_disks)
     }
+
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        self.as_ref().is_none_or(|observer| observer.list_stateless(add))
+    }
 }
 
 /// Runs two observers in order. Put recorders before checkers, so that a failing step is recorded. Pairs can be nested.
@@ -140,6 +160,12 @@ impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
 
     fn handles_old_disks(&self) -> bool {
         self.0.handles_old_disks() && self.1.handles_old_disks()
+    }
+
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        let is_first_stateless = self.0.list_stateless(add);
+        let is_second_stateless = self.1.list_stateless(add);
+        is_first_stateless && is_second_stateless
     }
 }
 

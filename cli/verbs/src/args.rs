@@ -217,6 +217,8 @@ Examples:
   synod check raft --budget crashes=2,timers=3        allow more faults than the scope does
   synod check raft --show a-node-came-back            the shortest path to an event
   synod check raft --engine simulation --timeout 60s  random walks, for depths that no exhaustive search reaches
+  synod check raft --can-recover --budget drops=1     also look for a state in which the cluster is stuck
+  synod check 2pc --scope three --non-blocking        show that 2PC blocks while its coordinator is down
   synod check raft --explore 127.0.0.1:3000           browse the state space in stateright's Explorer
 
 A scope is a model-checking configuration: a cluster, a start state and a budget. The budget limits the crashes, drops,
@@ -250,8 +252,17 @@ pub(crate) struct CheckArgs {
     pub liars: LiarArgs,
 
     /// Search strategy: bfs finds the shortest counterexample, dfs uses stateright, simulation takes random walks
-    #[arg(long, value_name = "ENGINE", default_value = "bfs", value_parser = ["bfs", "dfs", "simulation"])]
-    pub engine: String,
+    /// [default: bfs, interleaved with random walks]
+    #[arg(long, value_name = "ENGINE", value_parser = ["bfs", "dfs", "simulation"])]
+    pub engine: Option<String>,
+
+    /// Check that the healed cluster answers its calls, finishes its work and converges, from every quiescent state
+    #[arg(long, conflicts_with_all = ["explore", "symmetry"])]
+    pub can_recover: bool,
+
+    /// Check --can-recover, and the same progress while a crashed minority stays down
+    #[arg(long, conflicts_with_all = ["explore", "symmetry"])]
+    pub non_blocking: bool,
 
     /// Use symmetry reduction over node ids; needs --engine dfs
     #[arg(long, conflicts_with = "explore")]
@@ -276,6 +287,11 @@ pub(crate) struct CheckArgs {
     /// Time limit [default: none; 10s for --engine simulation]
     #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
+
+    /// Stop when the process uses this much memory, such as 512MB [default: 8GiB, but on Linux at most a third of what
+    /// the machine, the container and ulimit allow]
+    #[arg(long, value_name = "B", value_parser = bytes, conflicts_with = "explore")]
+    pub memory: Option<usize>,
 
     /// Show the shortest path to an event that the report lists under "sometimes" (a coverage goal), such as
     /// a-node-came-back

@@ -32,7 +32,6 @@ mod failure;
 mod files;
 mod film;
 mod lin;
-mod memory;
 mod suggestions;
 #[cfg(feature = "nodes")]
 mod nodes;

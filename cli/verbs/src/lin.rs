@@ -170,7 +170,7 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
 fn bounds(args: &LinArgs) -> Options {
     // The default is 8 GiB, or less on a machine with little memory.
     let mut options =
-        Options::default().memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(8)));
+        Options::default().memory(args.memory.unwrap_or_else(|| synod_lab_core::memory::default_limit(8)));
     options.timeout = args.timeout;
     options.started()
 }

@@ -4,12 +4,10 @@
 //!    client's requests, the fault budget, the Byzantine nodes (`liars`), and fixed steps that precede the search (the `opening`).
 //! 2. `cluster` builds the model, which checks the algorithm's `Watch` and its consistency guarantee to clients (`promise`).
 //! 3. `explore_scope` searches the model, and reports on the invariants (`always`) and the coverage goals (`sometimes`).
-#[cfg(feature = "stateright")]
-use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 
 use synod_model_check::{
-    ActionPath, Call, CheckError, Checked, Cluster, Counts, FaultModel, Progress, Promise,
+    ActionPath, Call, CheckError, Checked, Cluster, Counts, Coverage, FaultModel, Progress, Promise, WalkPlan,
 };
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
 use synod_protocol::{
@@ -31,6 +29,14 @@ pub(crate) mod to_actions;
 pub(crate) mod faults;
 #[doc(hidden)]
 pub use faults::split_wipes;
+
+pub(crate) mod recovery;
+#[doc(hidden)]
+pub use recovery::Recovery;
+#[cfg(feature = "stateright")]
+pub(crate) mod for_stateright;
+#[cfg(feature = "stateright")]
+pub use for_stateright::{scope_model, serve};
 
 mod lies;
 mod default_scope;
@@ -57,6 +63,17 @@ pub trait Explored: Simulated {
     }
 }
 
+/// The options of a check beyond those of [`Options`], which users construct and which therefore cannot gain fields.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct ExtraOptions {
+    /// The random walks that accompany a breadth-first search.
+    pub walks: Option<WalkPlan>,
+    /// The progress that is required from each quiescent state.
+    pub recovery: Option<Recovery>,
+}
+
 /// One step of the opening of this algorithm's scopes.
 pub type OpeningOf<A> = Opening<<A as Algorithm>::Node>;
 
@@ -67,7 +84,7 @@ const NO_GOAL: &str = "";
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
 
 /// A scope with the fault model under which it is searched.
-type ScopeWithFaults<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algorithm>::Node>);
+pub(crate) type ScopeWithFaults<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algorithm>::Node>);
 
 /// Selects one of the algorithm's own scopes, as [`select_scope`] does.
 fn own_scope<A: Explored>(options: &Options) -> Result<ScopeWithFaults<A>, OptionError> {
@@ -121,7 +138,7 @@ fn select_scope<A: Simulated>(
     scope.liars = lies::plan(&byzantine_model, scope.liars, &liar_settings, scope.nodes, &tolerance)
         .map_err(OptionError::Liars)?;
     // The fault model lets up to `max_lost_disks` crashes erase a disk. The scope is adjusted to allow them.
-    let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::invalid_wipes)?;
+    let faults = faults::with_wipes::<A>(&mut scope, max_lost_disks).map_err(OptionError::unsupported)?;
     Ok((scope, faults))
 }
 
@@ -157,10 +174,8 @@ fn list_scopes<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
 
 /// Builds the model of a scope, with the check of the algorithm's consistency guarantee.
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
-    Cluster::new(
-        scope,
-        Some(Promise { name: A::promise().property(), judge: |calls| promise_violation::<A>(calls) }),
-    )
+    let promise = Promise { name: A::promise().property(), judge: |calls| promise_violation::<A>(calls) };
+    Cluster::new(scope, Some(promise).filter(|_| !A::promise().is_nothing()))
 }
 
 /// Returns the violation if these calls break what clients were promised.
@@ -182,24 +197,41 @@ pub fn model_check<A: Explored>(
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
+    model_check_with::<A>(options, ExtraOptions::default(), should_continue)
+}
+
+pub(crate) fn model_check_with<A: Explored>(
+    options: &Options,
+    extra: ExtraOptions,
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
+) -> Result<CheckReport, OptionError> {
     let (scope, faults) = own_scope::<A>(options)?;
     let search: Search<A::Node, A::Memory> = |cluster, goal, engine, threads, limits, progress, _| {
         cluster.check_with_goal_path(goal, engine, threads, limits, progress)
     };
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
-        return explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue);
+        return explore_scope::<A, A::Memory>(
+            scope,
+            faults,
+            A::SYMMETRY,
+            search,
+            options,
+            extra,
+            should_continue,
+        );
     }
-    // The `Watch` has no invariants, so the simulator's are checked by replaying each path. Where no replay is possible, they are
-    // reported as unchecked.
+    // The `Watch` has no invariants, so the simulator's are checked. Where that is impossible, they are reported as unchecked.
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
-        (_, Some(_)) => "the paths of nodes that read a clock cannot be replayed",
-        _ => return explore_replaying::<A, A::Memory>(scope, faults, options, should_continue),
+        (_, Some(_)) if invariants::with_memory::<A>().is_some() => {
+            "the paths of nodes that read a clock cannot be replayed"
+        }
+        _ => return explore_replaying::<A, A::Memory>(scope, faults, options, extra, should_continue),
     };
     let skipped = invariant_names::<A>(&scope.config);
     let mut report =
-        explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
+        explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, extra, should_continue)?;
     skipped.iter().for_each(|name| report.mark_unchecked(name, reason));
     Ok(report)
 }
@@ -220,16 +252,28 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     faults: FaultModel<A::Node>,
     options: &Options,
+    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
     // `invariants::check` is the `Search` that replays paths for the simulator's invariants, which rules out symmetry reduction.
     let symmetry = None;
-    let mut report =
-        explore_scope::<A, M>(scope, faults, symmetry, invariants::check::<A, M>, options, should_continue)?;
+    let mut report = explore_scope::<A, M>(
+        scope,
+        faults,
+        symmetry,
+        invariants::check::<A, M>,
+        options,
+        extra,
+        should_continue,
+    )?;
     let verdicts = report.verdicts();
-    let is_checked = |name: &&str| !matches!(verdicts.get(name), Some(Verdict::NotChecked(_)));
-    report.always.splice(0..0, invariants.into_iter().filter(is_checked));
+    // The model lists unnamed invariants under their own names. Reports also have a verdict on all of them together.
+    let is_missing = |name: &&str| {
+        !report.always.contains(name) && !matches!(verdicts.get(name), Some(Verdict::NotChecked(_)))
+    };
+    let missing: Vec<_> = invariants.into_iter().filter(is_missing).collect();
+    report.always.splice(0..0, missing);
     Ok(report)
 }
 
@@ -255,22 +299,34 @@ pub fn explore_with_invariants<A: Simulated>(
     scope: Scope<A::Node>,
     limits: Limits,
 ) -> Result<Exploration, OptionError> {
-    let options = Options {
-        scope: None,
-        nodes: None,
-        budget: None,
-        engine: Engine::Bfs,
-        threads: 1,
-        limits,
-        show: None,
-    };
+    let options = Options { limits, ..default_options() };
     // Byzantine nodes need the function that mutates this algorithm's messages.
     let scope = Scope { liars: byzantine::with_mutator::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
     let faults = faults::without_wipes::<A>(&scope);
     let symmetry = None;
-    explore_scope::<A, ()>(scope, faults, symmetry, invariants::check::<A, ()>, &options, &|_| true)
-        .map(Exploration::from)
+    explore_scope::<A, ()>(
+        scope,
+        faults,
+        symmetry,
+        invariants::check::<A, ()>,
+        &options,
+        ExtraOptions::default(),
+        &|_| true,
+    )
+    .map(Exploration::from)
+}
+
+fn default_options() -> Options {
+    Options {
+        scope: None,
+        nodes: None,
+        budget: None,
+        engine: Engine::Bfs,
+        threads: 1,
+        limits: Limits::default(),
+        show: None,
+    }
 }
 
 /// Finds a coverage goal by its name, which may be written as one word: `a-node-crashed`.
@@ -314,13 +370,22 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     symmetry: Option<Symmetry<A::Node, M>>,
     search: Search<A::Node, M>,
     options: &Options,
+    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     // The report lists each limit by name. A wipe is a crash that also erases the disk.
     let mut budget = scope.budget.parts().to_vec();
     budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
     let restrictions = if scope.budget.crashes > 0 { faults::describe(&faults) } else { String::new() };
-    let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
+
+    let mut cluster =
+        cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry).with_walks(extra.walks);
+    if const { M::ALWAYS.is_empty() } && options.engine != (Engine::Dfs { symmetry: true }) {
+        cluster = invariants::with_stateless::<A, M>(cluster);
+    }
+    let cluster =
+        recovery::with_recovery::<A, M>(cluster, extra.recovery).map_err(OptionError::unsupported)?;
+    let coverage = cluster.coverage();
     let opening_steps = cluster.opening().len() as u64;
     // `show` names a coverage goal to which the user wants a path.
     let goal = match &options.show {
@@ -370,10 +435,10 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         sometimes: checked.sometimes,
         found: found_violation,
         shown: run_to_goal,
+        walk_steps: coverage.walk_steps(),
+        calls_never_made: calls_never_made::<A>(&scope, &coverage),
     };
     let promise = A::promise();
-    // An algorithm that guarantees its clients nothing has no consistency property to report.
-    report.always.retain(|name| !promise.is_nothing() || *name != promise.property());
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search_summary = synod_model_check::Search::new(scope.budget, has_settled, &report.sometimes);
     // A property that the search never exercised holds vacuously, so it must not be reported as checked.
@@ -385,6 +450,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }
     }
+    for (name, reason) in recovery::unchecked(extra.recovery, &coverage) {
+        skipped.set(name, Verdict::NotChecked(reason.to_owned()));
+    }
     // Only a search that has seen every state knows that a check never applies.
     for (name, verdict) in skipped.iter() {
         match verdict {
@@ -395,18 +463,13 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     Ok(report)
 }
 
-/// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be listened at.
-///
-/// # Errors
-/// It fails as [`explore`] does.
-#[cfg(feature = "stateright")]
-pub fn serve<A: Explored>(
-    options: &Options,
-    address: SocketAddr,
-    ready: &dyn Fn(String),
-) -> Result<(), OptionError> {
-    let (scope, faults) = own_scope::<A>(options)?;
-    ready(format!("scope {}, {}", scope.name, scope.budget));
-    cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY).explore(address);
-    Ok(())
+/// Lists the calls of the clients' scripts that no explored path has made.
+pub(crate) fn calls_never_made<A: Simulated>(scope: &Scope<A::Node>, coverage: &Coverage) -> Vec<String> {
+    let mut calls = Vec::new();
+    for (client, script) in scope.scripts.iter().enumerate() {
+        for (request, number) in script.iter().zip(1..).skip(coverage.calls_made(client)) {
+            calls.push(format!("call {number} of client {} ({})", client + 1, A::format_request(request)));
+        }
+    }
+    calls
 }

@@ -35,6 +35,7 @@ pub fn simulated<A: Simulated>() {
 /// Instantiates these loops and that of the model checker.
 pub fn explored<A: Explored>() {
     simulated::<A>();
+    black_box(crate::explore::recovery::dead_end::<A> as *const ());
     // The model checker does the same for its own loops. `A::Memory` is the algorithm's monitor of invariants.
     Cluster::<A::Node, A::Memory>::name_hot_loops();
 }

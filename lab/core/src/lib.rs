@@ -66,6 +66,8 @@ pub mod counterexample;
 mod untimed_runs;
 pub mod sweep;
 pub mod explore;
+#[doc(hidden)]
+pub mod memory;
 pub mod conform;
 
 // These modules show runs to people: `walk` steps through a replay in a terminal, `stage` is the debugger, and `film` the timeline.

@@ -149,7 +149,18 @@ impl Entry {
         options: &Options,
         should_continue: &(dyn Fn(Counts) -> bool + Sync),
     ) -> Option<Result<CheckReport, OptionError>> {
-        Some(self.subject.model_check(self.check?.explore, options, should_continue))
+        self.model_check_with(options, explore::ExtraOptions::default(), should_continue)
+    }
+
+    /// Does the same with further options.
+    #[doc(hidden)]
+    pub fn model_check_with(
+        &self,
+        options: &Options,
+        extra: explore::ExtraOptions,
+        should_continue: &(dyn Fn(Counts) -> bool + Sync),
+    ) -> Option<Result<CheckReport, OptionError>> {
+        Some(self.subject.model_check(self.check?.explore, options, extra, should_continue))
     }
 
     /// Adds the spec against which `synod conform` checks the algorithm's runs.
@@ -183,7 +194,7 @@ const fn model_checker<A: Explored>() -> ModelChecker {
         #[cfg(feature = "stateright")]
         serve: explore::serve::<A>,
     };
-    ModelChecker { run: explore::model_check::<A>, public }
+    ModelChecker { run: explore::model_check_with::<A>, public }
 }
 
 /// The [`Entry`] of a built-in algorithm, with its aliases and its support for backups.

@@ -28,7 +28,7 @@ use crate::{
 
 mod invariants;
 pub use invariants::{Invariants, invariant};
-pub(crate) use invariants::{invariant_names, invariants, properties, safety_checks};
+pub(crate) use invariants::{UNNAMED, invariant_names, invariants, properties, safety_checks};
 mod byzantine;
 pub(crate) use byzantine::CorrectNodesOnly;
 pub use byzantine::{Byzantine, Compose, Parts};

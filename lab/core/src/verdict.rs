@@ -45,13 +45,13 @@ pub const OVERLOADED: &str = "overloaded_after_the_heal";
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show the violation.
 pub(crate) fn is_about_time(violation: &Violation) -> bool {
     // The last four properties forbid endless zero-length timers, endless messages, too long an outage, and a change of leader.
-    [LIVENESS, TERMINATION, CONVERGENCE, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
+    [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
         .contains(&&*violation.property)
 }
 
 /// Returns whether the violation is a failure to make progress, finish or converge after the faults end.
 pub(crate) fn is_liveness_failure(violation: &Violation) -> bool {
-    [LIVENESS, TERMINATION, CONVERGENCE].contains(&&*violation.property)
+    [LIVENESS, TERMINATION, CONVERGENCE, NON_BLOCKING].contains(&&*violation.property)
 }
 
 /// The checker of histories needs far fewer steps for some hundred calls; a history that needs more is left undecided.
@@ -222,6 +222,10 @@ pub(crate) fn serves_within<A: Simulated>() -> Option<Duration> {
     A::load(&WorkloadParams::new()).ok()?.serves_within
 }
 
+/// The property that fails if the other nodes make no progress while a crashed minority stays down. A user's invariant is unlikely to
+/// have this name, which tells a replay to leave those nodes down.
+pub(crate) const NON_BLOCKING: &str = "Non-blocking Progress";
+
 /// The number of clients in an untimed run. It suffices for one client to observe another's writes.
 pub(crate) const CLIENTS: u32 = 3;
 
@@ -251,7 +255,12 @@ impl<A: Simulated> UntimedChecker<A> {
         let (liveness, actions) = run_fault_free(cluster, &expected);
         let liveness_violation =
             || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);
-        (cluster.violation().cloned().or_else(liveness_violation), actions)
+        match cluster.violation().cloned().or_else(liveness_violation) {
+            Some(violation) if cluster.leaves_nodes_down && is_liveness_failure(&violation) => {
+                (Some(Violation::new(NON_BLOCKING, violation.message())), actions)
+            }
+            violation => (violation, actions),
+        }
     }
 }
 

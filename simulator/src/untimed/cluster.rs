@@ -64,6 +64,9 @@ pub struct UntimedCluster<N: Node, O> {
     /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
     #[doc(hidden)]
     pub follows_redirects: bool,
+    /// Leaves crashed nodes down in the final, fault-free phase, so that the others must make progress without them.
+    #[doc(hidden)]
+    pub leaves_nodes_down: bool,
     /// The progress that the final, fault-free phase requires.
     #[doc(hidden)]
     pub promise: LivenessPromise,
@@ -196,6 +199,7 @@ impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
             liars: liars.bits(),
             tick_and_flush: None,
             follows_redirects: false,
+            leaves_nodes_down: false,
             promise: LivenessPromise::default(),
             max_down: None,
             has_rejoined: |_| true,

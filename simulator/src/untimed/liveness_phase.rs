@@ -53,7 +53,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     cluster.random_choices = RandomChoices::seeded(1);
     // The lists are indexed by client id, which starts at 1.
     let clients = check.clients as usize + 1;
-    let all_are_healthy = true;
+    let all_are_healthy = !cluster.leaves_nodes_down;
     let mut phase = LivenessPhase {
         // The algorithm's liveness guarantee says whether each single call must be answered.
         awaits_every_call: cluster.promise.covers_every_call(all_are_healthy),
@@ -93,6 +93,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         for node in healed.split_off(self.cluster.size()) {
             let lost_records = 0;
             self.act(Action::Crash { node, lose: lost_records });
+        }
+        if self.cluster.leaves_nodes_down {
+            healed.retain(|node| self.is_up(*node));
         }
         let within = self.check.within;
         for &node in &healed {
@@ -180,6 +183,17 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         (self.check.unsettled)(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
     }
 
+    fn is_up(&self, node: NodeId) -> bool {
+        self.cluster.nodes().get(node).is_some()
+    }
+
+    /// Returns the next running node after this number, wrapping around.
+    fn node_after(&self, number: u32) -> NodeId {
+        let nodes = self.cluster.size() as u32;
+        let mut candidates = (number..number + nodes).map(|number| NodeId(number % nodes + 1));
+        candidates.find(|node| self.is_up(*node)).unwrap_or(NodeId(1))
+    }
+
     /// Executes and records an action. Returns `false` if the action is not possible now.
     fn act(&mut self, action: Action<N>) -> bool {
         self.cluster.act_and_record(action, &mut self.actions)
@@ -195,9 +209,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
     /// Delivers all packets in flight, including new ones. Drops responses that no client awaits.
     fn deliver_all(&mut self) {
-        let old_disk = self.cluster.nodes().old_disk().map(Place::Node);
         for _ in 0..MAX_ROUNDS {
-            let round = self.cluster.in_flight_on(&|(_, to)| Some(to) != old_disk);
+            let is_down = |place| matches!(place, Place::Node(node) if !self.is_up(node));
+            let round = self.cluster.in_flight_on(&|(_, to)| !is_down(to));
             if round.is_empty() {
                 break;
             }
@@ -241,7 +255,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         if let Some(via) = self.cluster.node_of_open_call(client).map(|last| first_redirector.unwrap_or(last))
             && (self.awaits_every_call || *attempts <= max_attempts)
         {
-            self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
+            self.act(Action::Retry { client, via: self.node_after(via.0), arrives: true });
             return;
         }
         *attempts = 0;
@@ -250,6 +264,6 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         let (calling_id, nth) = self.cluster.next_call(client);
         let mut draws = Draws::new(0, Site::Workload, calling_id.0.into(), nth);
         let request = (self.check.request)(calling_id, nth, &mut draws);
-        self.act(Action::Request { client, via: NodeId(client.0 % nodes + 1), request, arrives: true });
+        self.act(Action::Request { client, via: self.node_after(client.0), request, arrives: true });
     }
 }

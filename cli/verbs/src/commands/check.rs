@@ -14,10 +14,11 @@ use anstream::{eprintln, print, println};
 use indicatif::ProgressBar;
 use synod_lab_core::{
     Check, Entry,
-    explore::{CheckReport, Listed, Options},
+    explore::{CheckReport, ExtraOptions, Listed, Options, Recovery},
+    memory::MemoryLimit,
     styles::count,
 };
-use synod_model_check::{Budget, Counts, Engine, Limits};
+use synod_model_check::{Budget, Counts, Engine, Limits, WalkPlan};
 
 use super::{grouped, interruptible, progress_bar, ticking};
 use crate::{args::CheckArgs, exit::Exit, failure::Failure, files::Folder};
@@ -38,23 +39,24 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         }
         return Ok(Exit::Holds);
     }
-    if args.symmetry && args.engine != "dfs" {
+    let strategy = args.engine.as_deref().unwrap_or("bfs");
+    if args.symmetry && strategy != "dfs" {
         return Err(usage(format!(
             "--symmetry: {} would ignore it and count every state: add --engine dfs, or leave --symmetry out",
-            args.engine
+            strategy
         )));
     }
-    let engine = match args.engine.as_str() {
+    let engine = match strategy {
         "dfs" => Engine::Dfs { symmetry: args.symmetry },
         "simulation" => Engine::Simulation { seed: args.seed },
         _ => Engine::Bfs,
     };
-    if args.show.is_some() && args.engine != "bfs" {
-        let engine = &args.engine;
+    if args.show.is_some() && strategy != "bfs" {
         return Err(usage(format!(
-            "--show: only --engine bfs records the path to an event, and {engine} does not"
+            "--show: only --engine bfs records the path to an event, and {strategy} does not"
         )));
     }
+    let extra = extra_options(&args);
     let walks = matches!(engine, Engine::Simulation { .. }) && args.max_states.is_none();
     // The settings of Byzantine nodes (`liars.*`) are passed as further parts of the budget.
     let seed = args.liars.mutations.map(|_| ("liars.seed".to_owned(), args.seed.to_string()));
@@ -79,7 +81,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     }
     let out = args.out.unwrap_or_else(|| format!("synod-out/check-{name}").into());
     args.film.check()?;
-    let report = explore(entry, &check, &options, &out)?;
+    let report = explore(entry, &check, &options, extra, &MemoryLimit::new(args.memory), &out)?;
     let found = report.exploration.found.as_ref().map(|found| &found.counterexample);
     args.film.write(&entry.subject, found.or(report.exploration.shown.as_ref()))?;
     match args.json {
@@ -88,6 +90,21 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     }
     eprintln!("{}", report.pace());
     Ok(report.exit())
+}
+
+fn extra_options(args: &CheckArgs) -> ExtraOptions {
+    let mut extra = ExtraOptions::default();
+    // Only the exhaustive search records the path that `--show` needs.
+    if args.engine.is_none() && args.show.is_none() {
+        extra.walks = Some(WalkPlan { steps: 10_000_000, min_states: 300_000, outlasts_search: false });
+    }
+
+    if args.non_blocking {
+        extra.recovery = Some(Recovery::NonBlocking);
+    } else if args.can_recover {
+        extra.recovery = Some(Recovery::Healed);
+    }
+    extra
 }
 
 /// Warns if the budget allows more calls than the scope's clients have, because the excess has no effect.
@@ -119,16 +136,24 @@ fn next<'a>(scopes: &'a [Listed], explored: &str) -> Option<&'a Listed> {
     later.clone().find(|scope| has_calls || scope.calls > 0).or_else(|| later.next())
 }
 
-fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Result<Report, Failure> {
+fn explore(
+    entry: &Entry,
+    check: &Check,
+    options: &Options,
+    extra: ExtraOptions,
+    memory: &MemoryLimit,
+    out: &Path,
+) -> Result<Report, Failure> {
     let folder = Folder::open(out).map_err(Failure::environment)?;
     let interrupted = interruptible("check");
     let began = Instant::now();
     let bar = progress();
     let should_continue = |counts: Counts| {
         bar.set_message(format!("{} states, depth {}", grouped(counts.unique), counts.depth));
-        !interrupted.load(Ordering::Relaxed)
+        !interrupted.load(Ordering::Relaxed) && memory.has_room()
     };
-    let exploration = entry.model_check(options, &should_continue).expect("the entry has a `check`");
+    let exploration =
+        entry.model_check_with(options, extra, &should_continue).expect("the entry has a `check`");
     bar.finish_and_clear();
     let exploration = exploration.map_err(Failure::usage)?;
     let files = write(entry, &exploration, folder).map_err(Failure::environment)?;
@@ -139,6 +164,7 @@ fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Resul
         engine: options.engine,
         show: options.show.clone(),
         files,
+        memory_limit: memory.reached(),
         elapsed: began.elapsed(),
         was_interrupted: interrupted.load(Ordering::Relaxed),
     })

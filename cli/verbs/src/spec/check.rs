@@ -121,7 +121,7 @@ fn engine(args: &SpecArgs) -> Option<Engine> {
 pub(super) fn options(args: &SpecArgs) -> Options {
     Options::default()
         .engine(engine(args))
-        .memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(1)))
+        .memory(args.memory.unwrap_or_else(|| synod_lab_core::memory::default_limit(1)))
         .threads(jobs(args))
         .progress(PROGRESS_AFTER, print_progress)
 }

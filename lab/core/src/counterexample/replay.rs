@@ -71,6 +71,7 @@ fn replay_actions<A: Simulated>(
         &observers,
         actions::random_choices(&scheduled_actions),
     );
+    cluster.leaves_nodes_down = counterexample.violation.property == verdict::NON_BLOCKING;
     let max_rows = until.row.unwrap_or(usize::MAX);
     // This flag is set if the replay reaches `max_rows` before its last action.
     let mut stopped = false;

@@ -78,8 +78,8 @@ impl Replayed {
 }
 
 impl OptionError {
-    /// Creates the error for a budget whose lost disks the algorithm does not tolerate.
-    pub(crate) fn invalid_wipes(message: String) -> OptionError {
+    /// Creates the error for an option that the algorithm or the scope does not support, such as lost disks.
+    pub(crate) fn unsupported(message: String) -> OptionError {
         // This variant is meant for errors about Byzantine nodes, and is reused because it takes any message.
         OptionError::Liars(message)
     }
@@ -115,6 +115,8 @@ impl From<Exploration> for CheckReport {
     fn from(exploration: Exploration) -> CheckReport {
         let (bounds, unchecked) = compat::parse_bounds(&exploration.bounds);
         CheckReport {
+            walk_steps: 0,
+            calls_never_made: Vec::new(),
             bounds: bounds.to_owned(),
             unchecked,
             scope: exploration.scope,

@@ -2,10 +2,17 @@
 //!
 //! The command explores one of an algorithm's named scopes: a small cluster with a budget of faults, and perhaps some fixed opening steps.
 use synod_model_check::{BudgetError, CheckError, Counts, Engine, GoalResult, Limits};
-use synod_protocol::verdicts::{Verdict, Verdicts};
+use synod_protocol::{
+    Violation,
+    verdicts::{Verdict, Verdicts},
+};
 use thiserror::Error;
 
 use super::Counterexample;
+use crate::{
+    explore::recovery::CAN_RECOVER,
+    verdict::{NON_BLOCKING, is_liveness_failure},
+};
 
 /// The options of `synod check`.
 #[derive(Clone, Debug)]
@@ -75,7 +82,7 @@ pub enum OptionError {
         /// The highest node that the opening names.
         named: u32,
     },
-    /// The cluster cannot have the requested Byzantine nodes, or lose the requested disks.
+    /// The cluster cannot have the requested Byzantine nodes, lose the requested disks, or be checked for recovery.
     #[error("{0}")]
     Liars(String),
     /// The model checker returned an error.
@@ -122,6 +129,10 @@ pub struct CheckReport {
     pub found: Option<Found>,
     /// The path to the goal of [`Options::show`], if the search reached it.
     pub shown: Option<Counterexample>,
+    /// The steps of the random walks that accompanied the search. `counts` does not include them.
+    pub walk_steps: u64,
+    /// The calls of the scope's clients that no explored path has made.
+    pub calls_never_made: Vec<String>,
 }
 
 impl CheckReport {
@@ -147,6 +158,13 @@ impl CheckReport {
         }
         if let Some(violation) = violation {
             verdicts.violate(violation);
+            // The simulator names the kind of progress that is missing.
+            if self.always.contains(&CAN_RECOVER)
+                && is_liveness_failure(violation)
+                && violation.property != NON_BLOCKING
+            {
+                verdicts.violate(&Violation::new(CAN_RECOVER, violation.message()));
+            }
         }
         verdicts
     }

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use synod_model_check::Counts;
 
-use super::{CheckReport, Exploration, Listed, OptionError, Options};
+use super::{Exploration, Listed, OptionError, Options};
 use crate::subject::table::ModelCheckFn;
 
 /// The functions that `synod check` calls for an algorithm.
@@ -26,6 +26,6 @@ pub struct Check {
 /// An algorithm's model checker, as the lab calls it (`run`) and as the released API offers it (`public`).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ModelChecker {
-    pub(crate) run: ModelCheckFn<CheckReport>,
+    pub(crate) run: ModelCheckFn,
     pub(crate) public: Check,
 }

@@ -1,7 +1,7 @@
 //! The scope `small`, which `synod check` uses for an algorithm without scopes: a few requests from its workload, and one crash.
 //!
 //! A scope is a bounded configuration for the model checker. This one has no invariants of its own, so `explore_replaying` checks the
-//! simulator's invariants by replaying each path.
+//! simulator's invariants.
 use std::mem;
 
 use synod_model_check::{Budget, Counts, Scope};
@@ -9,7 +9,7 @@ use synod_protocol::{ClientId, Node};
 use synod_simulator::{Draws, Site};
 
 use super::{
-    CheckReport, Exploration, OptionError, Options, ScopeWithFaults,
+    CheckReport, Exploration, ExtraOptions, OptionError, Options, ScopeWithFaults,
     check::{Check, ModelChecker},
     explore_replaying, list_scopes, select_scope,
 };
@@ -22,15 +22,16 @@ pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
     let released_api = Check {
         scopes: || list_scopes(vec![default_scope::<A>()]),
         explore: |options, should_continue| {
-            check_default_scope::<A>(options, should_continue).map(Exploration::from)
+            check_default_scope::<A>(options, ExtraOptions::default(), should_continue).map(Exploration::from)
         },
         // This function serves stateright's Explorer, a web page for browsing the states.
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
-            let (scope, faults) = select_default_scope::<A>(options)?;
-            ready(format!("scope {}, {}", scope.name, scope.budget));
-            super::cluster::<A, NoInvariants>(scope).with_faults(faults).explore(address);
-            Ok(())
+            super::for_stateright::serve_scope::<A, NoInvariants>(
+                select_default_scope::<A>(options)?,
+                address,
+                ready,
+            )
         },
     };
     ModelChecker { run: check_default_scope::<A>, public: released_api }
@@ -38,10 +39,11 @@ pub(crate) const fn default_model_checker<A: Simulated>() -> ModelChecker {
 
 fn check_default_scope<A: Simulated>(
     options: &Options,
+    extra: ExtraOptions,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let (scope, faults) = select_default_scope::<A>(options)?;
-    explore_replaying::<A, NoInvariants>(scope, faults, options, should_continue)
+    explore_replaying::<A, NoInvariants>(scope, faults, options, extra, should_continue)
 }
 
 /// Returns the default scope, with the number of nodes and the budget that the options ask for.

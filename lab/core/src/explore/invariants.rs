@@ -1,4 +1,4 @@
-//! Checks the simulator's invariants by replaying each path of the model checker.
+//! Checks the simulator's invariants in the model checker: those without memory on each state, and the others by replaying each path.
 //!
 //! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore replayed in an [`UntimedCluster`], which does.
 //! Paths share prefixes, so that cluster is saved at each state of the path, and a state costs only one step.
@@ -6,6 +6,8 @@
 //! The scope is the configuration under check, and its opening is the fixed steps before the search. `goal` names the coverage goal to
 //! which a path is wanted, or is empty.
 use std::cell::RefCell;
+#[cfg(feature = "stateright")]
+use std::{sync::mpsc, thread};
 
 use synod_model_check::{Action, CheckError, Cluster as Model, Engine, Limits, Progress, Scope, Watch};
 use synod_protocol::{
@@ -20,7 +22,65 @@ use synod_simulator::{
 use super::{SearchResult, to_actions::Translator};
 use crate::simulated::{self, Invariants, Simulated};
 
-/// Searches a model, and checks the algorithm's invariants if it has any. `verdicts` gets `Holds` for each invariant, or the
+/// Returns the algorithm's invariants, if any of them remembers earlier steps.
+pub(super) fn with_memory<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
+    let invariants = simulated::invariants::<A>()?;
+    if invariants.list_stateless(&mut |_, _| ()) {
+        return None;
+    }
+    Some(Box::new(simulated::CorrectNodesOnly(invariants)))
+}
+
+/// Adds the names of all invariants to a new model, and those without memory. The others need [`check`] or `with_replays`.
+pub(crate) fn with_stateless<A: Simulated, M: Watch<A::Node>>(model: Model<A::Node, M>) -> Model<A::Node, M> {
+    let mut names = simulated::invariant_names::<A>(&model.scope().config);
+    let mut stateless = Vec::new();
+    let is_all_stateless = A::invariants().list_stateless(&mut |name, check| stateless.push((name, check)));
+    if is_all_stateless {
+        names.retain(|name| *name != simulated::UNNAMED);
+    }
+    names.extend(stateless.iter().map(|(name, _)| name));
+    model.with_invariants(stateless).with_invariant_names(&names)
+}
+
+/// Adds the invariants with memory to a model that stateright will search. An observer cannot move between that search's threads, so
+/// one further thread does all replays. It ends when the model is dropped.
+///
+/// # Errors
+/// The paths cannot be replayed.
+#[cfg(feature = "stateright")]
+pub(crate) fn with_replays<A: Simulated, M: Watch<A::Node>>(
+    model: Model<A::Node, M>,
+) -> Result<Model<A::Node, M>, CheckError> {
+    if with_memory::<A>().is_none() {
+        return Ok(model);
+    }
+    if A::Node::clock_bound(&model.scope().config).is_some() {
+        return Err(CheckError::InvariantsWithClocks);
+    }
+
+    let (scope, opening) = (model.scope().clone(), model.opening().to_vec());
+    let (sender, requests) = mpsc::channel::<(Vec<Action<A::Node>>, mpsc::SyncSender<_>)>();
+    thread::spawn(move || {
+        let Some(invariants) = with_memory::<A>().map(RefCell::new) else { return };
+        let mut replayer = PathReplayer::<A>::new(&scope, &opening, &invariants);
+        let mut previous = Vec::new();
+        for (path, reply) in requests {
+            let shared_prefix = previous.iter().zip(&path).take_while(|(one, other)| one == other).count();
+            let failure = replayer.check_path(shared_prefix.min(replayer.checkpoints.len() - 1), &path);
+            let _ = reply.send(failure.map(|(_, violation)| violation));
+            previous = path;
+        }
+    });
+
+    Ok(model.with_path_check(Box::new(move |path| {
+        let (reply, verdict) = mpsc::sync_channel(1);
+        sender.send((path, reply)).expect("no invariant should panic");
+        verdict.recv().expect("no invariant should panic")
+    })))
+}
+
+/// Searches a model, and checks the algorithm's invariants with memory. `verdicts` gets `Holds` for each invariant, or the
 /// reason why it was not checked. A violation is part of the returned result.
 ///
 /// The model's `Watch` has further invariants, which the model checker tests itself.
@@ -33,8 +93,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     progress: &Progress<'_>,
     verdicts: &mut Verdicts,
 ) -> SearchResult<A::Node> {
-    let Some(invariants) = simulated::invariants::<A>() else {
-        // Without invariants, the search needs no replay.
+    let Some(invariants) = with_memory::<A>() else {
         return model.check_with_goal_path(goal, engine, threads, limits, progress);
     };
     // An untimed cluster's clocks differ from the model checker's, so it cannot replay the paths of nodes that read them.
@@ -44,8 +103,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     }
     let scope = model.scope().clone();
     let opening = model.opening().to_vec();
-    let active_invariants =
-        RefCell::new(Box::new(simulated::CorrectNodesOnly(invariants)) as Box<dyn Invariants<A::Node>>);
+    let active_invariants = RefCell::new(invariants);
     let mut replayer = PathReplayer::<A>::new(&scope, &opening, &active_invariants);
     // `check_paths` makes the same search, and passes each path to the closure.
     let searched =

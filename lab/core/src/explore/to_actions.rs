@@ -12,8 +12,9 @@ use synod_simulator::untimed::{self, Address, Judge as _, play};
 use crate::{
     byzantine::with_plan,
     counterexample::{Counterexample, Schedule, actions, no_violation, search},
+    explore::recovery::{CAN_RECOVER, dead_end},
     simulated::{Simulated, to_json},
-    verdict::UntimedChecker,
+    verdict::{NON_BLOCKING, UntimedChecker},
 };
 
 /// Shrinking may execute this many actions. The list is already short, so the limit is low.
@@ -24,24 +25,32 @@ pub(crate) fn counterexample_of<A: Simulated>(
     scope: &Scope<A::Node>,
     found: &synod_model_check::Counterexample<A::Node>,
 ) -> (Counterexample, bool) {
-    let nodes = scope.nodes;
-    let actions = translate_path::<A>(scope, &found.actions);
-    // The simulator's invariants may find the violation a step earlier than those of the model checker, or under another name.
-    let (replayed_violation, _no_observer) = play(&replay_checker::<A>(scope), nodes, &actions, ());
-    let can_be_replayed = replayed_violation.is_some();
-    let violation = replayed_violation.unwrap_or_else(|| found.violation.clone());
-    let seed = None;
-    let original = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
-    // A scope with `due` restricts when timers may fire. The shrinker ignores that: by removing a delivery, it could let a timer overtake
-    // a message.
-    if can_be_replayed
-        && scope.due.is_none()
-        && let Some(shrunk) =
-            search::shrink::<A>(original, seed, scope.config.clone(), &scope.liars, SHRINK_BUDGET)
-    {
-        return (shrunk.counterexample, true);
+    let is_stuck = [CAN_RECOVER, NON_BLOCKING].contains(&&*found.violation.property);
+    let replayed = if is_stuck { dead_end::<A>(scope, &found.actions) } else { None };
+    let Some(replayed) = replayed.or_else(|| safety_violation::<A>(scope, &found.actions)) else {
+        let actions = translate_path::<A>(scope, &found.actions);
+        return (unshrunk_counterexample(scope, &actions, found.violation.clone()), false);
+    };
+
+    let unshrunk = unshrunk_counterexample(scope, &replayed.actions, replayed.violation.clone());
+    // The shrinker knows neither restriction: it could let a timer overtake a message on a synchronous network (`due`), or shrink the
+    // cluster until the nodes that stay down are no minority.
+    if scope.due.is_some() || replayed.violation.property == NON_BLOCKING {
+        return (unshrunk, true);
     }
-    (unshrunk_counterexample(scope, &actions, violation), can_be_replayed)
+    let seed = None;
+    let shrunk = search::shrink::<A>(replayed, seed, scope.config.clone(), &scope.liars, SHRINK_BUDGET);
+    (shrunk.map_or(unshrunk, |shrunk| shrunk.counterexample), true)
+}
+
+/// Replays a path under the simulator's invariants, which may find its violation a step earlier, or under another name.
+fn safety_violation<A: Simulated>(
+    scope: &Scope<A::Node>,
+    path: &[Action<A::Node>],
+) -> Option<untimed::Counterexample<A::Node>> {
+    let actions = translate_path::<A>(scope, path);
+    let (violation, _no_observer) = play(&replay_checker::<A>(scope), scope.nodes, &actions, ());
+    Some(untimed::Counterexample { nodes: scope.nodes, actions, violation: violation? })
 }
 
 /// Returns the path to a coverage goal, as a counterexample without a violation.
@@ -67,7 +76,7 @@ fn unshrunk_counterexample<N: Node>(
 }
 
 /// Builds the checker for a replay in the simulator, which checks only safety.
-fn replay_checker<A: Simulated>(scope: &Scope<A::Node>) -> UntimedChecker<A> {
+pub(super) fn replay_checker<A: Simulated>(scope: &Scope<A::Node>) -> UntimedChecker<A> {
     UntimedChecker {
         nodes: scope.nodes,
         config: scope.config.clone(),
@@ -81,14 +90,16 @@ fn translate_path<A: Simulated>(
     scope: &Scope<A::Node>,
     path: &[Action<A::Node>],
 ) -> Vec<untimed::Action<A::Node>> {
-    let mut translator = Translator::default();
-    let mut actions = Vec::new();
-    path.iter().for_each(|action| translator.add(scope, action, &mut actions));
-    let random_choices = untimed::RandomChoices::of(&actions);
+    let mut actions = Translator::translate(scope, path);
+    name_by_age::<A>(scope, &mut actions);
+    actions
+}
+
+pub(super) fn name_by_age<A: Simulated>(scope: &Scope<A::Node>, actions: &mut [untimed::Action<A::Node>]) {
+    let random_choices = untimed::RandomChoices::of(&*actions);
     // A message has an age only during a run. So `world` boots a fresh cluster, in which `name_by_age` replays and rewrites the actions.
     let no_observer = RefCell::new(());
-    replay_checker::<A>(scope).world(scope.nodes, &no_observer, random_choices).name_by_age(&mut actions);
-    actions
+    replay_checker::<A>(scope).world(scope.nodes, &no_observer, random_choices).name_by_age(actions);
 }
 
 /// Turns the checker's actions into those of an untimed cluster, one after the other. That cluster numbers its clients in the order
@@ -100,6 +111,14 @@ pub(crate) struct Translator {
 }
 
 impl Translator {
+    /// Translates a whole path.
+    pub(super) fn translate<N: Node>(scope: &Scope<N>, path: &[Action<N>]) -> Vec<untimed::Action<N>> {
+        let mut translator = Translator::default();
+        let mut actions = Vec::new();
+        path.iter().for_each(|action| translator.add(scope, action, &mut actions));
+        actions
+    }
+
     /// Appends the translation of this action.
     pub(crate) fn add<N: Node>(
         &mut self,

@@ -1,7 +1,7 @@
 //! The checks that run after each step: an algorithm's own invariants, and those that the lab adds.
 use std::any::TypeId;
 
-use synod_protocol::{ConfigOf, Input, Node, Nodes, Observer, Step, StepKind, Violation};
+use synod_protocol::{ConfigOf, Input, Node, Nodes, Observer, StatelessCheck, Step, StepKind, Violation};
 use synod_simulator::Fault;
 
 use super::{CorrectNodesOnly, Simulated};
@@ -48,6 +48,10 @@ impl<N: Node> Observer<N> for Box<dyn Invariants<N>> {
 
     fn handles_old_disks(&self) -> bool {
         (**self).handles_old_disks()
+    }
+
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        (**self).list_stateless(add)
     }
 }
 
@@ -104,6 +108,11 @@ impl<N: Node> Observer<N> for Stateless<N> {
     fn handles_old_disks(&self) -> bool {
         true
     }
+
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        add(self.name, self.check);
+        true
+    }
 }
 
 /// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct code. An old disk
@@ -127,6 +136,10 @@ impl<N: Node> Observer<N> for UntilOldDisk<N> {
             return Some("an old disk booted, and the check assumes one process for each id".to_owned());
         }
         self.checks.not_checked(property)
+    }
+
+    fn list_stateless(&self, add: &mut dyn FnMut(&'static str, StatelessCheck<N>)) -> bool {
+        self.checks.list_stateless(add)
     }
 }
 
@@ -202,7 +215,7 @@ pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>>
 }
 
 /// The name for the invariants of an algorithm that lists no [`Simulated::properties`].
-const UNNAMED: &str = "Invariants";
+pub(crate) const UNNAMED: &str = "Invariants";
 
 /// Returns the names of the properties that are checked after each step.
 pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {

@@ -27,6 +27,7 @@ use crate::{
         AutoSteps, ConvertedSteps, Counterexample, Line, Scene, Schedule,
         model_check::{CheckReport, Exploration, OptionError, Options},
     },
+    explore::ExtraOptions,
     verdict::RunResult,
 };
 
@@ -53,7 +54,7 @@ pub(crate) struct Views {
     /// Plays a run for the debugger.
     pub(crate) stage: PlayFn,
     /// Model-checks one scope.
-    pub(crate) explore: Option<ModelCheckFn<Exploration>>,
+    pub(crate) explore: Option<ExploreFn>,
 }
 
 /// Plays a run, lets it continue unattended for at most `AutoSteps::most` actions, and writes its trace. The result has the debugger's
@@ -162,10 +163,7 @@ impl Subject {
     }
 
     /// Sets the model checker, together with the view of it that `Check::explore` gets.
-    pub(crate) const fn set_model_checker(
-        &mut self,
-        checker: Option<(ModelCheckFn<CheckReport>, ModelCheckFn<Exploration>)>,
-    ) {
+    pub(crate) const fn set_model_checker(&mut self, checker: Option<(ModelCheckFn, ExploreFn)>) {
         (self.liars.table.model_check, self.liars.views.explore) = match checker {
             Some((model_check, view)) => (Some(model_check), Some(view)),
             None => (None, None),
@@ -175,18 +173,25 @@ impl Subject {
     /// Model-checks one scope. `explore` is the current value of the public field.
     pub(crate) fn model_check(
         &self,
-        explore: ModelCheckFn<Exploration>,
+        explore: ExploreFn,
         options: &Options,
+        extra: ExtraOptions,
         should_continue: &(dyn Fn(Counts) -> bool + Sync),
     ) -> Result<CheckReport, OptionError> {
         match (self.table().model_check, self.liars.views.explore) {
             (Some(model_check), Some(view)) if fn_addr_eq(view, explore) => {
-                model_check(options, should_continue)
+                model_check(options, extra, should_continue)
+            }
+            _ if extra.recovery.is_some() => {
+                Err(OptionError::unsupported("a custom `Check::explore` cannot check recovery".to_owned()))
             }
             _ => explore(options, should_continue).map(CheckReport::from),
         }
     }
 }
+
+/// The type of `Check::explore`.
+type ExploreFn = fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<Exploration, OptionError>;
 
 fn removed() -> ! {
     panic!("this function was removed from the `Subject`")

@@ -18,6 +18,7 @@ use crate::{
         live::Cluster,
         model_check::{CheckReport, OptionError, Options},
     },
+    explore::ExtraOptions,
     simulated::Mixing,
 };
 
@@ -47,7 +48,7 @@ pub(crate) struct AlgorithmTable {
     pub(crate) convert_steps: fn(&Config, &Json, u64) -> ConvertedSteps,
     /// The model checker. This is `None` unless the algorithm is registered as a program's `Entry`, so that a test which only sweeps does
     /// not compile it.
-    pub(crate) model_check: Option<ModelCheckFn<CheckReport>>,
+    pub(crate) model_check: Option<ModelCheckFn>,
 }
 
 pub(crate) type TimedRunFn<Run> = fn(&Config, Option<&Json>) -> Result<Run, ConfigError>;
@@ -58,5 +59,5 @@ pub(crate) type SearchProgress<'a> = &'a mut dyn FnMut(SearchCounts) -> bool;
 pub(crate) type OwnedProgress = Box<dyn FnMut(SearchCounts) -> bool>;
 
 /// Model-checks one scope. The callback receives the progress, and returns whether to continue.
-pub(crate) type ModelCheckFn<Report> =
-    fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<Report, OptionError>;
+pub(crate) type ModelCheckFn =
+    fn(&Options, ExtraOptions, &(dyn Fn(Counts) -> bool + Sync)) -> Result<CheckReport, OptionError>;

@@ -3,22 +3,35 @@
 //! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines
 //! both with a cluster and an optional opening of fixed first steps.
 //!
-//! The search has up to three stages, which `SearchLimits` bounds: a short breadth-first search, random walks, and a long breadth-first
-//! search. `Test` identifies the calling `#[test]` function, for messages.
-use synod_model_check::{Budget, Counts, Engine, LOST_A_DISK, Limits, Scope};
-use synod_protocol::Node;
+//! `Test` identifies the calling `#[test]` function, for messages and files.
+use std::sync::Once;
 
-use super::{print_uncaptured, report::report, saved_failures::Test, subject};
+use synod_model_check::{Budget, Counterexample, Counts, Engine, LOST_A_DISK, Limits, Scope, WalkPlan};
+use synod_protocol::{Node, verdicts::Verdicts};
+
+use super::{
+    ModelCheck, print_uncaptured,
+    report::report,
+    saved_failures::{Test, relative_path, save_failure, timeline_path},
+    subject,
+};
 use crate::{
-    explore::{cluster, faults::with_wipes, invariants, split_wipes, to_actions::counterexample_of},
+    explore::{calls_never_made, cluster, invariants, recovery, split_wipes, to_actions::counterexample_of},
+    memory::MemoryLimit,
     simulated::Simulated,
     styles::count,
 };
 
+/// The coverage goal without which a consistency guarantee is vacuous.
+pub(super) const CALL_RETURNED: &str = "a call returned";
+
+/// A search says that it is still running when it has this many states.
+const LONG_SEARCH: u64 = 300_000;
+
 /// The limits of the search.
 #[derive(Clone, Copy, Debug)]
 pub struct SearchLimits {
-    /// The search pauses after this many states for random walks, which find deep bugs within a second.
+    /// The exhaustive search visits this many states even if a random walk has failed, because it would find a shortest counterexample.
     pub first: u64,
     /// How many steps the random walks have in all.
     pub walked: u64,
@@ -26,23 +39,25 @@ pub struct SearchLimits {
     pub most: u64,
 }
 
-/// These limits take a few seconds, and less than a gigabyte.
 impl Default for SearchLimits {
     fn default() -> Self {
-        SearchLimits { first: 300_000, walked: 1_000_000, most: 3_000_000 }
+        SearchLimits { first: 20_000, walked: 3_000_000, most: 3_000_000 }
     }
 }
 
 /// The result of a search that found no violation.
+#[derive(Default)]
 struct SearchOutcome {
     counts: Counts,
     is_exhausted: bool,
-    /// Whether a client got a response on some path.
-    is_answered: bool,
+    walk_steps: u64,
+    reached_goals: Vec<&'static str>,
+    /// The properties and calls that the search did not exercise, each with the reason.
+    unchecked: Vec<String>,
 }
 
-/// Searches with a budget and an engine, up to a number of states.
-type Search<'a> = dyn Fn(Budget, Engine, u64) -> Result<SearchOutcome, String> + 'a;
+/// Searches with a budget, up to a number of states.
+type Search<'a> = dyn Fn(Budget, u64) -> Result<SearchOutcome, String> + 'a;
 
 /// Runs `synod::explore` with explicit limits and an explicit test. Returns a note on what it left unchecked.
 ///
@@ -54,94 +69,170 @@ pub fn explored<A: Simulated>(
     test: &Test,
     search_limits: SearchLimits,
 ) -> Result<Option<String>, String> {
-    let (budget, wipes) = parse_budget(budget, scripts.iter().map(Vec::len).sum())?;
-    check_scope::<A>(test_scope::<A>(budget, scripts), wipes, test, search_limits)
+    run_check(&ModelCheck { search_limits, ..ModelCheck::<A>::parse(budget, scripts)? }, test)
 }
 
-/// Model-checks a scope in which up to `wipes` disks are lost. The result is that of [`explored`].
-pub(super) fn check_scope<A: Simulated>(
-    mut scope: Scope<A::Node>,
-    wipes: u8,
-    test: &Test,
-    search_limits: SearchLimits,
-) -> Result<Option<String>, String> {
-    // This call lets `wipes` of the crashes lose a disk, and raises the budget's crashes if they are fewer.
-    let fault_model = with_wipes::<A>(&mut scope, wipes)?;
-    let has_lost_a_disk = std::cell::Cell::new(false);
-    let budget = scope.budget;
-    // Give any Byzantine nodes the function that mutates this algorithm's messages.
-    let liars = crate::byzantine::with_mutator::<A>(scope.liars.clone());
-    let full_budget = budget;
-    let unchecked_notes = std::cell::RefCell::new(Vec::new());
-    // Each stage calls this closure, which runs the model checker once and returns the report of a violation as its error.
-    let search = |budget: Budget, engine: Engine, max_states: u64| {
-        let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
-        let limits = Limits { states: Some(max_states), ..Limits::default() };
-        // The model checks the consistency guarantee. It has no invariants of its own (`()`), so `invariants::check` adds the simulator's.
-        let cluster = cluster::<A, ()>(scope.clone()).with_faults(fault_model.clone());
-        let skipped_invariants = &mut Default::default();
-        let no_goal = "";
-        let threads = 1;
-        let keep_going = |_: Counts| true;
-        let (checked, _path_to_goal) = invariants::check::<A, ()>(
-            cluster,
-            no_goal,
-            engine,
-            threads,
-            &limits,
-            &keep_going,
-            skipped_invariants,
-        )
-        .map_err(|error| format!("{}: {error}", A::NAME))?;
-        if let Some(found) = &checked.counterexample {
-            // The test fails even if a replay cannot reproduce the violation.
-            let (found, _can_be_replayed) = counterexample_of::<A>(&scope, found);
-            let unshrunk_length = None;
-            let note = None;
-            let repeat_command = None;
-            let saved_file = None;
-            return Err(report(subject::<A>(), &found, unshrunk_length, note, repeat_command, saved_file));
-        }
-        // Only an exhaustive search of the test's own budget proves that a check never applies.
-        if checked.is_exhausted && budget == full_budget {
-            let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
-            unchecked_notes.replace(skipped_invariants.not_checked().into_iter().map(note).collect());
-        }
-        // `sometimes` lists the coverage goals, each with whether some path has reached it.
-        let has_reached = |name| checked.sometimes.iter().any(|goal| goal.name == name && goal.did);
-        has_lost_a_disk.update(|earlier| earlier || has_reached(LOST_A_DISK));
-        let is_answered = has_reached("a call returned");
-        Ok(SearchOutcome { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
+/// Runs a check. The result is that of [`explored`].
+pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Result<Option<String>, String> {
+    let memory = MemoryLimit::new(check.max_memory);
+    let outcome = search(check, test, &memory)?;
+    let budget = check.scope_with_faults()?.0.budget;
+    let count_states = |budget, most| {
+        let mut other = ModelCheck::<A>::of_scope(Scope { budget, ..check.scope.clone() });
+        other.wipes = check.wipes.min(budget.crashes);
+        other.search_limits = SearchLimits { first: most, walked: 0, most };
+        search(&other, test, &memory)
     };
-    let (is_answered, note) = search_in_stages(budget, &search, test, search_limits)?;
-    let promises_consistency = !A::promise().is_nothing();
-    if budget.requests > 0 && !is_answered && promises_consistency {
-        return Err(format!(
-            "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. \
-             If a leader must be elected first, allow timers: timers=2"
-        ));
+
+    let missed_goals = missed_goals(check, &outcome)?;
+    let mut notes = Vec::new();
+    if !outcome.is_exhausted {
+        notes.push(describe_incomplete(&outcome, budget, check.search_limits, &memory, &count_states)?);
     }
-    let mut unchecked_notes = unchecked_notes.take();
-    if !is_answered && promises_consistency {
-        unchecked_notes.push(format!(
-            "{}: not checked: {}: no call is ever answered",
-            test.command(),
-            A::promise().property()
-        ));
+    notes.extend(outcome.unchecked.iter().map(|what| format!("not checked: {what}")));
+    notes.extend(missed_goals);
+
+    let has_inputs = budget.timers > 0 || budget.requests > 0 || !check.scope.opening.is_empty();
+    // If a search without faults finds no second state, the cluster does nothing by itself.
+    let max_states = 2;
+    if !has_inputs && count_states(Budget::default(), max_states)?.counts.unique == 1 {
+        let why =
+            "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
+        notes.push(format!("warning: this check tests almost nothing: {why}"));
     }
-    if wipes > 0 && !has_lost_a_disk.get() {
+
+    let notes = notes.into_iter().map(|note| format!("{}: {note}", test.command()));
+    Ok(notes.reduce(|notes, note| notes + "\n" + &note))
+}
+
+/// Runs the model checker once, and returns the report of a violation as its error.
+fn search<A: Simulated>(
+    check: &ModelCheck<A>,
+    test: &Test,
+    memory: &MemoryLimit,
+) -> Result<SearchOutcome, String> {
+    let SearchLimits { first, walked, most } = check.search_limits;
+    let (scope, faults) = check.scope_with_faults()?;
+    let model = invariants::with_stateless::<A, ()>(cluster::<A, ()>(scope.clone()).with_faults(faults));
+    let walks = WalkPlan { steps: walked, min_states: first, outlasts_search: true };
+    let model = check.add_properties(model)?.with_walks(Some(walks));
+    let coverage = model.coverage();
+
+    let announcement = Once::new();
+    let should_continue = |Counts { unique, .. }| {
+        if walked > 0 && (LONG_SEARCH..most).contains(&unique) {
+            let name = &test.name;
+            announcement.call_once(|| {
+                print_uncaptured(&format!("{name}: {unique} states checked; continuing up to {most}"))
+            });
+        }
+        memory.has_room()
+    };
+    let limits = Limits { states: Some(most.max(first)), ..Limits::default() };
+    let mut verdicts = Verdicts::default();
+    let (no_goal, threads) = ("", 1);
+    let (checked, _path_to_goal) = invariants::check::<A, ()>(
+        model,
+        no_goal,
+        Engine::Bfs,
+        threads,
+        &limits,
+        &should_continue,
+        &mut verdicts,
+    )
+    .map_err(|error| format!("{}: {error}", A::NAME))?;
+    if let Some(found) = &checked.counterexample {
+        return Err(save_and_report::<A>(&scope, found, test));
+    }
+
+    let mut unchecked = Vec::new();
+    // Only an exhaustive search proves that an invariant never applies.
+    if checked.is_exhausted {
+        unchecked
+            .extend(verdicts.not_checked().into_iter().map(|(names, reason)| format!("{names}: {reason}")));
+    }
+    for (name, reason) in recovery::unchecked(check.recovery, &coverage) {
+        unchecked.push(format!("{name}: {reason}"));
+    }
+    let calls = calls_never_made::<A>(&scope, &coverage);
+    if !calls.is_empty() {
+        let remedy = "allow more `requests`, or what it takes to answer the call before";
+        unchecked.push(format!("{}: never made; {remedy}", calls.join(", ")));
+    }
+
+    Ok(SearchOutcome {
+        counts: checked.counts,
+        is_exhausted: checked.is_exhausted,
+        walk_steps: coverage.walk_steps(),
+        reached_goals: checked.sometimes.iter().filter(|goal| goal.did).map(|goal| goal.name).collect(),
+        unchecked,
+    })
+}
+
+/// Shrinks a counterexample, writes its replay file and its timeline, and returns its report.
+fn save_and_report<A: Simulated>(
+    scope: &Scope<A::Node>,
+    found: &Counterexample<A::Node>,
+    test: &Test,
+) -> String {
+    let (counterexample, can_be_replayed) = counterexample_of::<A>(scope, found);
+    // Unlike a sweep, a model check has no seed to repeat, and does not try its saved file first.
+    let (unshrunk_length, note, repeat_command, file_to_try_first) = (None, None, None, None);
+    let report =
+        report(subject::<A>(), &counterexample, unshrunk_length, note, repeat_command, file_to_try_first);
+
+    let file = test.model_check_file();
+    if let Err(error) = save_failure(subject::<A>(), &counterexample, &file) {
+        return format!("{report}\n  not kept: {}: {error}", file.display());
+    }
+    let caveat =
+        if can_be_replayed { "" } else { "; a replay shows the steps, but does not check this property" };
+    let timeline = relative_path(&timeline_path(&file));
+    format!(
+        "{report}\n  kept:  {}{caveat}\n  view:  {timeline}, a timeline for the browser",
+        relative_path(&file)
+    )
+}
+
+/// Returns a note for each goal that the search has missed.
+///
+/// # Errors
+/// The check is pointless without one of them.
+fn missed_goals<A: Simulated>(check: &ModelCheck<A>, outcome: &SearchOutcome) -> Result<Vec<String>, String> {
+    let budget = check.scope.budget;
+    let is_missed = |goal| !outcome.reached_goals.contains(&goal);
+    let mut notes = Vec::new();
+
+    if is_missed(CALL_RETURNED) && !A::promise().is_nothing() {
+        if budget.requests > 0 {
+            let remedy = match outcome.is_exhausted {
+                true => "If a leader must be elected first, allow timers: timers=2",
+                false => {
+                    "The search was incomplete: raise `max_states` or `max_memory`, or allow timers for an election"
+                }
+            };
+            return Err(format!(
+                "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. {remedy}"
+            ));
+        }
+        notes.push(format!("not checked: {}: no call is ever answered", A::promise().property()));
+    }
+
+    if check.wipes > 0 && is_missed(LOST_A_DISK) {
         let why = "that needs all other nodes to be up and to have rejoined; allow more timers, or check `has_rejoined` and `max_down`";
         return Err(format!("no disk was ever lost, because {why}"));
     }
-    let has_inputs = budget.timers > 0 || budget.requests > 0 || !scope.opening.is_empty();
-    // If a search without faults finds no second state, the cluster does nothing by itself.
-    let max_states = 2;
-    if !has_inputs && search(Budget::default(), Engine::Bfs, max_states)?.counts.unique == 1 {
-        let why =
-            "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";
-        unchecked_notes.push(format!("{}: warning: this check tests almost nothing: {why}", test.command()));
+
+    for goal in check.properties.iter().filter(|property| property.is_goal && is_missed(property.name)) {
+        if outcome.is_exhausted {
+            return Err(format!(
+                "no state satisfies the goal {:?} within the budget {budget}: raise the budget, or correct the goal",
+                goal.name
+            ));
+        }
+        notes.push(format!("no explored state satisfies the goal {:?}", goal.name));
     }
-    Ok(note.into_iter().chain(unchecked_notes).reduce(|notes, note| notes + "\n" + &note))
+    Ok(notes)
 }
 
 /// Returns the cluster of a test: three nodes, or the least that the algorithm needs.
@@ -177,44 +268,28 @@ pub(super) fn check_calls(budget: Budget, calls: usize) -> Result<(), String> {
     }
 }
 
-/// Searches as far as the limits allow. Returns whether any client was answered, and a note if the search is incomplete.
-fn search_in_stages(
+/// Says what an incomplete search has covered exhaustively, what it has sampled, and how to complete it.
+fn describe_incomplete(
+    outcome: &SearchOutcome,
     budget: Budget,
+    limits: SearchLimits,
+    memory: &MemoryLimit,
     search: &Search<'_>,
-    test: &Test,
-    search_limits: SearchLimits,
-) -> Result<(bool, Option<String>), String> {
-    let short_search = search(budget, Engine::Bfs, search_limits.first)?;
-    if short_search.is_exhausted {
-        return Ok((short_search.is_answered, None));
-    }
-    if short_search.counts.unique < search_limits.most {
-        print_uncaptured(&format!(
-            "{}: {} states checked; continuing up to {}",
-            test.name, short_search.counts.unique, search_limits.most
-        ));
-    }
-    let walks = search(budget, Engine::Simulation { seed: 0 }, search_limits.walked)?;
-    let full_search = search(budget, Engine::Bfs, search_limits.most)?;
-    let is_answered = full_search.is_answered || walks.is_answered;
-    if full_search.is_exhausted {
-        return Ok((is_answered, None));
-    }
-    let Counts { unique, depth, .. } = full_search.counts;
-    let smaller = match smaller_budget(budget, search_limits.most / 2, search)? {
-        Some((smaller, states)) => {
-            format!("A smaller budget can be searched exhaustively, in {states} states: \"{smaller}\"")
-        }
-        None => "Use a smaller budget or fewer requests for an exhaustive search".to_owned(),
+) -> Result<String, String> {
+    let remedy = if let Some(limit) = memory.reached() {
+        format!("It stopped at {limit}: raise `max_memory`, or use a smaller budget")
+    } else if let Some((smaller, states)) = smaller_budget(budget, limits.most / 2, search)? {
+        format!("A smaller budget can be searched exhaustively, in {states} states: \"{smaller}\"")
+    } else {
+        "Use a smaller budget or fewer requests for an exhaustive search".to_owned()
     };
-    let note = format!(
-        "{}: no violation found; the search is incomplete: exhaustive to depth {} ({unique} states), then random \
-         walks ({} steps). {smaller}",
-        test.command(),
+
+    let Counts { unique, depth, .. } = outcome.counts;
+    Ok(format!(
+        "no violation found; the search is incomplete: exhaustive to depth {} ({unique} states), then random walks ({} steps). {remedy}",
         depth.saturating_sub(1),
-        walks.counts.generated,
-    );
-    Ok((is_answered, Some(note)))
+        outcome.walk_steps,
+    ))
 }
 
 /// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last, because clients observe nothing
@@ -233,7 +308,7 @@ fn smaller_budget(
             None if *requests > 1 => *requests -= 1,
             None => return Ok(None),
         }
-        let searched = search(budget, Engine::Bfs, max)?;
+        let searched = search(budget, max)?;
         if searched.is_exhausted {
             let parts = budget.parts().into_iter().filter(|(_, number)| *number > 0);
             let text: Vec<String> = parts.map(|(name, number)| format!("{name}={number}")).collect();
@@ -259,12 +334,12 @@ mod tests {
     /// In this model, each call multiplies the states by a thousand, and each fault by ten.
     #[test]
     fn the_budget_that_is_recommended_can_be_searched() {
-        let search = |budget: Budget, _, max: u64| {
+        let search = |budget: Budget, max: u64| {
             let states = 1_000_u64.pow(budget.requests.into())
                 * 10_u64.pow(u32::from(budget.crashes) + u32::from(budget.timers));
             let counts = Counts { unique: states, ..Counts::default() };
             let counts = Counts { unique: counts.unique.min(max), ..counts };
-            Ok(SearchOutcome { counts, is_exhausted: states <= max, is_answered: true })
+            Ok(SearchOutcome { counts, is_exhausted: states <= max, ..SearchOutcome::default() })
         };
         let smaller_budget =
             |budget: &str| smaller_budget(budget.parse().expect("a budget"), 1_500_000, &search);

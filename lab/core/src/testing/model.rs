@@ -1,49 +1,53 @@
 //! Wraps a small cluster of an algorithm as a `stateright::Model`, so that a user's test can run stateright's checkers on it.
-//!
-//! The budget limits the faults, timers and requests on one path, as in `crashes=1,requests=3`. Each script is one client's list of
-//! requests.
 use synod_model_check::Cluster;
 use synod_protocol::Node;
 
-use super::explored::{parse_budget, test_scope};
-use crate::{
-    explore::{cluster, faults::with_wipes},
-    simulated::{self, Simulated},
-};
+use super::{ModelCheck, explored::CALL_RETURNED, model_check::validate};
+use crate::{explore::for_stateright, simulated::Simulated};
 
-/// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`.
-///
-/// Its `always` properties are the algorithm's [consistency guarantee](Simulated::promise) and the assertions in its nodes. Its `sometimes`
-/// properties say that a call returns, and that each fault of the budget happens.
-///
-/// The model does not check [`Simulated::invariants`] and [`Simulated::confirmed_reads`], because their memory is not part of its state.
-/// If the algorithm has either, this function prints a warning. `explore` and `sweep` check them.
+/// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`. The budget is a text
+/// such as `crashes=1,requests=3`, and each script is one client's list of requests. See [`ModelCheck::model`], which has more options.
 ///
 /// # Panics
-/// The budget cannot be read, or lets no client call.
+/// The budget cannot be read or lets no client call, or the model checker cannot check the algorithm.
 #[track_caller]
 pub fn model<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Cluster<A::Node, ()> {
-    let total_requests: usize = scripts.iter().map(Vec::len).sum();
-    let model = parse_budget(budget, total_requests).and_then(|(budget, lost_disks)| {
-        // The scope describes the cluster, which has three nodes unless the algorithm needs more.
-        let mut scope = test_scope::<A>(budget, scripts);
-        // If the budget allows lost disks (wipes), `with_wipes` adds that fault, and adapts the nodes' settings to it.
-        let faults = with_wipes::<A>(&mut scope, lost_disks)?;
-        // The type `()` means that the state includes no monitor of invariants.
-        Ok(cluster::<A, ()>(scope).with_faults(faults))
-    });
-    let model = match model {
+    match ModelCheck::<A>::parse(budget, scripts).and_then(|check| check.try_model()) {
         Ok(model) => model,
         Err(error) => panic!("{error}"),
-    };
-    if simulated::invariants::<A>().is_some() {
-        let name = A::NAME;
-        super::print_uncaptured(&format!(
-            "warning: stateright does not check the invariants of {name}; `synod::explore` does"
-        ));
     }
-    model
+}
+
+impl<A: Simulated> ModelCheck<A> {
+    /// Returns this check as a `stateright::Model`, for stateright's own engines and its Explorer. The limits on states and memory
+    /// belong to [`check`](Self::check), and do not apply.
+    ///
+    /// Its `always` properties are all that `check` tests. Its `sometimes` properties are your own, that a call returns, and the faults
+    /// that occur within the first 2,000 states. An invariant that remembers earlier steps needs a replay of each transition, which
+    /// makes the search many times slower.
+    ///
+    /// # Panics
+    /// The options are invalid, or the model cannot check one of the properties.
+    #[track_caller]
+    pub fn model(&self) -> Cluster<A::Node, ()> {
+        match validate::<A>(&self.scope).and_then(|()| self.try_model()) {
+            Ok(model) => model,
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    fn try_model(&self) -> Result<Cluster<A::Node, ()>, String> {
+        let model = for_stateright::model::<A, ()>(self.scope_with_faults()?);
+        let model = model.map_err(|error| format!("{}: {error}", A::NAME))?;
+
+        // These are the goals without which `run` fails too.
+        let mut required = vec![synod_model_check::LOST_A_DISK];
+        if !A::promise().is_nothing() {
+            required.push(CALL_RETURNED);
+        }
+        self.add_properties(model.with_reachable_goals(&required))
+    }
 }

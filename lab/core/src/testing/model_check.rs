@@ -1,20 +1,24 @@
 //! A model check with typed options.
 //!
 //! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client, and an opening of fixed first
-//! steps. `SearchLimits` bounds the three stages of the search: a `first` short one, random walks (`walked`), and the full one (`most`).
-use synod_model_check::{Budget, Opening, Scope};
+//! steps. The module `explored` runs the search.
+use synod_model_check::{Budget, Cluster, ClusterView, Opening, Scope, StateProperty};
 use synod_protocol::{ConfigOf, Node};
 
 use super::{
-    explored::{SearchLimits, check_calls, check_scope, test_scope},
+    explored::{SearchLimits, check_calls, parse_budget, run_check, test_scope},
     saved_failures::Test,
 };
-use crate::{explore::cluster, readable, simulated::Simulated};
+use crate::{
+    explore::{Recovery, ScopeWithFaults, cluster, faults::with_wipes, recovery::with_recovery},
+    readable,
+    simulated::Simulated,
+};
 
 /// Model-checks a small cluster: it tries every order in which messages can arrive, and every fault that a [`Budget`] allows.
 ///
 /// Any message may be delayed for ever. The checker tests the algorithm's [invariants](Simulated::invariants), its
-/// [promise](Simulated::promise) and the assertions in its nodes. It does not test liveness; a [`Sweep`](super::Sweep) does.
+/// [promise](Simulated::promise) and the assertions in its nodes. It tests progress only with [`can_recover`](Self::can_recover).
 /// Crashes respect [`max_down`](Simulated::max_down), and the nodes that [`tolerance`](Simulated::tolerance) spares.
 /// An invariant that remembers the past sees only one shortest path to each state, so a violation that needs a longer path to the same
 /// state is left to sweeps too.
@@ -31,13 +35,17 @@ use crate::{explore::cluster, readable, simulated::Simulated};
 /// # }
 /// ```
 ///
-/// If there are more than [`max_states`](Self::max_states) states, it checks the shortest paths and then random walks. Such a check
-/// passes if it finds nothing, and prints how far it got and which budget it can exhaust.
+/// Random walks accompany the breadth-first search from its start, so a generous budget finds deep bugs too. If the search reaches
+/// [`max_states`](Self::max_states) or [`max_memory`](Self::max_memory), the check passes, and prints what was exhaustive and what was
+/// sampled. A counterexample is shrunk, and saved in `synod-failures/`.
 #[must_use = "call `check` to run it"]
 pub struct ModelCheck<A: Simulated> {
-    scope: Scope<A::Node>,
-    wipes: u8,
-    search_limits: SearchLimits,
+    pub(super) scope: Scope<A::Node>,
+    pub(super) wipes: u8,
+    pub(super) search_limits: SearchLimits,
+    pub(super) max_memory: Option<usize>,
+    pub(super) properties: Vec<StateProperty<A::Node>>,
+    pub(super) recovery: Option<Recovery>,
 }
 
 impl<A: Simulated> ModelCheck<A> {
@@ -60,7 +68,14 @@ impl<A: Simulated> ModelCheck<A> {
     /// # }
     /// ```
     pub fn of_scope(scope: Scope<A::Node>) -> Self {
-        ModelCheck { scope, wipes: 0, search_limits: SearchLimits::default() }
+        ModelCheck {
+            scope,
+            wipes: 0,
+            search_limits: SearchLimits::default(),
+            max_memory: None,
+            properties: Vec::new(),
+            recovery: None,
+        }
     }
 
     /// Sets the size of the cluster, and [resizes](synod_protocol::Algorithm::resized) the configuration. Call it before
@@ -92,12 +107,61 @@ impl<A: Simulated> ModelCheck<A> {
         ModelCheck { wipes, ..self }
     }
 
-    /// Limits the exhaustive search. The default of three million states needs less than a gigabyte for small nodes.
+    /// Adds an invariant over the nodes, the network and the clients' history. It must hold in every state after the opening.
+    ///
+    /// ```
+    /// # use synod_lab_core::prelude::*;
+    /// # fn test<Counter: Simulated<Node: Node<View = usize>>>(check: ModelCheck<Counter>) {
+    /// check
+    ///     .always("Counts Only Calls", |cluster| cluster.nodes().all(|(_, node)| node.view() <= cluster.calls().len()))
+    ///     .sometimes("two messages race", |cluster| cluster.messages().count() >= 2)
+    ///     .check();
+    /// # }
+    /// ```
+    pub fn always(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&ClusterView<'_, A::Node>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.properties.push(StateProperty::always(name, Box::new(holds)));
+        self
+    }
+
+    /// Adds a coverage goal. The check fails if no state satisfies it, or says that none did if its search is incomplete.
+    pub fn sometimes(
+        mut self,
+        name: &'static str,
+        holds: impl Fn(&ClusterView<'_, A::Node>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.properties.push(StateProperty::sometimes(name, Box::new(holds)));
+        self
+    }
+
+    /// Checks that the cluster cannot get stuck. From each state in which all nodes are up and nothing is in flight, it runs on without
+    /// faults, and must answer its calls, finish its [work](Simulated::unsettled) and [converge](Simulated::disagreement).
+    ///
+    /// Allow [`Budget::drops`], because only a lost message shows a missing retransmission.
+    pub fn can_recover(self) -> Self {
+        ModelCheck { recovery: self.recovery.or(Some(Recovery::Healed)), ..self }
+    }
+
+    /// Checks [`can_recover`](Self::can_recover), and that the other nodes make the same progress while a crashed minority stays down.
+    pub fn non_blocking(self) -> Self {
+        ModelCheck { recovery: Some(Recovery::NonBlocking), ..self }
+    }
+
+    /// Stops the search when the test process uses this many bytes. The default is 8 GiB, but on Linux at most a third of what the
+    /// machine, the container and `ulimit` allow.
+    pub fn max_memory(self, bytes: usize) -> Self {
+        ModelCheck { max_memory: Some(bytes), ..self }
+    }
+
+    /// Limits the states of the exhaustive search, and the steps of the random walks. The default is three million.
     pub fn max_states(mut self, states: u64) -> Self {
-        let SearchLimits { first, walked, .. } = SearchLimits::default();
+        let first = SearchLimits::default().first;
         let max_states = states.max(1);
         self.search_limits =
-            SearchLimits { first: first.min(max_states), walked: walked.min(max_states), most: max_states };
+            SearchLimits { first: first.min(max_states), walked: max_states, most: max_states };
         self
     }
 
@@ -117,7 +181,30 @@ impl<A: Simulated> ModelCheck<A> {
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
         let calling_test = Test::this();
-        check_scope::<A>(self.scope.clone(), self.wipes, &calling_test, self.search_limits)
+        run_check(self, &calling_test)
+    }
+
+    /// Creates a check from the text of a budget, and each client's requests.
+    pub(super) fn parse(budget: &str, scripts: Vec<Vec<<A::Node as Node>::Request>>) -> Result<Self, String> {
+        let (budget, wipes) = parse_budget(budget, scripts.iter().map(Vec::len).sum())?;
+        Ok(Self::of_scope(test_scope::<A>(budget, scripts)).wipes(wipes))
+    }
+
+    pub(super) fn scope_with_faults(&self) -> Result<ScopeWithFaults<A>, String> {
+        // Byzantine nodes need the function that mutates this algorithm's messages.
+        let liars = crate::byzantine::with_mutator::<A>(self.scope.liars.clone());
+        let mut scope = Scope { liars, ..self.scope.clone() };
+        let faults = with_wipes::<A>(&mut scope, self.wipes)?;
+        Ok((scope, faults))
+    }
+
+    /// Adds the properties that the test has asked for.
+    pub(super) fn add_properties(&self, model: Cluster<A::Node, ()>) -> Result<Cluster<A::Node, ()>, String> {
+        let mut model = with_recovery::<A, ()>(model, self.recovery)?;
+        for property in &self.properties {
+            model = model.with_property(property.clone())?;
+        }
+        Ok(model)
     }
 }
 
@@ -133,7 +220,7 @@ pub(super) fn conclude(result: Result<Option<String>, String>) {
 
 const MAX_NODES: u32 = 32;
 
-fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
+pub(super) fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
     let nodes = scope.nodes;
     let min = A::LEAST_NODES.max(1);
     if !(min..=MAX_NODES).contains(&nodes) {

@@ -58,6 +58,11 @@ impl Test {
         self.folder.join(format!("{}-seed-{seed}.replay.jsonl", self.name))
     }
 
+    /// Returns the path of the replay file of a model check.
+    pub(super) fn model_check_file(&self) -> PathBuf {
+        self.folder.join(format!("{}-model-check.replay.jsonl", self.name))
+    }
+
     /// Lists this test's saved failures, sorted by name.
     pub(super) fn saved_failures(&self) -> Vec<SavedFailure> {
         let Ok(files) = fs::read_dir(&self.folder) else { return Vec::new() };

@@ -33,6 +33,8 @@ pub(super) struct Report {
     pub(super) files: Vec<PathBuf>,
     pub(super) elapsed: Duration,
     pub(super) was_interrupted: bool,
+    /// The memory limit in words, if the search stopped at it.
+    pub(super) memory_limit: Option<String>,
 }
 
 impl Report {
@@ -124,6 +126,9 @@ impl Report {
         if explored.sometimes.iter().any(|about| !about.did) {
             lines.push(format!("  never      {}", names(false)));
         }
+        if explored.found.is_none() && !explored.calls_never_made.is_empty() {
+            lines.push(format!("  not called {}", explored.calls_never_made.join(" · ")));
+        }
         lines.push(String::new());
         if let Some(shown) = &explored.shown {
             lines.extend(shown.headline(None));
@@ -153,16 +158,33 @@ impl Report {
                     ));
                 }
             }
-            None => {
-                let why = if self.was_interrupted { "interrupted" } else { "search incomplete" };
-                lines.push(format!("{UNSURE}? {why}{UNSURE:#}: no violation in the explored states"));
-                if self.engine == Engine::Bfs && depth > 1 {
-                    lines.push(format!("  covered    every path of up to {}", count(depth - 1, "action")));
-                    lines.push("  next       a higher limit, a smaller --budget, or --engine simulation, which goes deeper".into());
-                }
-            }
+            None => self.describe_incomplete(&mut lines),
         }
         lines.join("\n") + "\n"
+    }
+
+    /// Says what was exhaustive, and what was only sampled.
+    fn describe_incomplete(&self, lines: &mut Vec<String>) {
+        let why = if self.was_interrupted { "interrupted" } else { "search incomplete" };
+        lines.push(format!("{UNSURE}? {why}{UNSURE:#}: no violation in the explored states"));
+        if let Some(limit) = &self.memory_limit {
+            lines.push(format!("  stopped    at {limit}, which --memory sets"));
+        }
+
+        let CheckReport { counts: Counts { depth, .. }, walk_steps, .. } = self.exploration;
+        if self.engine == Engine::Bfs && depth > 1 {
+            lines.push(format!("  covered    every path of up to {}", count(depth - 1, "action")));
+            if walk_steps > 0 {
+                lines.push(format!(
+                    "  sampled    longer paths, by {} steps of random walks",
+                    grouped(walk_steps)
+                ));
+            }
+            lines.push(
+                "  next       a higher limit, a smaller --budget, or --engine simulation, which goes deeper"
+                    .into(),
+            );
+        }
     }
 
     fn describe_violation(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
@@ -219,6 +241,9 @@ impl Report {
             "steps": explored.counts.generated,
             "depth": explored.counts.depth,
             "exhausted": self.is_exhausted(),
+            "walk_steps": explored.walk_steps,
+            "reached_memory_limit": self.memory_limit.is_some(),
+            "calls_never_made": explored.calls_never_made,
             "always": explored.always,
             "properties": self.verdicts(subject),
             "sometimes": sometimes.collect::<Vec<_>>(),

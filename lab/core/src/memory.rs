@@ -1,15 +1,55 @@
-//! The default of `--memory`, which keeps a search within what the system gives this process, so that it ends with a verdict.
-use std::{fs, path::Path};
+//! Keeps a search within the memory that the system gives this process, so that it ends with a verdict.
+use std::{
+    fs,
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
-/// A search counts only its tables, and a table that grows needs its old and its new size at once.
+/// A table that grows needs its old and its new size at once, and some searches count only their tables.
 const SHARE: u64 = 3;
 
 /// Returns this many GiB, or a third of the tightest limit of the process, its container and the machine if that is less. Only Linux has
 /// the files with these limits.
-pub(crate) fn default_limit(gib: u64) -> usize {
+pub fn default_limit(gib: u64) -> usize {
     let tightest = tightest(|path| fs::read_to_string(path).unwrap_or_default());
     let limit = tightest.map_or(u64::MAX, |bytes| bytes / SHARE).min(gib << 30);
     usize::try_from(limit).unwrap_or(usize::MAX)
+}
+
+/// Watches the resident memory of the process during a model check, whose states hold users' types of unknown size.
+#[derive(Debug)]
+pub struct MemoryLimit {
+    limit: usize,
+    threshold: usize,
+    was_reached: AtomicBool,
+}
+
+impl MemoryLimit {
+    /// Starts watching, with this limit in bytes or with the default one.
+    pub fn new(limit: Option<usize>) -> Self {
+        let limit = limit.unwrap_or_else(|| default_limit(8));
+        // The allocator may have kept what an earlier test freed, so a search that reuses that memory must not stop at once.
+        let threshold = limit.max(resident_bytes() + limit / 16);
+        MemoryLimit { limit, threshold, was_reached: AtomicBool::new(false) }
+    }
+
+    /// Returns whether the search may continue.
+    pub fn has_room(&self) -> bool {
+        if resident_bytes() > self.threshold {
+            self.was_reached.store(true, Ordering::Relaxed);
+        }
+        !self.was_reached.load(Ordering::Relaxed)
+    }
+
+    /// Names the limit, if the search has reached it.
+    pub fn reached(&self) -> Option<String> {
+        let size = bytesize::ByteSize(self.limit as u64);
+        self.was_reached.load(Ordering::Relaxed).then(|| format!("the memory limit of {size}"))
+    }
+}
+
+fn resident_bytes() -> usize {
+    memory_stats::memory_stats().map_or(0, |usage| usage.physical_mem)
 }
 
 fn tightest(read: impl Fn(&Path) -> String) -> Option<u64> {

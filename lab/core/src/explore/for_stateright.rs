@@ -1,0 +1,74 @@
+//! Builds the models that stateright searches by itself, and serves its Explorer.
+use std::net::SocketAddr;
+
+use synod_model_check::{CheckError, Cluster, Views, Watch};
+use synod_protocol::Node;
+
+use super::{Explored, OptionError, Options, ScopeWithFaults, cluster, invariants, own_scope};
+use crate::simulated::Simulated;
+
+/// Returns one of an algorithm's named scopes as a `stateright::Model`, with the properties that `synod check` tests in it.
+///
+/// Its `sometimes` properties are only the coverage goals within the first 2,000 states, because no scope reaches all goals of its
+/// algorithm. [`Cluster::with_always`] and [`Cluster::with_sometimes`] add your own.
+///
+/// # Errors
+/// There is no such scope, or the model checker cannot check its nodes.
+pub fn scope_model<A: Explored>(scope: &str) -> Result<Cluster<A::Node, A::Memory>, OptionError> {
+    let options = Options { scope: Some(scope.to_owned()), ..super::default_options() };
+    let model = model::<A, A::Memory>(own_scope::<A>(&options)?)?;
+    Ok(model.with_symmetry(A::SYMMETRY).with_reachable_goals(&[]))
+}
+
+/// Serves stateright's Explorer until the process ends. The caller must have checked that the address can be listened at.
+///
+/// # Errors
+/// It fails as [`explore`](super::explore) does.
+pub fn serve<A: Explored>(
+    options: &Options,
+    address: SocketAddr,
+    ready: &dyn Fn(String),
+) -> Result<(), OptionError> {
+    serve_scope::<A, A::Memory>(own_scope::<A>(options)?, address, ready)
+}
+
+pub(super) fn serve_scope<A: Simulated, M: Watch<A::Node>>(
+    scope: ScopeWithFaults<A>,
+    address: SocketAddr,
+    ready: &dyn Fn(String),
+) -> Result<(), OptionError> {
+    let model = model::<A, M>(scope)?;
+    ready(format!("scope {}, {}", model.scope().name, model.scope().budget));
+    model.explore(address);
+    Ok(())
+}
+
+/// Builds a model that checks all its invariants by itself, in any engine.
+pub(crate) fn model<A: Simulated, M: Watch<A::Node>>(
+    (scope, faults): ScopeWithFaults<A>,
+) -> Result<Cluster<A::Node, M>, CheckError> {
+    if A::Node::reconnected(&scope.config).is_some() {
+        return Err(CheckError::NeedsConnections);
+    }
+    scope.liars.check_mutator().map_err(CheckError::Liars)?;
+
+    let model = cluster::<A, M>(scope).with_faults(faults).with_views(views::<A>());
+    // A `Watch` with invariants replaces those of the simulator.
+    if const { !M::ALWAYS.is_empty() } {
+        return Ok(model);
+    }
+    invariants::with_replays::<A, M>(invariants::with_stateless::<A, M>(model))
+}
+
+/// Returns the rows and labels that the debugger and the diagrams use.
+fn views<A: Simulated>() -> Views<A::Node> {
+    Views {
+        rows: |id, node| {
+            let rows = A::holds().map(|renderer| renderer.rows(id, node)).unwrap_or_default();
+            rows.iter().map(ToString::to_string).collect()
+        },
+        message: A::label,
+        request: A::format_request,
+        response: A::format_response,
+    }
+}

@@ -1,0 +1,127 @@
+//! Checks that a cluster cannot get stuck: from each quiescent state of the model, it must pass the liveness phase of a sweep.
+//!
+//! The model has no time, and its budget ends every path, so it cannot judge progress itself. The path is replayed in the simulator
+//! instead, where timers then fire in the order of their deadlines and clients retry.
+use std::cell::RefCell;
+
+use synod_model_check::{Action, Cluster, Coverage, Replay, Scope, Watch};
+use synod_protocol::{Node, Place, Violation};
+use synod_simulator::untimed::{self, Judge as _, RandomChoices};
+
+use super::to_actions::{Translator, name_by_age, replay_checker};
+use crate::{
+    simulated::Simulated,
+    verdict::{CLIENTS, NON_BLOCKING, UntimedChecker},
+};
+
+/// The property that fails if the healed cluster does not answer its calls, finish its work and converge.
+pub(crate) const CAN_RECOVER: &str = "Can Recover";
+
+/// The progress that a check requires after the faults end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Recovery {
+    /// The cluster makes progress when all nodes are up again.
+    Healed,
+    /// It also makes progress while a minority stays down.
+    NonBlocking,
+}
+
+impl Recovery {
+    fn properties(self) -> &'static [&'static str] {
+        match self {
+            Recovery::Healed => &[CAN_RECOVER],
+            Recovery::NonBlocking => &[CAN_RECOVER, NON_BLOCKING],
+        }
+    }
+}
+
+/// Adds the properties of `recovery` to a model.
+///
+/// # Errors
+/// They cannot be checked in the model's scope.
+pub(crate) fn with_recovery<A: Simulated, M: Watch<A::Node>>(
+    model: Cluster<A::Node, M>,
+    recovery: Option<Recovery>,
+) -> Result<Cluster<A::Node, M>, String> {
+    let Some(recovery) = recovery else { return Ok(model) };
+    let scope = model.scope().clone();
+    if let Some(why) = why_impossible(&scope, recovery) {
+        return Err(format!("recovery cannot be checked: {why}"));
+    }
+
+    let max_down = if recovery == Recovery::NonBlocking { (scope.nodes as usize - 1) / 2 } else { 0 };
+    let opening = model.opening().to_vec();
+    let find_dead_end: fn(&_, &_) -> _ = dead_end::<A>;
+    let replay: Replay<A::Node> = Box::new(move |path| {
+        let violation = find_dead_end(&scope, &[&opening[..], &path].concat()[..])?.violation;
+        let property = if violation.property == NON_BLOCKING { NON_BLOCKING } else { CAN_RECOVER };
+        Some(Violation::new(property, violation.message()))
+    });
+    Ok(model.with_recovery(recovery.properties(), max_down, replay))
+}
+
+fn why_impossible<N: Node>(scope: &Scope<N>, recovery: Recovery) -> Option<&'static str> {
+    if N::clock_bound(&scope.config).is_some() {
+        Some("the paths of nodes that read a clock cannot be replayed; use a sweep")
+    } else if !scope.liars.is_empty() {
+        Some("the scope has Byzantine nodes, which never heal; use a sweep")
+    } else if scope.scripts.len() > CLIENTS as usize {
+        Some("the scope has more than three clients; remove some")
+    } else if recovery == Recovery::NonBlocking && (scope.budget.crashes == 0 || scope.nodes < 3) {
+        Some("no minority can stay down; that needs three nodes and crashes=1")
+    } else {
+        None
+    }
+}
+
+/// Lists the requested properties that a search had no state to check in, each with the reason.
+pub(crate) fn unchecked(
+    recovery: Option<Recovery>,
+    coverage: &Coverage,
+) -> Vec<(&'static str, &'static str)> {
+    let mut unchecked = Vec::new();
+    if recovery.is_some() && !coverage.has_tried_recovery() {
+        unchecked.push((CAN_RECOVER, "messages are in flight in every state"));
+    }
+    if recovery == Some(Recovery::NonBlocking) && !coverage.has_left_nodes_down() {
+        unchecked.push((NON_BLOCKING, "no quiescent state has a node down"));
+    }
+    unchecked
+}
+
+/// Replays a path to a quiescent state, and continues without faults. Returns the actions and the violation if that fails.
+#[inline(never)]
+pub(crate) fn dead_end<A: Simulated>(
+    scope: &Scope<A::Node>,
+    path: &[Action<A::Node>],
+) -> Option<untimed::Counterexample<A::Node>> {
+    let mut actions = Translator::translate(scope, path);
+    let checker = replay_checker::<A>(scope);
+    let safety_checks = RefCell::new(checker.watch());
+    let mut cluster = checker.world(scope.nodes, &safety_checks, RandomChoices::of(&actions));
+    for action in &actions {
+        cluster.act(action);
+    }
+
+    // A crash in the model may have cut off outputs, which the replay has sent.
+    while let Some((_, address)) =
+        cluster.in_flight().into_iter().find(|(_, it)| matches!(it.to, Place::Node(_)))
+    {
+        let loss = untimed::Action::Drop(address);
+        if !cluster.act(&loss) {
+            break;
+        }
+        actions.push(loss);
+    }
+
+    cluster.leaves_nodes_down = cluster.nodes().iter().count() < scope.nodes as usize;
+    let (violation, continuation) = UntimedChecker::<A>::run_liveness_phase(&mut cluster);
+    let violation = violation?;
+    // A replay continues by itself only to show a lack of progress, and not to violate safety.
+    if !crate::verdict::is_about_time(&violation) {
+        actions.extend(continuation);
+    }
+    name_by_age::<A>(scope, &mut actions);
+    Some(untimed::Counterexample { nodes: scope.nodes, actions, violation })
+}

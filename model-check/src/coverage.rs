@@ -1,0 +1,65 @@
+//! [`Coverage`] counts what a search has exercised, so that a report claims no more than that.
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed},
+};
+
+use synod_protocol::Node;
+
+use crate::Cluster;
+
+/// The counts of a search beyond those of its states.
+#[derive(Debug, Default)]
+pub struct Coverage {
+    calls_made: Vec<AtomicU8>,
+    pub(crate) walk_steps: AtomicU64,
+    has_tried_recovery: AtomicBool,
+    has_left_nodes_down: AtomicBool,
+}
+
+impl Coverage {
+    pub(crate) fn new(clients: usize) -> Self {
+        Coverage { calls_made: (0..clients).map(|_| AtomicU8::new(0)).collect(), ..Coverage::default() }
+    }
+
+    pub(crate) fn note_call(&self, client: u8, number: u8) {
+        let most = &self.calls_made[usize::from(client)];
+        // Reading first keeps the threads from contending for the cache line.
+        if most.load(Relaxed) < number {
+            most.fetch_max(number, Relaxed);
+        }
+    }
+
+    pub(crate) fn note_recovery(&self, nodes_down: usize) {
+        let flag = if nodes_down == 0 { &self.has_tried_recovery } else { &self.has_left_nodes_down };
+        flag.store(true, Relaxed);
+    }
+
+    /// Returns the most calls that the client with this index made on any path.
+    pub fn calls_made(&self, client: usize) -> usize {
+        self.calls_made[client].load(Relaxed).into()
+    }
+
+    /// Returns the steps of the random walks that accompanied the search.
+    pub fn walk_steps(&self) -> u64 {
+        self.walk_steps.load(Relaxed)
+    }
+
+    /// Returns whether recovery was tried from a state in which all nodes are up.
+    pub fn has_tried_recovery(&self) -> bool {
+        self.has_tried_recovery.load(Relaxed)
+    }
+
+    /// Returns whether recovery was tried from a state in which a node is down.
+    pub fn has_left_nodes_down(&self) -> bool {
+        self.has_left_nodes_down.load(Relaxed)
+    }
+}
+
+impl<N: Node, W> Cluster<N, W> {
+    /// Returns the counts that a search updates. They outlive the cluster, which a search consumes.
+    #[doc(hidden)]
+    pub fn coverage(&self) -> Arc<Coverage> {
+        self.coverage.clone()
+    }
+}
