@@ -382,6 +382,8 @@ fn a_student_is_served_no_answer_and_no_source() {
         "docs/course/recordings/figure-8.json.gz",
         "paxos/src/single/proposer.rs",
         "teaching/courses/lease-lock/spec/solution.tla",
+        "tla/linearizability/Wgl.tla",
+        "model-check/tests/it/wgl.rs",
     ] {
         has_all(&site.ask(path, ""), &[" 403 ", "synod learn --answers"]);
     }

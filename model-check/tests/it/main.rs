@@ -13,6 +13,7 @@
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;
+mod wgl;
 
 #[cfg(feature = "stateright")]
 use std::time::Duration;

@@ -264,6 +264,21 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     assert_ne!(described(&plain).parts[0].hints, original.parts[0].hints);
 }
 
+/// `lease-lock` needs the crate whose folder has all specs.
+#[test]
+#[ignore = "slow"]
+fn the_lab_that_asks_for_a_checker_gets_neither_its_spec_nor_its_model() {
+    let dir = folder("export-checker");
+    let (code, _, error) = lab(&dir, "export linearizability lease-lock -o class");
+    assert_eq!(code, Some(0), "{error}");
+
+    let exported = files(&dir.join("class"));
+    assert!(exported.contains_key("given/synod/tla/build.rs"));
+    for giveaway in ["MODULE Wgl", "MODULE Linearizability", "A stateright model of the linearizability"] {
+        assert!(!exported.values().any(|it| it.contains(giveaway)), "the repository says {giveaway:?}");
+    }
+}
+
 #[test]
 fn a_refused_export_writes_nothing() {
     let dir = folder("export-refused");
