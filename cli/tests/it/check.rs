@@ -77,7 +77,7 @@ fn the_way_to_an_event_is_shown() {
     assert_snapshot!(replayed.lines().last().expect("it has a verdict"), @"  nothing is violated");
     let never = stdout(&synod(&folder, &format!("{boot} --show another-leader-takes-over")));
     assert_snapshot!(never, @"
-    raft · scope boot: elections with crash and restart, from the first boot
+    raft · scope boot: an election with crash and restart, from the first boot
       bounds     3 nodes, from the first boot; crashes=1,drops=0,duplicates=0,timers=1,requests=0,retries=0; 0 clients with 0 calls in all
       explored   15,597 states, 49,447 steps between them, depth 15, by bfs
       always     Election Safety · Leader Append-Only · Log Matching · Leader Completeness · State Machine Safety · no assertion of a node fails · No node reads a clock
@@ -92,12 +92,12 @@ fn the_way_to_an_event_is_shown() {
     ");
 }
 
-/// The first scope of Raft has no clients. Its report names a scope that has some, and so does the warning for a budget with calls.
+/// Raft's scope `small` has no clients. Its report names a scope that has some, and so does the warning for a budget with calls.
 #[test]
 #[ignore = "slow"]
 fn a_scope_without_calls_names_one_that_has_some() {
     let folder = folder("check-next");
-    let output = exits(&folder, "check raft --budget crashes=0,requests=1", 0);
+    let output = exits(&folder, "check raft --scope small --budget crashes=0,requests=1", 0);
     let text = stdout(&output);
     assert_snapshot!(lines_labelled(&text, "bounds"), @"bounds     3 nodes, after 6 steps that are always the same; crashes=0,drops=0,duplicates=0,timers=0,requests=1,retries=0; 0 clients with 0 calls in all");
     assert_snapshot!(lines_labelled(&text, "next"), @"next       synod check raft --scope replication (two calls of a client under one leader)");
@@ -132,11 +132,11 @@ fn bad_input_is_refused() {
     assert_snapshot!(messages.join("\n"), @"
     error: --show a-leader-is-lost: the scope boot has no such event: its events are a-node-crashed, a-crash-lost-a-record, a-node-came-back, a-leader-is-elected, another-leader-takes-over, two-candidates-stand-in-one-term, a-command-is-committed, an-entry-of-an-earlier-term-is-committed, a-conflicting-entry-is-cut, a-read-is-answered-without-the-log, a-call-that-took-effect-comes-again, a-leader-hears-of-a-later-term, a-snapshot-is-installed, a-change-of-members-is-committed, a-leader-is-elected-in-joint-consensus, a-follower-answers-a-read
     error: --show: only --engine bfs records the path to an event, and dfs does not
-    error: there is no scope tiny: the scopes of raft are small, boot, replication, sessions, reads, late-refusal, takeover, conflict, led-again, figure-8, repeated, early, snapshot, membership, joint, transfer, follower-reads, medium, medium-votes, medium-sessions, medium-reads, large
+    error: there is no scope tiny: the scopes of raft are inherited, small, boot, replication, sessions, reads, late-refusal, takeover, conflict, led-again, figure-8, repeated, early, snapshot, membership, joint, transfer, follower-reads, medium, medium-votes, medium-sessions, medium-reads, large
     error: invalid value 'crash=1' for '--budget <LIST>': there is no part `crash`; did you mean `crashes`?
     error: invalid value 'quick' for '--engine <ENGINE>'
     error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
-    error: --nodes 2: the scope small begins with something that n3 does; give --nodes 3 or more
+    error: --nodes 2: the scope rivals begins with something that n3 does; give --nodes 3 or more
     error: --symmetry: bfs would ignore it and count every state: add --engine dfs, or leave --symmetry out
     error: --symmetry: simulation would ignore it and count every state: add --engine dfs, or leave --symmetry out
     error: the argument '--symmetry' cannot be used with '--explore <ADDR>'

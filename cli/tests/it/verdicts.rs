@@ -129,7 +129,7 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
 #[ignore = "slow"]
 fn a_model_check_names_what_it_leaves_out() {
     let dir = folder("verdicts-check");
-    let small = report(&dir, "check raft --budget crashes=0");
+    let small = report(&dir, "check raft --scope small --budget crashes=0");
     assert!(with(&small, "holds").contains(&"Election Safety"), "{small:#}");
     assert_eq!(with(&small, "not-checked"), ["Confirmed Reads", "Linearizability", "Liveness"]);
 

@@ -1,6 +1,7 @@
 //! Model-checks each scope in `scopes/` exhaustively. The number of states is pinned, so that a change of behaviour fails a test.
 //!
 //! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the expected counts of each scope.
+//! Its `claims` are the coverage goals that the scope's description promises. A scope that is too large for a test has only those.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -12,6 +13,9 @@ use crate::failures_in_parallel;
 /// The quick test of an algorithm explores at most about this many states.
 const QUICK_STATES: u64 = 3_000;
 
+/// A scope without pinned counts must reach the goals that it claims within about this many states.
+const CLAIM_STATES: u64 = 10_000;
+
 /// The result of exploring a scope.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -21,18 +25,27 @@ struct ScopeCounts {
     states: u64,
     steps: u64,
     depth: u64,
+    /// The coverage goals that the description promises, as far as they are reached.
+    claims: Vec<String>,
     /// The coverage goals that are never reached. Another scope should reach each of them.
     never: Vec<String>,
     /// The violated property, if any. The counts are meaningless then.
     violates: Option<String>,
 }
 
+impl ScopeCounts {
+    fn has_only_claims(&self) -> bool {
+        self.states == 0 && !self.claims.is_empty()
+    }
+}
+
 fn explore_scope<A: Explored>(
     scope: &str,
-    nodes: Option<u32>,
+    pinned: &ScopeCounts,
     engine: Engine,
     max_states: Option<u64>,
 ) -> ScopeCounts {
+    let nodes = pinned.nodes;
     // The search keeps the scope's own fault budget, and shows no path to a coverage goal.
     let options = Options {
         scope: Some(scope.to_owned()),
@@ -49,6 +62,13 @@ fn explore_scope<A: Explored>(
         return ScopeCounts { nodes, violates, ..ScopeCounts::default() };
     }
     assert!(explored.is_exhausted || max_states.is_some());
+
+    let is_reached = |claim: &&String| explored.sometimes.iter().any(|goal| goal.did && goal.name == *claim);
+    let claims = pinned.claims.iter().filter(is_reached).cloned().collect();
+    if pinned.has_only_claims() {
+        return ScopeCounts { nodes, claims, ..ScopeCounts::default() };
+    }
+
     let coverage_goals = explored.sometimes.iter();
     let unreached_goals = coverage_goals.filter(|goal| !goal.did);
     let never = unreached_goals.map(|goal| goal.name.to_owned());
@@ -56,7 +76,7 @@ fn explore_scope<A: Explored>(
     let states = counts.unique;
     let steps = counts.generated;
     let depth = counts.depth;
-    ScopeCounts { nodes, states, steps, depth, never: never.collect(), violates: None }
+    ScopeCounts { nodes, states, steps, depth, claims, never: never.collect(), violates: None }
 }
 
 /// Reads the text of a file in `scopes/`.
@@ -66,19 +86,29 @@ fn parse_pinned_counts(algorithm: &str, text: &str) -> BTreeMap<String, ScopeCou
     pinned
 }
 
-/// Returns the scope with the fewest states, among those that violate nothing.
+/// Returns the scope with the fewest states, among those that have counts.
 fn smallest_scope(algorithm: &str, text: &str) -> (String, ScopeCounts) {
-    let holding =
-        parse_pinned_counts(algorithm, text).into_iter().filter(|(_, pinned)| pinned.violates.is_none());
+    let holding = parse_pinned_counts(algorithm, text).into_iter().filter(|(_, pinned)| pinned.states > 0);
     holding.min_by_key(|(_, pinned)| pinned.states).expect("some scope holds")
 }
 
-/// Explores each scope that this text of a file in `scopes/` names, and compares the counts. It belongs in a slow test.
+/// Keeps a new scope from being forgotten in a file that asserts descriptions.
+fn all_scopes_have_claims_or_none<A: Explored>(pinned: &BTreeMap<String, ScopeCounts>) {
+    let has_claims = |name: &&str| pinned.get(*name).is_some_and(|pinned| !pinned.claims.is_empty());
+    let (with, without): (Vec<_>, Vec<_>) = A::scopes().iter().map(|scope| scope.name).partition(has_claims);
+    assert!(with.is_empty() || without.is_empty(), "{}: the scopes {without:?} have no `claims`", A::NAME);
+}
+
+/// Explores each scope that this text of a file in `scopes/` names, and compares the counts and goals. It belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
-    let pinned = Vec::from_iter(parse_pinned_counts(A::NAME, pinned));
+    let pinned = parse_pinned_counts(A::NAME, pinned);
+    all_scopes_have_claims_or_none::<A>(&pinned);
+
+    let pinned = Vec::from_iter(pinned);
     let mismatches = failures_in_parallel(pinned.len() as u64, &|index| {
         let (scope, pinned) = &pinned[index as usize];
-        let found = explore_scope::<A>(scope, pinned.nodes, Engine::Bfs, None);
+        let max_states = pinned.has_only_claims().then_some(CLAIM_STATES);
+        let found = explore_scope::<A>(scope, pinned, Engine::Bfs, max_states);
         (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
     });
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
@@ -88,9 +118,9 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
 pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest_scope(A::NAME, pinned);
     if pinned.states <= QUICK_STATES {
-        assert_eq!(explore_scope::<A>(&scope, pinned.nodes, Engine::Bfs, None), pinned, "scope {scope}");
+        assert_eq!(explore_scope::<A>(&scope, &pinned, Engine::Bfs, None), pinned, "scope {scope}");
     } else {
-        let found = explore_scope::<A>(&scope, pinned.nodes, Engine::Bfs, Some(QUICK_STATES));
+        let found = explore_scope::<A>(&scope, &pinned, Engine::Bfs, Some(QUICK_STATES));
         assert!(found.violates.is_none() && found.states >= QUICK_STATES, "scope {scope}: {found:?}");
     }
 }
@@ -98,7 +128,7 @@ pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
 /// Explores the smallest scope with stateright's own checker, which must find the states and goals that Synod's search found.
 pub fn stateright_finds_the_pinned_count<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest_scope(A::NAME, pinned);
-    let found = explore_scope::<A>(&scope, pinned.nodes, Engine::Dfs { symmetry: false }, None);
+    let found = explore_scope::<A>(&scope, &pinned, Engine::Dfs { symmetry: false }, None);
     assert_eq!(found.violates, None, "scope {scope}");
     assert_eq!(found.states, pinned.states, "scope {scope}");
     assert_eq!(found.never, pinned.never, "scope {scope}");

@@ -59,9 +59,10 @@ impl Explored for Commit<TwoPhase> {
     fn scopes() -> Vec<Scope<TwoPhase>> {
         let fires: fn(&two_phase::Timer) -> bool = |timer| !matches!(timer, two_phase::Timer::Resend(_));
         let crash = Budget { crashes: 1, ..ONE_CALL };
-        let about = "one transaction at two participants, one of which coordinates; a crash and a timeout";
+        let about = "one transaction at two participants, one of which coordinates; timeouts, and a crash between their decisions";
         let small = scope("small", about, 2, 2, Budget { timers: 2, ..crash });
-        let three = scope("three", "the same at three participants", 3, 3, Budget { timers: 1, ..crash });
+        let about = "one transaction at three participants; a crash and a timeout";
+        let three = scope("three", about, 3, 3, Budget { timers: 1, ..crash });
         let about = "a call is retried after its coordinator crashed";
         let again = scope("again", about, 2, 2, Budget { retries: 1, ..crash });
         vec![Scope { fires, ..small }, Scope { fires, ..three }, again, conflict()]
@@ -132,6 +133,7 @@ const PRESUMED: &str = "an abort is presumed";
 const TOLD: &str = "a participant is told by another";
 const TOOK_OVER: &str = "a participant takes over";
 const BALLOT: &str = "a later ballot is begun";
+const CRASH_BETWEEN: &str = "a crash comes between the commits of two participants";
 
 impl<P: CommitProtocol> Watch<P> for Memory {
     const ALWAYS: &'static [&'static str] =
@@ -147,6 +149,7 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         TOLD,
         TOOK_OVER,
         BALLOT,
+        CRASH_BETWEEN,
     ];
 
     fn watch(&mut self, moment: &Moment<'_, P>, seen: &mut Seen) -> Result<(), Violation> {
@@ -158,6 +161,10 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         }
         for (_, other) in moment.others() {
             invariants::agreement(after, other)?;
+            // A commit that a node has at its boot comes from its disk, so it preceded the crash.
+            if moment.before.is_none() && has_committed_before(after, other) {
+                seen.see(CRASH_BETWEEN);
+            }
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
         // Count the votes that this node has accepted, and check that no participant has two chosen votes.
@@ -206,6 +213,12 @@ impl<P: CommitProtocol> Watch<P> for Memory {
         }
         Ok(())
     }
+}
+
+/// Returns whether `one` has committed a transaction whose decision `other` still waits for.
+fn has_committed_before<P: Protocol>(one: &P, other: &P) -> bool {
+    let mut closed = one.branches().closed();
+    closed.any(|(txn, close)| close.decision() == Decision::Commit && other.branches().branch(txn).is_some())
 }
 
 /// Returns the participants of a transaction. They are known as long as one of them is up that has voted yes and does not know the

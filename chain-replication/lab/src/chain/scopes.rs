@@ -1,6 +1,6 @@
 //! The model checker's scopes for chain replication and CRAQ, and the invariants that it checks at each step.
 //!
-//! In each scope, n1 and n2 are the chain, and n3 is the master.
+//! The last node is the master, and the others are the chain: three servers in the scope `middle`, and two in the other scopes.
 //!
 //! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
 //! * `scripts` lists the requests of each client.
@@ -22,8 +22,6 @@ impl<R: Answered> Explored for ChainReplication<R> {
     const CRASHES_SPARED_NODES: bool = true;
 
     fn scopes() -> Vec<Scope<ChainNode>> {
-        let put = |value| Command::Put { key: 1, value: Value::Number(value) };
-        let get = || Command::Get { key: 1 };
         let none = Budget::default();
         let master = Self::config(3).master;
         let heartbeat = |id| Opening::Fire(NodeId(id), Timer::Heartbeat);
@@ -52,6 +50,7 @@ impl<R: Answered> Explored for ChainReplication<R> {
             Opening::Deliver("Configured", NodeId(1)),
         ];
         vec![
+            middle(Self::config(4)),
             Scope {
                 opening: opening(),
                 scripts: vec![vec![put(1)], vec![get()]],
@@ -101,12 +100,48 @@ impl<R: Answered> Explored for ChainReplication<R> {
         ]
     }
 
-    /// Openings name the master, and in a cluster of another size the master is another node.
+    /// Openings name the master and the tail of three servers. In a cluster of another size, those are other nodes.
     fn resized_opening(part: &mut Opening<ChainNode>, config: &Config) {
         if let Opening::Fire(node, Timer::Detect) | Opening::Deliver("Confirm" | "Heartbeat", node) = part {
             *node = config.master;
         }
+        if let Opening::Fire(node @ NodeId(3), Timer::Heartbeat) = part
+            && let Some(tail) = config.servers.last()
+        {
+            *node = *tail;
+        }
     }
+}
+
+/// The middle server n2 has a write that the tail lacks, and sends no more heartbeats. Once the master has excluded it, the head must send
+/// the write again (van Renesse & Schneider §3). A client reads meanwhile, and may ask the excluded server.
+///
+/// The opening does not name the master, so that it also fits a cluster of three nodes.
+fn middle(config: Config) -> Scope<ChainNode> {
+    let about = "a chain of three loses its middle server during a write and a read";
+    // The master's first check only starts to count heartbeats, and its second excludes the silent servers.
+    let budget = Budget { requests: 1, timers: 2, ..Budget::default() };
+    Scope {
+        opening: vec![
+            Opening::Settle,
+            Opening::Call(0, NodeId(1)),
+            Opening::Deliver("Update", NodeId(2)),
+            Opening::Lose(NodeId(3)),
+            Opening::Fire(NodeId(1), Timer::Heartbeat),
+            Opening::Fire(NodeId(3), Timer::Heartbeat),
+        ],
+        scripts: vec![vec![put(1)], vec![get()]],
+        fires: |timer| *timer == Timer::Detect,
+        ..Scope::new("middle", about, 4, config, budget)
+    }
+}
+
+fn put(value: i64) -> Command {
+    Command::Put { key: 1, value: Value::Number(value) }
+}
+
+fn get() -> Command {
+    Command::Get { key: 1 }
 }
 
 /// This memory is empty, because the invariants compare only the nodes' current states. The history checker covers the responses to
@@ -120,11 +155,13 @@ const JOINED: &str = "a server joins again";
 const OLD_TAIL: &str = "two servers believe to be the tail";
 const READ: &str = "a read is answered";
 const DIRTY: &str = "a read of a dirty object waits for the tail";
+const BYPASSED: &str = "an update bypasses a lost middle server";
 
 impl Watch<ChainNode> for Memory {
     const ALWAYS: &'static [&'static str] =
         &["One Configuration per Epoch", "Update Propagation", "No Reply before All Have It", "Same State"];
-    const SOMETIMES: &'static [&'static str] = &[COMMITTED, EXCLUDED, JOINED, OLD_TAIL, READ, DIRTY];
+    const SOMETIMES: &'static [&'static str] =
+        &[COMMITTED, EXCLUDED, JOINED, OLD_TAIL, READ, DIRTY, BYPASSED];
 
     fn watch(&mut self, moment: &Moment<'_, ChainNode>, seen: &mut Seen) -> Result<(), Violation> {
         for (_, other) in moment.others() {
@@ -140,9 +177,16 @@ impl Watch<ChainNode> for Memory {
                 ChainEvent::Promoted { .. } => seen.see(JOINED),
                 ChainEvent::AnsweredReads { .. } => seen.see(READ),
                 ChainEvent::AskedTail { .. } => seen.see(DIRTY),
+                ChainEvent::Updated { .. } if follows_a_gap(moment.after) => seen.see(BYPASSED),
                 _ => {}
             }
         }
         Ok(())
     }
+}
+
+/// Returns whether a server is missing between this one and its predecessor. The first chain has all servers in the order of their ids.
+fn follows_a_gap(server: &ChainNode) -> bool {
+    let predecessor = server.configuration().predecessor(server.id());
+    predecessor.is_some_and(|predecessor| predecessor.0 + 1 < server.id().0)
 }

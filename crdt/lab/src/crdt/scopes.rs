@@ -14,15 +14,30 @@ use synod_protocol::{Algorithm as _, NodeId, Violation};
 use super::{Crdt, CrdtNode};
 use crate::explore::Explored;
 
+/// The replica that removes the tag. It makes no other update.
+const REMOVER: NodeId = NodeId(2);
+
 impl Explored for Crdt {
     type Memory = Converge;
 
     fn scopes() -> Vec<Scope<CrdtNode>> {
         vec![
+            three_replicas(),
             concurrent_add_and_remove("delta", Replication::Delta),
             concurrent_add_and_remove("state", Replication::State),
             concurrent_add_and_remove("op", Replication::Op),
         ]
+    }
+}
+
+/// A third replica can receive the two changes in either order, and from a replica that did not make them.
+fn three_replicas() -> Scope<CrdtNode> {
+    let of_two = concurrent_add_and_remove("three", Replication::Delta);
+    Scope {
+        about: "a tag is removed and added at the same time; three replicas pass on each other's deltas",
+        nodes: 3,
+        config: Crdt::resized(&of_two.config, 3),
+        ..of_two
     }
 }
 
@@ -40,7 +55,7 @@ fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Sc
             Opening::Fire(adder, Timer::Exchange),
             Opening::Settle,
             Opening::Call(0, adder),
-            Opening::Call(1, NodeId(2)),
+            Opening::Call(1, REMOVER),
         ],
         scripts: vec![vec![tag(0), tag(0), tag(1)], vec![untag]],
         ..Scope::new(
@@ -62,6 +77,7 @@ fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Sc
 const LEARNED: &str = "somebody learns of a change";
 const ADD_WINS: &str = "a tag that was removed is there, for it was added at the same time";
 const WAITS: &str = "an update waits for an earlier one";
+const RELAYED: &str = "a removal arrives by way of a third replica";
 
 /// Replicas with the same updates are equal. Checking this needs no history.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -69,11 +85,10 @@ pub struct Converge;
 
 impl Watch<CrdtNode> for Converge {
     const ALWAYS: &'static [&'static str] = &["Strong Convergence"];
-    const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS];
+    const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS, RELAYED];
 
     fn watch(&mut self, moment: &Moment<'_, CrdtNode>, seen: &mut Seen) -> Result<(), Violation> {
         let node = moment.after;
-        let known = moment.after.known();
         moment.others().try_for_each(|other| converge((moment.node, node), other))?;
         if moment
             .events()
@@ -81,9 +96,12 @@ impl Watch<CrdtNode> for Converge {
         {
             seen.see(LEARNED);
         }
-        // The removal is the only update of n2.
-        let has_removal = known.updates.iter().any(|(process, _)| process.0 == 2);
-        if has_removal && known.document.has_tag(0, 0) {
+        let learns_removal = has_removal(node) && moment.before.is_some_and(|before| !has_removal(before));
+        let is_relayed = |event: &CrdtEvent| matches!(event, CrdtEvent::Learned { from } if *from != REMOVER);
+        if learns_removal && moment.events().any(is_relayed) {
+            seen.see(RELAYED);
+        }
+        if has_removal(node) && node.known().document.has_tag(0, 0) {
             seen.see(ADD_WINS);
         }
         if node.waiting() > 0 {
@@ -91,4 +109,8 @@ impl Watch<CrdtNode> for Converge {
         }
         Ok(())
     }
+}
+
+fn has_removal(replica: &CrdtNode) -> bool {
+    replica.known().updates.iter().any(|(process, _)| process.0 == u64::from(REMOVER.0))
 }

@@ -26,6 +26,7 @@ impl Explored for MultiPaxos {
     fn scopes() -> Vec<Scope<MultiPaxosNode>> {
         let none = Budget::default();
         vec![
+            rivals(),
             takeover("small", Budget { crashes: 1, requests: 1, ..none }),
             takeover("large", Budget { timers: 1, crashes: 1, ..none }),
             takeover("medium", Budget { timers: 2, crashes: 1, requests: 1, ..none }),
@@ -36,9 +37,29 @@ impl Explored for MultiPaxos {
     }
 }
 
+/// n1 has voted for its own proposal and stepped down. That proposal and the prepare of n2 are both in flight to n3. If the proposal
+/// arrives first, it is chosen, and n2 must take it over. Otherwise n3 must refuse it, because n2 may give the slot to another command.
+fn rivals() -> Scope<MultiPaxosNode> {
+    let mut scope = takeover("rivals", Budget { crashes: 1, requests: 1, ..Budget::default() });
+    scope.opening.extend([
+        // A leader would answer n2's refusal with a third ballot, which multiplies the states. n1 steps down only at the second quorum
+        // check, because the first still counts earlier replies.
+        Opening::Fire(NodeId(1), Timer::CheckQuorum),
+        Opening::Fire(NodeId(1), Timer::CheckQuorum),
+        Opening::Lose(NodeId(2)),
+        Opening::Fire(NodeId(2), Timer::Election),
+        Opening::Lose(NodeId(1)),
+    ]);
+    Scope { about: "two rival ballots compete for one slot, with crash and restart", ..scope }
+}
+
 /// n1 leads, and its first proposal is in flight. The others have not heard it for an election timeout.
 fn takeover(name: &'static str, budget: Budget) -> Scope<MultiPaxosNode> {
     let put = |value| Command::Put { key: 1, value: Value::Number(value) }.into();
+    let about = match budget.timers {
+        0 => "two calls under one leader, with crash and restart",
+        _ => "a proposal is in flight when another server begins a ballot, with crash and restart",
+    };
     Scope {
         opening: vec![
             Opening::Fire(NodeId(1), Timer::Election),
@@ -50,13 +71,7 @@ fn takeover(name: &'static str, budget: Budget) -> Scope<MultiPaxosNode> {
         scripts: vec![vec![put(1)], vec![put(2)]],
         // The other timers change nothing when another server takes over.
         fires: |timer| *timer == Timer::Election,
-        ..Scope::new(
-            name,
-            "a proposal is in flight when another server begins a ballot, with crash and restart",
-            3,
-            MultiPaxos::config(3),
-            budget,
-        )
+        ..Scope::new(name, about, 3, MultiPaxos::config(3), budget)
     }
 }
 
@@ -76,7 +91,7 @@ fn handover() -> Scope<MultiPaxosNode> {
         fires: |timer| *timer == Timer::Election,
         ..Scope::new(
             "handover",
-            "one acceptor replaces another while a call is in progress",
+            "one acceptor replaces another, while a second ballot may begin",
             2,
             config,
             Budget { timers: 1, ..Budget::default() },
@@ -115,6 +130,7 @@ const RECOVERED: &str = "a vote of an earlier ballot is taken over";
 const FILLED: &str = "a hole is filled with a no-op";
 const OVERRULED: &str = "a ballot is overruled";
 const OTHERS: &str = "other acceptors decide";
+const UNASKED: &str = "an acceptor votes in a ballot that it has not promised";
 
 /// The history variables: facts that the invariants need and that the nodes' current states do not show.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -128,7 +144,7 @@ impl Watch<MultiPaxosNode> for Memory {
     const ALWAYS: &'static [&'static str] =
         &["Agreement", "Validity", "One value per ballot", "Promises kept"];
     const SOMETIMES: &'static [&'static str] =
-        &[LEADER, DUEL, TWO, CHOSEN, RECOVERED, FILLED, OVERRULED, OTHERS];
+        &[LEADER, DUEL, TWO, CHOSEN, RECOVERED, FILLED, OVERRULED, OTHERS, UNASKED];
 
     fn watch(&mut self, moment: &Moment<'_, MultiPaxosNode>, seen: &mut Seen) -> Result<(), Violation> {
         let after = moment.after;
@@ -136,7 +152,11 @@ impl Watch<MultiPaxosNode> for Memory {
             self.asked.ask(*caller, request);
         }
         for effect in moment.effects {
-            let Effect::Persist(Record::Voted { first, values, .. }) = effect else { continue };
+            let Effect::Persist(Record::Voted { ballot, first, values, .. }) = effect else { continue };
+            let is_new_ballot = moment.before.is_some_and(|before| before.promised() < *ballot);
+            if is_new_ballot && ballot.proposer != moment.node {
+                seen.see(UNASKED);
+            }
             for (value, slot) in values.iter().zip(first.0..) {
                 self.asked.validity(moment.node, Slot(slot), value)?;
             }

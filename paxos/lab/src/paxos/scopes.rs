@@ -61,7 +61,7 @@ fn duel(name: &'static str, budget: Budget) -> Scope<PaxosNode> {
     Scope {
         opening: vec![Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(2))],
         scripts: vec![propose(1), propose(2)],
-        ..Scope::new(name, "two proposers of two values", 3, Paxos::config(3), budget)
+        ..Scope::new(name, "two rival ballots for two values", 3, Paxos::config(3), budget)
     }
 }
 

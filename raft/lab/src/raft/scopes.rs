@@ -44,6 +44,7 @@ fn of_figure_2<N: EitherNode>() -> Vec<Scope<N>> {
     let none = Budget::default();
     let each = Budget { crashes: 1, drops: 1, duplicates: 1, ..none };
     vec![
+        inherited("inherited", Budget { crashes: 1, timers: 1, ..none }),
         votes("small", Budget { crashes: 1, ..none }),
         boot("boot", Budget { crashes: 1, timers: 1, ..none }),
         replication("replication", Budget { requests: 2, ..each }),
@@ -82,9 +83,19 @@ fn scope<N: EitherNode>(
     Scope { opening, scripts, fires, ..Scope::new(name, about, 3, Raft::config(3).into(), budget) }
 }
 
+/// n1 has copied a command to n2, but not to n3, and either of them may time out. n1 may commit the command at any moment, so n3 must
+/// not win n2's vote (§5.4.1). If n2 wins first, it commits the command together with an entry of its own term (§5.4.2).
+fn inherited<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
+    let mut opening = leader();
+    opening.extend([Opening::Call(0, N1), Opening::Deliver("AppendEntries", N2), Opening::Lose(N3)]);
+    opening.extend(leader_contact_expires());
+    let about = "a command is committed across a change of leader, with crash and restart";
+    scope(name, about, budget, opening, vec![vec![put(1)]])
+}
+
 /// Explores pre-votes, votes and crashes from the first boot.
 fn boot<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
-    scope(name, "elections with crash and restart, from the first boot", budget, vec![], vec![])
+    scope(name, "an election with crash and restart, from the first boot", budget, vec![], vec![])
 }
 
 /// Two servers are candidates in the same term. The opening delivers the pre-votes: safety depends only on the votes after them.
@@ -186,7 +197,10 @@ fn repeated<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
 }
 
 fn takeover<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
-    let about = "two calls of a client while another leader takes over";
+    let about = match budget.requests {
+        1 => "a call while another leader takes over",
+        _ => "two calls of a client while another leader takes over",
+    };
     scope(name, about, budget, doubted(), vec![vec![put(1), put(2)]])
 }
 
