@@ -3,6 +3,7 @@
 //! A [`Scope`] bounds the model. The [`Watch`] `W` checks invariants after each step, and the [`Promise`] checks the clients' history.
 //! A `Server` is a node with its disk and timers. Numbered rules are those of the contract in [`synod_protocol`].
 use std::{
+    any::TypeId,
     hash::{Hash, Hasher},
     sync::{
         Arc,
@@ -84,6 +85,10 @@ pub struct Cluster<N: Node, W> {
     pub(crate) step_cache: Memo<Arc<StepResult<N>>>,
     /// The cached verdicts of the watch on these steps. They also depend on the watch's state and on the other nodes.
     pub(crate) watch_cache: Memo<WatchResult<W>>,
+    /// Whether `W` is other than `()`, which needs no cache.
+    pub(crate) has_watch: bool,
+    /// The cached verdicts of the promise on histories.
+    history_cache: Memo<Option<Arc<Violation>>>,
     /// The cached results of syncing some of a server's records.
     pub(crate) synced: Memo<Shared<Server<N>>>,
     /// Permutes the nodes, if they are symmetric.
@@ -124,6 +129,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             placeholder_disk,
             step_cache: Memo::new(),
             watch_cache: Memo::new(),
+            has_watch: TypeId::of::<W>() != TypeId::of::<()>(),
+            history_cache: Memo::new(),
             synced: Memo::new(),
             symmetry: None,
         };
@@ -394,10 +401,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The client ignores further responses.
         state.network.retain(|flight| flight.packet.to != Place::Client(caller.client));
         let Some(promise) = &self.promise else { return };
-        let calls = state.history.calls(&self.scope.scripts, &state.clients);
-        if let Some(violation) = (promise.judge)(&calls) {
-            state.violation.get_or_insert_with(|| Arc::new(violation));
-        }
+        let mut key = Digest::new(0);
+        (&state.history, &state.clients).hash(&mut key);
+        let violation = self.history_cache.get_or_insert_with(key.finish(), || {
+            (promise.judge)(&state.history.calls(&self.scope.scripts, &state.clients)).map(Arc::new)
+        });
+        state.violation = state.violation.take().or(violation);
     }
 }
 

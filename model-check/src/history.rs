@@ -50,7 +50,7 @@ pub type Call<'a, N> = ClientCall<Borrowed<'a, N>>;
 pub struct Promise<N: Node> {
     /// The guarantee is listed under this name among the invariants, if the scope has clients.
     pub name: &'static str,
-    /// The checker calls this whenever a call returns, with all calls so far, including the open ones.
+    /// The checker calls this whenever a call returns, with all calls so far, including the open ones. It caches the results.
     pub judge: fn(&[Call<'_, N>]) -> Option<Violation>,
 }
 

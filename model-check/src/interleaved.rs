@@ -25,6 +25,9 @@ const SHALLOW: u64 = 4;
 /// Trying to recover costs more than a whole walk, so only one walk in this many does it.
 const WALKS_PER_RECOVERY: u64 = 16;
 
+/// A report of progress may make system calls, which cost as much as a walk.
+const WALKS_PER_REPORT: u64 = 16;
+
 /// The limits on the walks that accompany a search.
 #[derive(Clone, Copy, Debug)]
 pub struct WalkPlan {
@@ -117,7 +120,11 @@ impl Sampler<'_> {
     }
 
     fn walk_until(&mut self, steps: u64, counts: Counts) {
-        while self.steps < steps && !self.has_failed && (self.progress)(counts) {
+        while self.steps < steps && !self.has_failed {
+            if self.walks.is_multiple_of(WALKS_PER_REPORT) && !(self.progress)(counts) {
+                return;
+            }
+
             let (length, has_failed) = (self.walk)(self.walks, self.plan.steps - self.steps);
             self.walks += 1;
             self.steps += length;

@@ -114,20 +114,22 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let Some(after) = &result.after else { return true };
         let Some(node) = after.node() else { return true };
-        let transition = Moment {
-            node: id,
-            input,
-            before: before.node(),
-            after: node,
-            effects: result.effects.as_slice(),
-            servers: &state.servers,
-            liars: &self.scope.liars,
-        };
-        let watch_result = self.run_watch(state, key, transition);
-        state.watch = watch_result.watch;
-        state.reached_goals |= watch_result.reached_goals;
-        if state.violation.is_none() {
-            state.violation = watch_result.violation;
+        if self.has_watch {
+            let transition = Moment {
+                node: id,
+                input,
+                before: before.node(),
+                after: node,
+                effects: result.effects.as_slice(),
+                servers: &state.servers,
+                liars: &self.scope.liars,
+            };
+            let watch_result = self.run_watch(state, key, transition);
+            state.watch = watch_result.watch;
+            state.reached_goals |= watch_result.reached_goals;
+            if state.violation.is_none() {
+                state.violation = watch_result.violation;
+            }
         }
         let has_output = self.send_outputs(state, id, &result.outputs);
         state.servers[index] = after.clone();

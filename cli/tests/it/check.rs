@@ -172,4 +172,34 @@ fn the_explorer_shows_what_may_happen_first() {
         synod_tests_child::pause_between_polls();
     };
     assert!(answer.starts_with("HTTP/1.1 200") && answer.contains("n1: Election fires"), "{answer:.300}");
+    has_all(&answer, &["<svg", "log: ", "+ n1 → n2: "]);
+    assert!(!answer.contains("digest"), "{answer}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_phase_commit_recovers_but_blocks_and_its_replay_shows_that() {
+    let folder = folder("check-blocks");
+    let check = "check 2pc --scope three --budget timers=0";
+    has(&prints(&folder, &format!("{check} --can-recover"), 0), "Can Recover");
+
+    let blocked = ["Non-blocking Progress violated", "does not know how it ended"];
+    has_all(&prints(&folder, &format!("{check} --non-blocking --out out"), 1), &blocked);
+    has_all(&prints(&folder, "replay out/2pc-three-non-blocking-progress.replay.jsonl", 1), &blocked);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_that_reaches_a_limit_says_what_it_covered() {
+    let folder = folder("check-limits");
+    let large = "check raft --scope small --budget crashes=2,timers=3";
+    has(&prints(&folder, &format!("{large} --memory 10MB"), 3), "at the memory limit of");
+    has_all(
+        &prints(&folder, &format!("{large} --max-states 500"), 3),
+        &["every path of up to", "steps of random walks"],
+    );
+
+    // This scope has 2,184 states, and three times as many steps.
+    has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 2500", 0), "holds");
+    has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 1000", 3), "incomplete");
 }

@@ -15,7 +15,7 @@ use crate::{
     toy::{self, Ask, MUTE, Msg, NONE, Toy},
 };
 
-/// Small limits on the states of the first breadth-first search, of the random walks, and of the final search.
+/// These limits stop the exhaustive search early, and leave the rest to random walks.
 const LITTLE: SearchLimits = SearchLimits { first: 500, walked: 400_000, most: 5_000 };
 
 fn read_and_write() -> Vec<Vec<abd::Ask>> {
@@ -154,4 +154,19 @@ fn a_users_invariant_that_stops_on_some_path_is_reported_as_not_checked() {
     assert_eq!(explore("requests=1"), Ok(None));
     let note = explore("requests=1,crashes=1").expect("nothing is violated");
     assert_eq!(note.as_deref(), Some("cargo test fragile: not checked: Invariants: a node has crashed"));
+}
+
+#[test]
+#[cfg(feature = "stateright")]
+fn stateright_checks_an_invariant_with_memory() {
+    use synod::stateright::{Checker, Model};
+
+    let check = synod::ModelCheck::<Watched<IN_ORDER>>::new("requests=1".parse().expect("it is a budget"));
+    let verdicts =
+        crate::state_properties::violated_in_stateright(&check.client([Ask::Put(7)]), "Invariants");
+    assert_eq!(verdicts, [true; 3]);
+
+    // This correct node writes no records, so no crash can lose one.
+    let correct = synod::model::<Watched<IN_ANY_ORDER>>("requests=1,crashes=1", vec![vec![Ask::Put(7)]]);
+    correct.checker().spawn_dfs().join().assert_properties();
 }

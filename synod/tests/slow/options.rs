@@ -130,3 +130,10 @@ fn a_promise_counts_as_checked_only_if_a_call_is_answered() {
     let note = after(vec![Opening::Call(0, NodeId(1)), Opening::Lose(NodeId(2))]);
     assert_snapshot!(note.unwrap(), @"cargo test options::a_promise_counts_as_checked_only_if_a_call_is_answered: not checked: Linearizability: no call is ever answered");
 }
+
+#[test]
+#[cfg(feature = "stateright")]
+fn stateright_checks_an_invariant_under_its_name() {
+    let check = ModelCheck::<Three>::new(budget("crashes=1"));
+    assert_eq!(crate::state_properties::violated_in_stateright(&check, "Up"), [true; 3]);
+}

@@ -1,9 +1,12 @@
 //! Sweeps of an algorithm that Synod has no schedules for: the liveness verdict, and what its reports show.
 use std::{ops::Range, time::Duration};
 
-use synod::Sweep;
+use synod::{ModelCheck, Sweep};
 
-use crate::planted::{variant::with_bug, vr::Vr};
+use crate::planted::{
+    variant::with_bug,
+    vr::{Ask, Vr},
+};
 
 fn sweep(bug: &'static str, seeds: Range<u64>) -> Result<(), String> {
     with_bug(bug, || Sweep::of::<Vr>(crate::test("vr")).shrinking_for(Duration::from_secs(2)).run(seeds))
@@ -21,6 +24,22 @@ fn a_call_that_is_never_answered_is_reported() {
 fn a_replica_that_never_recovers_is_reported() {
     let report = sweep("diskless-recovers-once", 0..100).expect_err("a replica never recovers");
     assert!(report.contains(synod::properties::Violation::TERMINATION), "{report}");
+}
+
+#[test]
+fn a_model_check_finds_both_dead_ends_if_it_is_asked_to() {
+    let cases = [
+        ("no-resend", "none", "requests=1,drops=2", "Liveness violated"),
+        ("diskless-recovers-once", "diskless-none", "requests=1,crashes=1,drops=1", "Termination violated"),
+    ];
+    for (bug, correct, budget, headline) in cases {
+        let check = || ModelCheck::<Vr>::new(budget.parse().expect("it is a budget")).client([Ask::Put(7)]);
+        assert_eq!(with_bug(bug, || check().run()), Ok(None));
+        assert_eq!(with_bug(correct, || check().can_recover().run()), Ok(None));
+
+        let report = with_bug(bug, || check().can_recover().run()).expect_err("the cluster gets stuck");
+        crate::assert_says(&report, &[headline]);
+    }
 }
 
 /// This bug needs a new primary, whose event follows a long message.

@@ -14,4 +14,8 @@ fn survives_faults() {
 fn holds_in_every_order() {
     let budget = Budget { crashes: 1, timers: 1, requests: 3, ..Budget::default() };
     ModelCheck::<Register>::new(budget).client([Ask::Put(7)]).client([Ask::Get]).client([Ask::Get]).check();
+
+    // Only a lost message shows a missing retransmission.
+    let lossy = Budget { drops: 1, requests: 1, ..budget };
+    ModelCheck::<Register>::new(lossy).client([Ask::Put(7)]).can_recover().check();
 }

@@ -187,5 +187,7 @@ fn backup_and_restore(mut nodes: Nodes) {
     for _ in 0..2 {
         nodes.prints("admin backup second --timeout 60s");
     }
+    fs::write(nodes.path("later"), "synod-backup 9\n").expect("the folder is writable");
+    has(&nodes.fails("admin backup later --timeout 60s", 2), "may be a backup of another cluster");
     has(&nodes.fails("admin restore nightly second --check", 2), "belong to different clusters");
 }
