@@ -58,8 +58,12 @@ impl<R: Resource> Coordinator<R> {
             if other == index || self.store.state.entry(&member.name, txn).is_none() {
                 continue;
             }
-            let answer =
-                member.call(|resource| resource.in_doubt().and_then(|_| resource.has_committed(txn)));
+
+            // `in_doubt` may reconnect. At a settled resource, that would hide a failover from the check for lost commits.
+            if !member.is_settled && member.call(R::in_doubt).is_err() {
+                continue;
+            }
+            let answer = member.call(|resource| resource.has_committed(txn));
             if matches!(answer, Ok(Some(true))) {
                 return true;
             }

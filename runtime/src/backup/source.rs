@@ -79,7 +79,13 @@ impl Source {
         let Some(slices) = whole_files(data).ok().filter(|files| files.len() <= 2) else { return false };
         let files = Arc::new(ReadOnlyFolder { path: data.into(), slices });
         let source = Source { identity, taken: None, lineage: Lineage::default(), files, _lock: None };
-        source.replay(&mut RefuseRecords).is_ok()
+        source.is_blank()
+    }
+
+    /// Returns whether the log has no record, like that of a node whose first start was refused.
+    #[doc(hidden)]
+    pub fn is_blank(&self) -> bool {
+        self.replay(&mut RefuseRecords).is_ok()
     }
 
     /// Returns whether the two are known to be of different clusters, which may have the same name.

@@ -148,7 +148,8 @@ impl FirstMembers {
             {
                 return Err(format!(
                     "{folder} was written with `{name} = {old}`, and the config has `{name} = {new}`. The stored data depends on this \
-                     setting, so a change could hide acknowledged writes: set it back, or make a new cluster. If only the last start \
+                     setting, so a change could hide acknowledged writes: set it back, or make a new cluster. A default may follow the \
+                     number of nodes; then write the old value into `[settings]`. If only the last start \
                      had the wrong value, set `settings` to null in the folder's file `meta`"
                 ));
             }

@@ -108,7 +108,7 @@ impl Nodes {
                     &format!("id = {other}\ndata = \"elsewhere-{other}\"\n"),
                 );
             }
-            write_file(&self.folder, &format!("n{id}.toml"), config);
+            write_file(&self.folder, format!("n{id}.toml"), config);
             self.spawn(*id, &format!("--config n{id}.toml {options}"));
         }
     }

@@ -146,6 +146,12 @@ fn salvage(
     let has_keys = algorithms::own_listing(&source.identity.algorithm).is_none();
     let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
     println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
+    if source.taken.is_none() && source.is_blank() {
+        eprintln!(
+            "warning: {}: its node has never written to it, so it has none of the cluster's data",
+            path.display()
+        );
+    }
     if let Some(warning) = recency.as_ref().and_then(|recency| recency.warning) {
         eprintln!("warning: {}: {warning}", path.display());
     }
@@ -161,6 +167,10 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     let mut sources: Vec<(&Path, Source)> = Vec::new();
     for path in paths {
         let source = Source::open(path)?;
+        if source.is_blank() {
+            eprintln!("warning: left out: {}: its node has never written to it", path.display());
+            continue;
+        }
         if let Some((other, _)) = sources.iter().find(|(_, other)| other.is_foreign_to(&source)) {
             return Err(Failure::usage(anyhow!(
                 "{} and {} belong to different clusters; look at each with --check, and name those of one cluster",
@@ -189,6 +199,9 @@ fn newest(paths: &[PathBuf]) -> Result<&Path, Failure> {
     let (path, ..) =
         newest.ok_or_else(|| Failure::usage(anyhow!("none of these sources can be restored")))?;
     println!("{} is the newest", path.display());
+    if candidates.len() < paths.len() {
+        println!("It lacks any write that only the sources which were left out have.");
+    }
     Ok(path)
 }
 
