@@ -198,7 +198,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 actions.push(Action::Deliver { packet: packet.clone(), again: true });
             }
             // Responses need no drop action: one may simply never arrive, and a client may retry at any time.
-            if is_for_node && budget_left.drops > 0 {
+            // A node need not recover from the loss of a message to itself, which no network drops.
+            let is_reliable = || packet.from == packet.to && self.conditions.has_recovery();
+            if is_for_node && budget_left.drops > 0 && !is_reliable() {
                 actions.push(Action::Drop { packet: packet.clone() });
             }
         }

@@ -49,6 +49,12 @@ impl<'a, N: Node> ClusterView<'a, N> {
         })
     }
 
+    /// Returns whether no packet can be delivered, because any that is in flight waits for a node that is down.
+    pub fn is_quiescent(&self) -> bool {
+        let is_down = |id: NodeId| !self.servers[id.0 as usize - 1].is_up();
+        self.network.iter().all(|flight| matches!(flight.packet.to, Place::Node(id) if is_down(id)))
+    }
+
     /// Returns the calls so far, including the open ones. Their times order a call against a return, but neither two neighbouring calls
     /// nor two neighbouring returns.
     pub fn calls(&self) -> Vec<Call<'a, N>> {

@@ -8,12 +8,12 @@ use std::{
     sync::{Arc, Mutex, atomic::Ordering},
 };
 
-use synod_protocol::{Digest, Node, Nodes, Place, StatelessCheck, Violation};
+use synod_protocol::{Digest, Node, Nodes, StatelessCheck, Violation};
 
 use crate::{
     Action, Cluster, ClusterView, State, Watch,
     assertion::catch_node_panic,
-    cluster::{goal, violated},
+    cluster::{ASSERTION, goal, violated},
     memo::Memo,
     threads::lock,
 };
@@ -90,6 +90,10 @@ impl<N: Node> fmt::Debug for Conditions<N> {
 }
 
 impl<N: Node> Conditions<N> {
+    pub(crate) fn has_recovery(&self) -> bool {
+        self.recovery.is_some()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.invariants.is_empty()
             && self.properties.is_empty()
@@ -269,7 +273,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
         let nodes = Nodes::new(&buffer.nodes).with_liars(self.scope.liars.bits()).correct();
         for (name, check) in &self.conditions.invariants {
-            if let Err(message) = check(nodes) {
+            let verdict = catch_node_panic(|| check(nodes))
+                .unwrap_or_else(|panic| Err(format!("its function panicked: {panic}")));
+            if let Err(message) = verdict {
                 return violated(name, message);
             }
         }
@@ -287,11 +293,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 Ok(true) => state.reached_goals |= bit,
                 Ok(false) if property.is_goal => {}
                 Ok(false) => {
-                    state.violation =
-                        violated(property.name, "it is false at the end of this path".to_owned())
+                    state.violation = violated(
+                        property.name,
+                        format!("it is false in this state:\n{state:?}").trim_end().to_owned(),
+                    )
                 }
                 Err(panic) => {
-                    state.violation = violated(property.name, format!("its closure panicked: {panic}"))
+                    state.violation =
+                        violated(ASSERTION, format!("the closure of {:?} panicked: {panic}", property.name))
                 }
             }
         }
@@ -299,8 +308,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     fn failure_to_recover(&self, state: &State<N, W>, trail: &Trail<N>) -> Option<Arc<Violation>> {
         let recovery = self.conditions.recovery.as_ref()?;
-        let is_down = |place| matches!(place, Place::Node(id) if state.node(id).is_none());
-        if !state.network.iter().all(|flight| is_down(flight.packet.to)) {
+        if !ClusterView::new(&self.scope, state).is_quiescent() {
             return None;
         }
         let nodes_down = state.servers.iter().filter(|server| !server.is_up()).count();

@@ -13,6 +13,7 @@ use crate::Cluster;
 pub struct Coverage {
     calls_made: Vec<AtomicU8>,
     pub(crate) walk_steps: AtomicU64,
+    pub(crate) has_endless_walk: AtomicBool,
     has_tried_recovery: AtomicBool,
     has_left_nodes_down: AtomicBool,
 }
@@ -43,6 +44,11 @@ impl Coverage {
     /// Returns the steps of the random walks that accompanied the search.
     pub fn walk_steps(&self) -> u64 {
         self.walk_steps.load(Relaxed)
+    }
+
+    /// Returns whether a walk still had actions when it reached its maximum length.
+    pub fn has_endless_walk(&self) -> bool {
+        self.has_endless_walk.load(Relaxed)
     }
 
     /// Returns whether recovery was tried from a state in which all nodes are up.

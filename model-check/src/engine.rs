@@ -375,7 +375,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // As in the result of a check, the goals that the opening has reached count.
         start.reached_goals = cluster.reached_goals.load(Ordering::Relaxed);
         let start = AnyState::new(&cluster, start);
-        crate::with_stateright::serve(start, cluster.properties.clone(), &addresses);
+
+        // A call of the opening may return without any budget for requests.
+        let mut properties = cluster.properties.clone();
+        let call_returned = crate::properties::CALL_RETURNED;
+        if !cluster.scope.scripts.is_empty() && !properties.sometimes.contains(&call_returned) {
+            properties.sometimes.push(call_returned);
+        }
+        crate::with_stateright::serve(start, properties, &addresses);
     }
 }
 

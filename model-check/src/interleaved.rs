@@ -67,6 +67,10 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     let mut walk = |number: u64, steps_left: u64| {
         let start = if number.is_multiple_of(WALKS_PER_RECOVERY) { &start } else { &without_recovery };
         let (indices, has_failed) = walks::single(start, number, max_length.min(steps_left));
+        cluster
+            .coverage
+            .has_endless_walk
+            .fetch_or(indices.len() as u64 == MAX_WALK_LENGTH, Ordering::Relaxed);
         if has_failed {
             failed_walk = Some(cluster.shrunk(&indices));
         } else if let Some(path_checker) = &mut path_checker {

@@ -22,6 +22,9 @@ pub(crate) struct Properties {
     pub(crate) witnesses: Vec<(u64, u64)>,
 }
 
+/// The last built-in goal, with its bit.
+pub(crate) const CALL_RETURNED: (&str, u64) = (goal::NAMES[goal::NAMES.len() - 1], goal::RETURNED);
+
 /// The maximum number of invariants, and of coverage goals.
 pub(crate) const MAX_PROPERTIES: usize = 64;
 
@@ -88,11 +91,8 @@ impl Properties {
     pub(crate) fn goal_results(&self, reached_goals: u64, goal_paths: &[GoalPath]) -> Vec<GoalResult> {
         let depth = |bit| goal_paths.iter().find(|first| first.bit == bit).map(|first| first.depth);
         let result = |(name, bit)| GoalResult { name, did: reached_goals & bit != 0, depth: depth(bit) };
-        // The last built-in goal is "a call returned". A scripted call made before the search can reach it without any budget for
-        // requests.
-        let last = goal::NAMES.len() - 1;
-        let call_returned = Some((goal::NAMES[last], 1 << last));
-        let unlisted = call_returned
+        // A scripted call made before the search can return without any budget for requests.
+        let unlisted = Some(CALL_RETURNED)
             .filter(|&(name, bit)| reached_goals & bit != 0 && !self.sometimes.contains(&(name, bit)));
         self.sometimes.iter().copied().chain(unlisted).map(result).collect()
     }

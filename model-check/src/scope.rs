@@ -71,7 +71,7 @@ impl<N: Node> Scope<N> {
     }
 }
 
-/// A scripted step that precedes the initial state of a [`Scope`].
+/// A scripted step that precedes the initial state of a [`Scope`]. Each random choice in such a step is 0.
 ///
 /// ```
 /// # use synod_model_check::Opening;

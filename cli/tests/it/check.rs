@@ -203,3 +203,16 @@ fn a_search_that_reaches_a_limit_says_what_it_covered() {
     has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 2500", 0), "holds");
     has(&prints(&folder, "check raft --scope transfer --engine dfs --max-states 1000", 3), "incomplete");
 }
+
+#[test]
+#[ignore = "slow"]
+fn no_correct_algorithm_is_called_stuck() {
+    let folder = folder("check-recovers");
+    for algorithm in
+        ["raft", "paxos", "multipaxos", "chain", "saga", "crdt --non-blocking", "3pc --non-blocking"]
+    {
+        let output =
+            synod(&folder, &format!("check {algorithm} --can-recover --budget crashes=1 --max-states 600"));
+        assert!(matches!(output.status.code(), Some(0 | 3)), "{}{}", stdout(&output), stderr(&output));
+    }
+}

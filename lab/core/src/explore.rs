@@ -450,8 +450,10 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
             skipped.set(name, Verdict::NotChecked(reason.to_owned()));
         }
     }
-    for (name, reason) in recovery::unchecked(extra.recovery, &coverage) {
-        skipped.set(name, Verdict::NotChecked(reason.to_owned()));
+    for (name, reason) in recovery::unchecked::<A>(&scope, extra.recovery, &coverage) {
+        if report.found.is_none() {
+            report.mark_unchecked(name, reason);
+        }
     }
     // Only a search that has seen every state knows that a check never applies.
     for (name, verdict) in skipped.iter() {

@@ -226,6 +226,11 @@ pub(crate) fn serves_within<A: Simulated>() -> Option<Duration> {
 /// have this name, which tells a replay to leave those nodes down.
 pub(crate) const NON_BLOCKING: &str = "Non-blocking Progress";
 
+/// Returns whether the algorithm's tolerance lets it answer calls while only `up` of its nodes run.
+pub(crate) fn serves_with<A: Simulated>(up: usize, nodes: usize) -> bool {
+    A::tolerance(nodes as u32).needed.is_none_or(|needed| needed as usize <= up)
+}
+
 /// The number of clients in an untimed run. It suffices for one client to observe another's writes.
 pub(crate) const CLIENTS: u32 = 3;
 
@@ -245,13 +250,24 @@ impl<A: Simulated> UntimedChecker<A> {
         // Only a third-party library has a run-time deadline, and its clients follow redirects in this phase.
         cluster.follows_redirects = within.is_some();
         // Besides serving requests, the nodes must end without unfinished work (`unsettled`) or disagreement.
-        let expected = LivenessCheck {
+        let mut expected = LivenessCheck {
             clients: CLIENTS,
             request: &A::request,
             unsettled: A::unsettled,
             disagreement: A::disagreement(),
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
+        if cluster.leaves_nodes_down {
+            // An algorithm that serves no calls without those nodes may still finish what it has begun.
+            if !serves_with::<A>(cluster.nodes().iter().count(), cluster.size()) {
+                expected.clients = 0;
+            }
+            // Replicas that converge keep work for each peer that is down. A sweep restarts all of them before it asks.
+            if expected.disagreement.take().is_some() {
+                expected.unsettled = |_| None;
+            }
+        }
+
         let (liveness, actions) = run_fault_free(cluster, &expected);
         let liveness_violation =
             || liveness::failure::<A>(&liveness, &cluster.open_calls()).map(Failure::into_violation);

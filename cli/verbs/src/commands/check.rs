@@ -26,6 +26,9 @@ use crate::{args::CheckArgs, exit::Exit, failure::Failure, files::Folder};
 mod report;
 use report::Report;
 
+/// One more node would mean 40,320 renamings of each state, during which a search cannot be stopped.
+const MAX_SYMMETRIC_NODES: u32 = 7;
+
 pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     let usage = |what: String| Failure::usage(anyhow::anyhow!(what));
     let entry = args.algorithm;
@@ -44,6 +47,11 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         return Err(usage(format!(
             "--symmetry: {} would ignore it and count every state: add --engine dfs, or leave --symmetry out",
             strategy
+        )));
+    }
+    if args.symmetry && args.nodes.is_some_and(|nodes| nodes > MAX_SYMMETRIC_NODES) {
+        return Err(usage(format!(
+            "--symmetry tries every permutation of the nodes in each state, and takes at most {MAX_SYMMETRIC_NODES}: lower --nodes, or leave it out"
         )));
     }
     let engine = match strategy {

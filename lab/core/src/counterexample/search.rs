@@ -186,7 +186,13 @@ pub(crate) fn shrink<A: Simulated>(
         has_liveness_phase,
         liars: liars.untimed(),
     };
-    let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
+    // The shrinker would restart the nodes that must stay down. The model checker has already shrunk such a list.
+    let (list, tries, is_cut_short) = if list.violation.property == verdict::NON_BLOCKING {
+        (list, 0, false)
+    } else {
+        let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&checker, list, action_budget)?;
+        (list, tries, is_cut_short)
+    };
     let untimed::Counterexample { nodes, actions, violation } = list;
     let resized_node_config = untimed::Judge::config(&checker, nodes);
     // A list of actions stores its Byzantine plan with the settings of the nodes.

@@ -6,12 +6,15 @@ use std::cell::RefCell;
 
 use synod_model_check::{Action, Cluster, Coverage, Replay, Scope, Watch};
 use synod_protocol::{Node, Place, Violation};
-use synod_simulator::untimed::{self, Judge as _, RandomChoices};
+use synod_simulator::{
+    Fault,
+    untimed::{self, Judge as _, RandomChoices},
+};
 
 use super::to_actions::{Translator, name_by_age, replay_checker};
 use crate::{
     simulated::Simulated,
-    verdict::{CLIENTS, NON_BLOCKING, UntimedChecker},
+    verdict::{CLIENTS, NON_BLOCKING, UntimedChecker, serves_with},
 };
 
 /// The property that fails if the healed cluster does not answer its calls, finish its work and converge.
@@ -75,17 +78,34 @@ fn why_impossible<N: Node>(scope: &Scope<N>, recovery: Recovery) -> Option<&'sta
     }
 }
 
-/// Lists the requested properties that a search had no state to check in, each with the reason.
-pub(crate) fn unchecked(
+/// Lists what a search has left unchecked about recovery, each with the reason.
+pub(crate) fn unchecked<A: Simulated>(
+    scope: &Scope<A::Node>,
     recovery: Option<Recovery>,
     coverage: &Coverage,
 ) -> Vec<(&'static str, &'static str)> {
     let mut unchecked = Vec::new();
-    if recovery.is_some() && !coverage.has_tried_recovery() {
-        unchecked.push((CAN_RECOVER, "messages are in flight in every state"));
+    let Some(recovery) = recovery else { return unchecked };
+
+    if !coverage.has_tried_recovery() {
+        unchecked.push((CAN_RECOVER, "messages are in flight in every explored state"));
+    } else if coverage.has_endless_walk() {
+        unchecked.push((CAN_RECOVER, "on some paths messages never stop, so only a sweep can judge those"));
+    } else if scope.budget.drops == 0 && A::FAULTS.contains(&Fault::Loss) {
+        unchecked
+            .push(("Recovery From Losses", "with drops=0, neither the network nor a crash loses a message"));
     }
-    if recovery == Some(Recovery::NonBlocking) && !coverage.has_left_nodes_down() {
-        unchecked.push((NON_BLOCKING, "no quiescent state has a node down"));
+
+    if recovery == Recovery::NonBlocking {
+        let nodes = scope.nodes as usize;
+        if !coverage.has_left_nodes_down() {
+            unchecked.push((NON_BLOCKING, "no explored state is quiescent with a node down"));
+        } else if !serves_with::<A>(synod_protocol::majority(nodes), nodes) {
+            unchecked.push((
+                NON_BLOCKING,
+                "by its `tolerance`, calls need more than a majority, so only unfinished work was checked",
+            ));
+        }
     }
     unchecked
 }

@@ -33,9 +33,9 @@ pub(crate) fn counterexample_of<A: Simulated>(
     };
 
     let unshrunk = unshrunk_counterexample(scope, &replayed.actions, replayed.violation.clone());
-    // The shrinker knows neither restriction: it could let a timer overtake a message on a synchronous network (`due`), or shrink the
-    // cluster until the nodes that stay down are no minority.
-    if scope.due.is_some() || replayed.violation.property == NON_BLOCKING {
+    // The path is already short. The shrinker could let a timer overtake a message on a synchronous network (`due`), or shrink the
+    // cluster until it is stuck for another reason.
+    if scope.due.is_some() || is_stuck {
         return (unshrunk, true);
     }
     let seed = None;

@@ -84,7 +84,10 @@ pub(super) fn run_check<A: Simulated>(check: &ModelCheck<A>, test: &Test) -> Res
         search(&other, test, &memory)
     };
 
-    let missed_goals = missed_goals(check, &outcome)?;
+    let missed_goals = missed_goals(check, &outcome).map_err(|why| match memory.reached() {
+        Some(limit) => format!("the search stopped at {limit}, and {why}"),
+        None => why,
+    })?;
     let mut notes = Vec::new();
     if !outcome.is_exhausted {
         notes.push(describe_incomplete(&outcome, budget, check.search_limits, &memory, &count_states)?);
@@ -151,7 +154,7 @@ fn search<A: Simulated>(
         unchecked
             .extend(verdicts.not_checked().into_iter().map(|(names, reason)| format!("{names}: {reason}")));
     }
-    for (name, reason) in recovery::unchecked(check.recovery, &coverage) {
+    for (name, reason) in recovery::unchecked::<A>(&scope, check.recovery, &coverage) {
         unchecked.push(format!("{name}: {reason}"));
     }
     let calls = calls_never_made::<A>(&scope, &coverage);
@@ -183,13 +186,13 @@ fn save_and_report<A: Simulated>(
 
     let file = test.model_check_file();
     if let Err(error) = save_failure(subject::<A>(), &counterexample, &file) {
-        return format!("{report}\n  not kept: {}: {error}", file.display());
+        return format!("{report}\n  not saved: {}: {error}", file.display());
     }
     let caveat =
         if can_be_replayed { "" } else { "; a replay shows the steps, but does not check this property" };
     let timeline = relative_path(&timeline_path(&file));
     format!(
-        "{report}\n  kept:  {}{caveat}\n  view:  {timeline}, a timeline for the browser",
+        "{report}\n  saved: {}{caveat}\n  view:  {timeline}, a timeline for the browser",
         relative_path(&file)
     )
 }

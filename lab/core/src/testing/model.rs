@@ -3,7 +3,10 @@ use synod_model_check::Cluster;
 use synod_protocol::Node;
 
 use super::{ModelCheck, explored::CALL_RETURNED, model_check::validate};
-use crate::{explore::for_stateright, simulated::Simulated};
+use crate::{
+    explore::{Recovery, for_stateright},
+    simulated::Simulated,
+};
 
 /// Returns the cluster that [`explore`](super::explore) searches with the same arguments, as a `stateright::Model`. The budget is a text
 /// such as `crashes=1,requests=3`, and each script is one client's list of requests. See [`ModelCheck::model`], which has more options.
@@ -48,6 +51,20 @@ impl<A: Simulated> ModelCheck<A> {
         if !A::promise().is_nothing() {
             required.push(CALL_RETURNED);
         }
-        self.add_properties(model.with_reachable_goals(&required))
+        let mut model = model.with_reachable_goals(&required);
+
+        // Recovery is tried only in such states, so a model without them must not pass.
+        let size = self.scope.nodes as usize;
+        if self.recovery.is_some() {
+            model = model.with_sometimes("a state is quiescent with all nodes up", move |it| {
+                it.is_quiescent() && it.nodes().count() == size
+            });
+        }
+        if self.recovery == Some(Recovery::NonBlocking) {
+            model = model.with_sometimes("a state is quiescent with a node down", move |it| {
+                it.is_quiescent() && it.nodes().count() + 1 == size
+            });
+        }
+        self.add_properties(model)
     }
 }

@@ -15,7 +15,8 @@ use crate::untimed::flights::Link;
 
 impl<N: Node, O: Observer<N>> UntimedCluster<N, O> {
     /// Returns the number of processes, not counting that of an old disk.
-    pub(in crate::untimed) fn size(&self) -> usize {
+    #[doc(hidden)]
+    pub fn size(&self) -> usize {
         self.nodes.len() - usize::from(self.old_disk_of.is_some())
     }
 

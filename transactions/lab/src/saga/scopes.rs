@@ -23,10 +23,10 @@ impl Explored for Saga {
         vec![
             scope(
                 "small",
-                "a saga with a step before and after its pivot; two timers fire, and a node crashes",
+                "a saga with steps before and after its pivot; two timers fire, and a node crashes",
                 defaults,
                 Budget { timers: 2, crashes: 1, ..none },
-                &["append x 1, take y 1; append x 2"],
+                &["append x 1, take y 1; append x 2, give x 1"],
             ),
             scope(
                 "refused",
